@@ -202,9 +202,9 @@ const tests = {
 
   async "an outage of a closed loop leads to the operation that it waits for"() {
     writeFileSync(join(directory, "closed.toml"), SPLIT.replace("open =", "closed =").replace("200ms", "5s"));
-    shell(`${netsplit} sweep closed.toml --seeds 2 --search-states 0 --set model=abd --plot availability --out closed`);
+    shell(`${netsplit} sweep closed.toml --seeds 2 --search-states 0 --set model=abd --set deadline=500ms --plot availability --out closed`);
     const data = dataOf("closed");
-    assert.match(data.points[data.figures[0].spots[2].point].text, /^client-0 invoked \w+ at [01]\..* stalled/);
+    assert.match(data.points[data.figures[0].spots[2].point].text, /^client-0 invoked \w+ at [01]\..* missed its deadline/);
     verifyFigures(data);
   },
 
