@@ -117,8 +117,8 @@ fn a_failure_says_property_seed_time_plan_state_story_and_how_to_replay_it() {
         "plan    crash n0 at ".to_string(),
         "user-0  left: ".to_string(),
         "server gets Increment from user-0".to_string(),
-        "crash server (lost 1 write)".to_string(),
-        "restart server  => lost count: ".to_string(),
+        "server crashes (lost 1 write)".to_string(),
+        "server restarts  => lost count: ".to_string(),
         format!("replay  NETSPLIT_SEED={seed} cargo test -p netsplit-tests --test check "),
         " -- --exact a_failure_says_property_seed_time_plan_state_story_and_how_to_replay_it".to_string(),
     ] {

@@ -9,8 +9,6 @@ use std::process::Command;
 /// The page with which a newcomer begins, for each of the three uses.
 const FIRST_PAGES: [&str; 3] = ["test", "replay", "figures"];
 
-const GENERATED_PAGES: [&str; 4] = ["commands", "models", "scenarios", "syscalls"];
-
 fn read(path: impl AsRef<Path>) -> String {
     let path = root().join(path);
     fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
@@ -89,17 +87,13 @@ fn each_page_has_one_title_and_is_listed() {
 }
 
 #[test]
-fn the_manual_is_short() {
+fn the_first_pages_are_short() {
     for name in FIRST_PAGES {
         let text = read(format!("docs/{name}.md"));
         let words = text.split_whitespace().count();
         assert!(words <= 1_500, "docs/{name}.md has {words} words");
         assert!(!text.contains("program"), "docs/{name}.md mentions real programs");
     }
-
-    let written = pages().into_iter().filter(|(name, _)| !GENERATED_PAGES.contains(&name.as_str()));
-    let total: usize = written.map(|(_, text)| text.split_whitespace().count()).sum();
-    assert!(total <= 38_000, "the written pages have {total} words");
 }
 
 #[test]

@@ -88,20 +88,20 @@ const DECISIVE: [(&str, &str, &[&str]); 7] = [
         "reconfiguration_skips_installation",
         "1000115",
         &[
-            "server-2 timer Change  => configuration.members: added server-1",
-            "server-2 timer Change  => configuration.members: removed server-3",
+            "server-2 timer Change fires  => configuration.members: added server-1",
+            "server-2 timer Change fires  => configuration.members: removed server-3",
         ],
     ),
     (
         "paxos_keeps_one_ballot",
         "4000087",
-        &["acceptor-1 gets Accept(A in ballot 3)", "Promise(5, Some(A in ballot 4)) from acceptor-1"],
+        &["acceptor-1 gets Accept(3, A)", "Promise(5, A in ballot 4) from acceptor-1"],
     ),
     ("paxos_votes_without_promise", "929", &["=> vote: A in ballot 4 -> C in ballot 3"]),
     (
         "diskless_ignores_crashes",
         "1001373",
-        &["crash replica-4", "Written(12, [0, 0, 0, 0, 0]) from replica-4"],
+        &["replica-4 crashes", "Written(12, [0, 0, 0, 0, 0]) from replica-4"],
     ),
     (
         "scuttlebutt_listens_to_all",
@@ -347,11 +347,9 @@ fn the_page_of_a_failure_has_the_rows_of_its_report_with_each_named_node_and_eac
         let case: Case = run["case"].as_str().expect("a case").parse().expect("a case");
         let node = |node: netsplit::node::NodeId| &names[node.index()];
         for spell in &case.faults {
-            let text = spell.fault.to_string();
-            let kind = text.split(' ').next().expect("a word");
+            let sentence = run["caseSentences"][spell.fault.to_string()].as_str().expect("a sentence");
             let is_it = |row: &String| {
-                (row.starts_with(kind) || row.ends_with("is down from the start"))
-                    && spell.fault.nodes().into_iter().all(|it| row.contains(node(it)))
+                row.starts_with(sentence) || *row == sentence.replace("crashes", "is down from the start")
             };
             assert!(rows.iter().any(is_it), "{name}: no row for {spell}\n{report}");
         }

@@ -66,7 +66,7 @@ pub trait Model: Clone + Send + Sync + 'static {
         Vec::new()
     }
 
-    /// Returns the text on the arrow of a message, such as `Put(x = 1)`. By default, a diagram shows as many of its fields as fit.
+    /// Returns the text of a message in reports, diagrams and the trace viewer, such as `Put(x = 1)`. By default, it is the `Debug` output.
     #[allow(unused_variables)]
     fn label(message: &Self::Message) -> Option<String> {
         None

@@ -169,6 +169,7 @@ impl Runner {
         let duration = scenario.content.duration;
         let (cues, file) =
             (Vec::from_iter(file_faults.iter().filter_map(|it| it.cue.clone())), scenario.clone());
+        let label = model.label();
         let simulation = move |seed| {
             let mut sim = make(seed).expect("the parameters are in range for every seed");
             if !replaying.is_empty() {
@@ -179,6 +180,7 @@ impl Runner {
             }
             cues.iter().for_each(|cue| sim.declare_cue(cue));
             file.configure_links(&mut sim);
+            sim.label_messages(label);
             sim
         };
         let mut experiment = Experiment { scenario: Box::new(simulation), faults, properties, promises, end };
@@ -311,8 +313,7 @@ impl Runner {
             let digest = observe.story.then(|| sim.observe_digest());
             unused = self.unused.clone().map(|unused| sim.observe(unused));
             more(sim);
-            let recording = observe.recording.map(|recording| recording().with_label(self.model.label()));
-            let recording = recording.map(|recording| sim.observe(recording));
+            let recording = observe.recording.map(|recording| sim.observe(recording()));
             observers = Some((listener, metrics, impact, digest, recording));
         };
         let (run, mut tally) = Tally::of_trial_reporting(&self.experiment, trial, reporting, &mut attach)

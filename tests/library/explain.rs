@@ -182,7 +182,10 @@ fn of_many_faults_the_one_that_matters_is_the_cause_and_the_difference_begins_wi
     );
     let difference = difference.expect("there is a run without the crash");
     let row = &difference.rows[0];
-    assert!(row.one.as_ref().is_some_and(|event| event.text == "crash forgetful"), "{difference}");
+    assert!(
+        row.one.as_ref().is_some_and(|event| event.text == "forgetful is down from the start"),
+        "{difference}"
+    );
 }
 
 #[test]

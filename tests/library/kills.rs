@@ -78,7 +78,7 @@ fn a_killed_process_loses_no_write_and_its_operating_system_answers() {
 }
 
 #[test]
-#[should_panic(expected = "kill server")]
+#[should_panic(expected = "server is killed")]
 fn a_nemesis_kills_processes() {
     let server = |seed| {
         let mut sim: Simulation<Message> = Simulation::new(seed);

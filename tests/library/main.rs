@@ -45,6 +45,7 @@ mod statuses;
 #[cfg(feature = "proptest")]
 mod strategies;
 mod timing;
+mod trace;
 mod transactions;
 mod unrepeated;
 mod vacuous;

@@ -49,7 +49,7 @@ fn a_crash_between_two_writes_shrinks_to_one_fault_and_one_operation() {
 fn a_restart_shows_the_one_key_that_is_lost() {
     let Violation { how, scene, .. } = violation(&sweep(Bug::TwoWrites, 2, 32, usual_faults()));
     let order = how.split(' ').nth(1).expect("an order");
-    assert_has_row(&scene.story, &[&format!("restart billing  => lost {order} from keys")]);
+    assert_has_row(&scene.story, &[&format!("billing restarts  => lost {order} from keys")]);
 }
 
 #[test]

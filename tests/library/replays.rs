@@ -240,7 +240,7 @@ fn a_replay_says_where_changed_code_first_differs() {
     let (_, output) = run(&format!("CHANGE=timeout {variables}"), "changed_subject");
     let (_, difference) = output.split_once(" is the first that is not as reported:\n").expect(&output);
     let lines = Vec::from_iter(difference.lines().map(str::trim).take(2));
-    assert_eq!(lines, ["was  0.05s  caller timer ()", "now  0.07s  caller timer ()"], "{output}");
+    assert_eq!(lines, ["was  0.05s  caller timer fires", "now  0.07s  caller timer fires"], "{output}");
 
     // The fix changes only a state.
     let (passed, output) = run(&format!("CHANGE=fix {variables}"), "changed_subject");

@@ -169,7 +169,7 @@ fn a_handler_that_draws_from_the_system_is_named_before_a_failure_is_reported_or
     assert_eq!(check().report().violation, None, "nothing fails, and nothing is compared");
     for report in [throws(check().twice()), throws(check().always("no luck", is_lucky))] {
         assert!(report.contains("two runs of seed 0 differ"), "{report}");
-        assert!(report.contains("dice-0 differs first, after handling `timer ()` at 0.1s"), "{report}");
+        assert!(report.contains("dice-0 differs first, after `dice-0 timer fires` at 0.1s"), "{report}");
         assert!(report.contains("one run    drawn: ["), "{report}");
     }
 }

@@ -15,8 +15,8 @@ impl Observer for Statuses {
     }
 
     fn observe(&mut self, record: Record<'_>) {
-        if let What::State { status: Some(status), .. } = record.what {
-            self.0.push(status.text.clone());
+        if let What::State { status, .. } = record.what {
+            self.0.push(status.map(|status| status.text.clone()).unwrap_or_default());
         }
     }
 }

@@ -71,7 +71,7 @@ async function reopen(page, text) {
 export const ofActions = (exported) => ({
   async "cuts and a heal combine, stay in the address and can be undone"(page) {
     await act(page, "proposer-0", "Cut one link", "acceptor-0");
-    await shows(page, "#changes", "the link between proposer-0 and acceptor-0 is cut");
+    await shows(page, "#changes", "a partition blocks messages between proposer-0 and acceptor-0");
     await shows(page, "#outcome", "chosen in ballot 1");
     await act(page, "proposer-0", "Cut one link", "acceptor-1");
     await shows(page, "#outcome", "no value was chosen");
@@ -121,7 +121,7 @@ export const ofActions = (exported) => ({
     assert.ok(await phone.getByText("Split the network").isDisabled(), "the other side is empty");
 
     for (const text of ["acceptor-1", "acceptor-2", "Split the network"]) await tap(text);
-    await shows(phone, "#changes", "acceptor-0 and proposer-0 are cut off");
+    await shows(phone, "#changes", "between acceptor-0, proposer-0 and ");
     await shows(phone, "#outcome", "no value was chosen");
     await phone.close();
   },

@@ -91,7 +91,7 @@ function shiviz() {
       assert.ok(other === host || time <= last[other], `${host} knows the future of ${other}`);
     last[host] = times[host];
     events++;
-    if (/ from .+?: /.test(event)) received++;
+    if (/^\S+ \S+ gets .* from \S+$/.test(event)) received++;
   }
   assert.equal(events * 2, lines.filter(Boolean).length, "the pattern skips lines");
   return received;

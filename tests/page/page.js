@@ -168,7 +168,7 @@ const OF_A_CHANGE = {
       await openMessage(page);
     }
     await pressButton(page, "Drop it");
-    await page.locator("#changes").getByText("is lost").waitFor();
+    await page.locator("#changes").getByText("is dropped").waitFor();
     await page.locator("#changes").getByText("Copy as test").waitFor();
     await page.keyboard.press("b");
     await page.locator("#other canvas").waitFor();

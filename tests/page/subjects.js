@@ -174,7 +174,7 @@ export const OF_THE_SUBJECTS = {
       await tabTo(page, name);
       await page.keyboard.press("Enter");
     }
-    await shows(page, "#steps", "Put(x = 1) from replica-0 is lost");
+    await shows(page, "#steps", "the network drops Put(x = 1) from replica-0");
     await click(page, "Undo");
     await page.keyboard.press("End");
     await page.locator(".target", { hasText: "Put(x = 1)" }).click();

@@ -213,8 +213,8 @@ const tests = {
     const texts = dataOf("why").points.map(({ text }) => text);
     const reasons = (ending) => new Set(texts.filter((text) => ending.test(text)).map((text) => text.split("Why: ")[1]));
     const failures = reasons(/^client-0 .* no answer/);
-    assert.ok(failures.has("replica-0 reached 1 of the 2 replicas that it needs."), [...failures].join());
-    for (const reason of failures) assert.match(reason, /^replica-0 reached 1 of|^replica-[12] never got the request/);
+    assert.ok([...failures].some((it) => it.startsWith("replica-0 reached 1 of the 2 replicas that it needs; ")), [...failures].join());
+    for (const reason of failures) assert.match(reason, /the partition drops .* \(at \S+, a partition blocks /);
     assert.ok(reasons(/missed a write/).has("replica-0 answered a read from 1 of 3 replicas."));
   },
 
@@ -222,7 +222,7 @@ const tests = {
     const crash = "--fault 'crash @leader at 3s for 3s' --set availability_window=250ms";
     shell(`${netsplit} sweep raft --seeds 6 --search-states 0 ${crash} --plot availability --out role`);
     const failures = dataOf("role").points.filter(({ text }) => text.includes("no answer"));
-    assert.ok(failures.some(({ text }) => text.includes("crashed after it got the request")));
+    assert.ok(failures.some(({ text }) => /goes down before it answers \(at 3s, replica-\d crashes\)/.test(text)));
     for (const { text } of failures) assert.doesNotMatch(text, /Why: .* leads/);
   },
 

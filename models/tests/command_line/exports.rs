@@ -56,11 +56,10 @@ fn slices(recording: &Recording) -> Vec<Value> {
 fn each_kind_of_fault_is_exported_until_its_repair() {
     for fault in each_kind() {
         let (recording, repairs) = (recording(std::slice::from_ref(&fault)), fault.repair().iter().len());
-        let kind = fault.kind().expect("it is no repair").to_string();
 
         let [slice] = &slices(&recording)[..] else { panic!("{fault}: expected one slice") };
         let name = slice["name"].as_str().expect("a name");
-        assert!(name.starts_with(&kind) && name.contains("db") && slice["pid"] == 2, "{slice}");
+        assert!(name.contains("db") && slice["pid"] == 2, "{slice}");
         assert!(slice["ts"] == 1e6 && slice["dur"] == 2_000_000 * repairs, "{slice}");
 
         for format in [Format::Mermaid, Format::ShiViz] {
@@ -70,6 +69,7 @@ fn each_kind_of_fault_is_exported_until_its_repair() {
 
         let run: Value = serde_json::from_str(&Run { recording, ..Run::default() }.to_json()).expect("JSON");
         assert_eq!(run["recording"]["faults"][0]["end"], repairs, "{fault}");
+        assert_eq!(run["recording"]["faults"][0]["sentence"], name);
     }
 }
 

@@ -77,7 +77,7 @@ fn messages(lines: &str) -> Vec<Message> {
         let end = same.find(|event| event["copy"] == is_copy);
         Message {
             ends: text(&start["message"]).split(['>', '#']).take(2).map(name).collect(),
-            label: if is_copy { format!("copy of {kind}") } else { kind },
+            label: if is_copy { format!("a duplicate of {kind}") } else { kind },
             sent: time(start),
             ended: end.map_or(f64::INFINITY, time),
             is_lost: end.is_some_and(|end| end["event"] == "dropped"),
@@ -173,12 +173,12 @@ fn each_message_has_its_arrow_and_a_label_that_overlaps_no_text() {
     for (run, interval, shown, absent) in [
         ("paxos_ballot", "0s..50ms", "promised", "earlier"),
         ("paxos_ballot", "20ms..20ms", "in flight", "Prepare"),
-        ("paxos_ballot --set network.duplication_probability=0.3", "15ms..35ms", "copy of", "lost"),
-        ("paxos_ballot --loss 0.3", "0s..50ms", "lost", "copy of"),
+        ("paxos_ballot --set network.duplication_probability=0.3", "15ms..35ms", "a duplicate of", "lost"),
+        ("paxos_ballot --loss 0.3", "0s..50ms", "lost", "a duplicate of"),
         ("paxos_late", "25ms..65ms", "proposer-0 pauses", "n3"),
         ("two_phase_commit_crash", "200ms..390ms", "coordinator crashes", "restart"),
         ("two_phase_commit_crash", "410ms..550ms", "timer: InquiryDue", "coordinator crashes"),
-        ("store_stale_read", "100ms..250ms", "separates replica-0", "x = 1)"),
+        ("store_stale_read", "100ms..250ms", "a partition blocks", "x = 1)"),
         ("two_phase_commit_transaction", "0s..100ms", "is in doubt", "invoke"),
         ("two_phase_commit_transaction --no-states", "0s..100ms", "Decided(T1, Commit)", "in doubt"),
         ("queue_pause", "0s..550ms", "consumer-0 resumes", "n2"),

@@ -13,4 +13,5 @@ mod late_findings;
 mod opening;
 mod parts;
 mod published_state_counts;
+mod reasons;
 mod words;

@@ -94,12 +94,12 @@ impl Change {
         let trial = if self.case.is_some() { Trial::case(case) } else { Trial::of(case.seed) };
         let tasks = changed_tasks(runner, &finished, &self.settings, &trial)?;
         add_task_controls(&runner.scenario, &mut finished.recording);
-        let mut recording = std::mem::take(&mut finished.recording);
-        finished.violated().inspect(|check| runner.explain(&trial, &check.name, false, &mut recording));
+        let mut run = Run { test: test.unwrap_or_default(), tasks, ..run("", case, &finished) };
+        finished.violated().inspect(|check| runner.explain(&trial, &check.name, false, &mut run.recording));
         if self.sketch {
-            recording.add_sketch();
+            run.recording.add_sketch();
         }
-        Ok(Run { test: test.unwrap_or_default(), tasks, recording, ..run("", case, &finished) })
+        Ok(run)
     }
 }
 

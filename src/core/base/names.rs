@@ -88,6 +88,8 @@ struct Scope {
     of_notes: Names,
     /// The indices of the nodes that were printed, if they are wanted.
     printed: Option<BTreeSet<usize>>,
+    /// The same for operations, each with the index of its client.
+    operations: Option<Vec<(usize, u64)>>,
 }
 
 thread_local! {
@@ -144,6 +146,14 @@ impl Names {
         scope.enter(|| (format(), SCOPE.take().printed.unwrap_or_default()))
     }
 
+    /// Like [`scope`](Self::scope), and returns the operations whose ids were printed.
+    pub(crate) fn operations(&self, format: impl FnOnce()) -> Vec<(usize, u64)> {
+        Scope { names: self.clone(), operations: Some(Vec::new()), ..Scope::default() }.enter(|| {
+            format();
+            SCOPE.with_borrow_mut(|scope| scope.operations.take().unwrap_or_default())
+        })
+    }
+
     /// Calls `run`, in which only the notes of processes have names. Notes are part of the digest, so the run must not need one.
     pub(crate) fn in_notes<T>(&self, run: impl FnOnce() -> T) -> T {
         Scope { of_notes: self.clone(), ..Scope::default() }.enter(run)
@@ -177,6 +187,11 @@ pub(crate) fn mention<T>(index: usize, print: impl FnOnce(&str) -> T) -> Option<
         Some(print(name))
     });
     mentioned.ok().flatten()
+}
+
+/// Notes that the id of an operation is printed.
+pub(crate) fn mention_operation(client: usize, number: u64) {
+    _ = SCOPE.try_with(|scope| scope.borrow_mut().operations.as_mut().map(|all| all.push((client, number))));
 }
 
 /// Returns the text of a note.

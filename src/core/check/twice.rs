@@ -6,9 +6,8 @@ use crate::base::caught::caught;
 use crate::base::node::{Names, NodeId};
 use crate::base::time::Time;
 use crate::judging::judge::{Checked, Judge};
-use crate::observe::named::Named;
-use crate::observe::record::{Observer, Record, What};
 use crate::observe::state;
+use crate::observe::trace::{Kind, Trace};
 use crate::simulation::Engine;
 use crate::simulation::programs::Programs;
 use std::fmt;
@@ -24,55 +23,44 @@ pub struct Difference {
     pub runs: [String; 2],
 }
 
-/// Something that happened at a node.
-#[derive(Clone, Debug, PartialEq, Eq)]
-struct Entry {
+/// An event, an effect or a state of a node.
+#[derive(PartialEq)]
+struct Entry<'t> {
     time: Time,
     node: NodeId,
-    kind: Kind,
-    text: String,
+    content: Content<'t>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Kind {
-    /// A handler begins.
-    Handles,
-    /// A handler has this effect.
-    Does,
-    /// The state after an event.
-    State,
+#[derive(PartialEq)]
+enum Content<'t> {
+    Event(String),
+    Effect(String),
+    State(&'t str),
 }
 
-/// An observer that writes down what nodes handle and do.
-#[derive(Default)]
-struct Transcript(Vec<Entry>);
+/// Returns the initial states, and then each event with its effects and its state.
+fn entries(trace: &Trace) -> Vec<Entry<'_>> {
+    let state =
+        |time, node, row| Some(Entry { time, node, content: Content::State(trace.state_before(node, row)?) });
+    let mut entries =
+        Vec::from_iter((0..trace.nodes.len()).filter_map(|node| state(Time::ZERO, NodeId::new(node), 0)));
 
-impl Observer for Transcript {
-    fn observe(&mut self, record: Record<'_>) {
-        let (node, kind, text) = match record.what {
-            What::Started { node } => (node, Kind::Handles, "start".to_string()),
-            What::Fired { node, timer } => (node, Kind::Handles, format!("timer {timer:?}")),
-            What::Synced { node } => (node, Kind::Handles, "writes are durable".to_string()),
-            What::Delivered { address, message, .. } => {
-                (address.to, Kind::Handles, format!("{message:?} from {}", address.from))
+    for (index, row) in trace.rows.iter().enumerate() {
+        let sentence = || trace.sentence(index, usize::MAX);
+        let content = match row.kind {
+            Kind::Started | Kind::Delivered | Kind::Fired | Kind::Synced | Kind::Fault => {
+                Some(Content::Event(sentence()))
             }
-            What::Fault { fault, .. } => {
-                let Some(&node) = fault.nodes().first() else { return };
-                (node, Kind::Handles, fault.to_string())
-            }
-            What::Sent { address, message } => {
-                (address.from, Kind::Does, format!("{message:?} is sent to {}", address.to))
-            }
-            What::Syncing { node, writes } => (node, Kind::Does, format!("{writes} writes are synced")),
-            What::Noted { node, text } => (node, Kind::Does, format!("note \"{text}\"")),
-            What::Invoked { client, value, .. } => (client, Kind::Does, format!("{value:?} is invoked")),
-            What::Responded { client, outcome, value, .. } => {
-                (client, Kind::Does, format!("the outcome is {outcome:?}, {value:?}"))
-            }
-            _ => return,
+            Kind::Syncing => Some(Content::Effect(format!("{} of {} writes", sentence(), row.number))),
+            Kind::Sent | Kind::Noted | Kind::Invoked | Kind::Responded => Some(Content::Effect(sentence())),
+            _ => None,
         };
-        self.0.push(Entry { time: record.time, node, kind, text });
+        entries.extend(content.map(|content| Entry { time: row.time, node: row.node, content }));
+        if trace.rows.get(index + 1).is_none_or(|next| next.event != row.event) {
+            entries.extend(state(row.time, trace.rows[row.event].node, index + 1));
+        }
     }
+    entries
 }
 
 impl Difference {
@@ -98,62 +86,55 @@ impl Difference {
         in_detail: bool,
         changes: [&dyn Fn(&mut Engine); 2],
     ) -> Result<Option<Difference>, Checked> {
-        let (one, sim) = transcript(experiment, trial, in_detail, changes[0])?;
-        let (other, _) = transcript(experiment, trial, in_detail, changes[1])?;
+        let first = trace(experiment, trial, in_detail, changes[0])?;
+        let second = trace(experiment, trial, in_detail, changes[1])?;
+        let [one, other] = [&first, &second].map(entries);
         let differs = |place: &usize| one.get(*place) != other.get(*place);
         let Some(place) = (0..one.len().max(other.len())).find(differs) else { return Ok(None) };
         let found = [one.get(place), other.get(place)];
         let node = found.into_iter().flatten().next().expect("one run goes on").node;
-        let before =
-            one[..place].iter().rev().find(|entry| entry.kind == Kind::Handles && entry.node == node);
-        let runs = match found {
-            [Some(one), Some(other)]
-                if [one.kind, other.kind] == [Kind::State; 2] && one.node == other.node =>
-            {
-                state::differences(&one.text, &other.text)
+        let handler = one[..place].iter().rev().find_map(|entry| match &entry.content {
+            Content::Event(text) if entry.node == node => Some((text.clone(), entry.time)),
+            _ => None,
+        });
+
+        let runs = match found.map(|entry| entry.map(|entry| (&entry.content, entry.time))) {
+            [Some((Content::State(one), _)), Some((Content::State(other), _))] => {
+                state::differences(one, other)
             }
             found => found.map(|entry| match entry {
-                Some(Entry { time, text, .. }) => format!("{text}, at {time}"),
-                None => "nothing more".to_string(),
+                Some((Content::Event(text) | Content::Effect(text), time)) => format!("{text}, at {time}"),
+                _ => "nothing more".to_string(),
             }),
         };
-        let node = sim.world().name(node).to_string();
-        Ok(Some(Difference { node, handler: before.map(|entry| (entry.text.clone(), entry.time)), runs }))
+        let node = first.nodes.get(node.index()).map_or(node.to_string(), |node| node.name.clone());
+        Ok(Some(Difference { node, handler, runs }))
     }
 }
 
-fn transcript(
+fn trace(
     experiment: &Experiment<'_>,
     trial: &Trial<'_>,
     in_detail: bool,
     change: &dyn Fn(&mut Engine),
-) -> Result<(Vec<Entry>, Engine), Checked> {
+) -> Result<Trace, Checked> {
     let Started { mut sim, healed, .. } = Started::new(experiment, trial, &mut Engine::detach_all)?;
     change(&mut sim);
     sim.is_compared = in_detail;
     // The first comparison is the verdict, which names must not affect.
     let names = if in_detail { Names::of(sim.world()) } else { Names::default() };
-    let state = |sim: &Engine, node: NodeId| {
-        let text = names.scope(|| sim.world().state(node))?;
-        Some(Entry { time: sim.now(), node, kind: Kind::State, text })
-    };
-    let mut log: Vec<Entry> = sim.world().ids().filter_map(|node| state(&sim, node)).collect();
-    let transcript = sim.observe(Named { names: names.clone(), observer: Transcript::default() });
-    let mut known = 0;
-    let mut watch = |sim: &Engine, judge: &mut Judge<'_>| {
-        let new = &sim.observer(transcript).observer.0[known..];
-        known += new.len();
-        log.extend_from_slice(new);
-        let handled = new.iter().filter(|entry| entry.kind == Kind::Handles);
-        log.extend(handled.filter_map(|entry| state(sim, entry.node)));
-        judge.ask(sim.world(), sim.now())
-    };
+    // Labels leave out fields.
+    sim.label = None;
+    let trace = sim.observe(Trace::whole(names));
+    sim.record_states();
+
+    let mut watch = |sim: &Engine, judge: &mut Judge<'_>| judge.ask(sim.world(), sim.now());
     let mut judge = Judge::new(&experiment.properties, healed);
     // A panic ends the run, and is compared like everything else.
     let _ = caught(|| {
         Runner::new(experiment, trial, &mut sim, &mut judge, &mut watch, Purpose::Verdicts).run(healed)
     });
-    Ok((log, sim))
+    Ok(std::mem::take(sim.observer_mut(trace)))
 }
 
 /// Describes the first difference, if it is known, and the usual sources, in indented lines.
@@ -168,7 +149,7 @@ pub(super) fn describe(difference: Option<&Difference>, programs: &Programs) -> 
 /// Describes a difference in indented lines.
 pub(super) fn locate(Difference { node, handler, runs: [one, other] }: &Difference) -> String {
     let when = match handler {
-        Some((event, time)) => format!("first, after handling `{event}` at {time}"),
+        Some((event, time)) => format!("first, after `{event}` at {time}"),
         None => "from the start".to_string(),
     };
     format!("  {node} differs {when}:\n    one run    {one}\n    the other  {other}")

@@ -252,7 +252,7 @@ fn breach(verdict: Verdict, now: Time) -> Decision {
             let seen = |bar: &Bar| Some((NodeId::new(bar.client.node as usize), time(bar)?));
             let (wrong, others): (Vec<&Bar>, Vec<&Bar>) = witness.bars.iter().partition(|bar| bar.impossible);
             moments = others.into_iter().chain(wrong).filter_map(seen).collect();
-            let drawing = witness.draw().unwrap_or_default().trim_end().to_string();
+            let drawing = witness.draw().unwrap_or_else(|| witness.list()).trim_end().to_string();
             (witness.sentence, at, drawing)
         }
         Verdict::Unknown(progress) => {

@@ -4,8 +4,8 @@ use super::property::{Memory, Property};
 use crate::base::caught::caught;
 use crate::base::node::{Names, NodeId};
 use crate::base::sorted::Set;
+use crate::observe::cause::Topic;
 use crate::observe::state;
-use crate::observe::story::Topic;
 use crate::world::World;
 
 /// The error of a violated property.
@@ -69,18 +69,28 @@ pub(crate) struct Seen<'s> {
 }
 
 /// Returns the name of each node that has fields about the topic, with these fields. A topic does not say why a run
-/// `is_stuck`, so then all short fields follow.
+/// `is_stuck`, so then all short fields follow. The `involved` nodes, whose states break the property, are never left out.
 pub(crate) fn summarize_nodes(
     world: &World,
     nodes: &[Seen<'_>],
     topic: &Topic<'_>,
     is_stuck: bool,
+    involved: &Set<NodeId>,
 ) -> Vec<(String, String)> {
     let all: Vec<&str> = nodes.iter().filter_map(|seen| seen.after).collect();
     let matters = |name: &str, value: &str| name.is_empty() || topic.has_field(name) || topic.is_in(value);
-    let summary = |seen: &Seen<'_>| match seen.after {
-        Some(after) => state::summary(&world.initial_state(seen.node), after, &all, matters, is_stuck),
-        None => "is down".to_string(),
+    let summary = |seen: &Seen<'_>| {
+        let Some(after) = seen.after else { return "is down".to_string() };
+        let fields =
+            |is_generous| state::summary(&world.initial_state(seen.node), after, &all, matters, is_generous);
+        if !involved.contains(&seen.node) {
+            return fields(is_stuck);
+        }
+        [is_stuck, true]
+            .map(fields)
+            .into_iter()
+            .find(|it| !it.is_empty())
+            .unwrap_or(state::UNCHANGED.to_string())
     };
 
     let nodes = nodes.iter().filter(|seen| !world.is_workload(seen.node));

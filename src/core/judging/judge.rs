@@ -84,6 +84,11 @@ impl Checked {
     }
 }
 
+/// Returns the check with this name, if it is violated.
+pub(crate) fn violation_of<'c>(checks: &'c [Checked], name: &str) -> Option<&'c Checked> {
+    checks.iter().find(|check| check.name == name && !check.holds())
+}
+
 /// Returns the violation to report: the earliest one of a property that must always hold, or the earliest one if there is
 /// none.
 pub fn first_violated<'c>(checks: impl IntoIterator<Item = &'c Checked>) -> Option<&'c Checked> {

@@ -18,6 +18,9 @@ const BEFORE: usize = 20;
 /// The most lines for one node.
 const LINES: usize = 4;
 
+const BLANK: [&str; 6] = ["", "0", "false", "None", "[]", "{}"];
+pub(crate) const UNCHANGED: &str = "as at the start";
+
 /// Describes the state of a node after an event: the fields that the event changed, with both values, and then those that
 /// differ from `initial`. `others` has the initial and the current state of other nodes: a field that one of them has changed is
 /// shown for comparison, and long values are cut to where they first differ. Returns lines of a moderate length.
@@ -55,7 +58,7 @@ pub(crate) fn describe(initial: &str, before: &str, after: &str, others: &[[&str
         }
     }
     if lines.is_empty() {
-        lines.push("as at the start".to_string());
+        lines.push(UNCHANGED.to_string());
     }
     lines
 }
@@ -83,9 +86,7 @@ pub(crate) fn summary(
     }
 
     // The fields of a new variant are not in the initial state, but may never have changed.
-    let is_blank = |name: &str, value: &str| {
-        value_of(&initial, name).is_none() && ["0", "false", "None", "[]", "{}"].contains(&value)
-    };
+    let is_blank = |name: &str, value: &str| value_of(&initial, name).is_none() && BLANK.contains(&value);
     state.retain(|(name, value)| (is_generous || matters(name, value)) && !is_blank(name, value));
     state.cold_sort_by_key(|field @ (name, value)| {
         let length = shown(field).len();
@@ -192,6 +193,7 @@ pub(crate) fn lost(before: &str, after: &str) -> String {
         let collections =
             new.map(|new| unwrapped(&old, new)).and_then(|(old, new)| elements(old).zip(elements(new)));
         match collections.filter(|(_, new)| !new.is_empty()).map(|(old, new)| listed(&without(&old, &new))) {
+            None if new.is_some_and(|new| is_gain(&old, new)) => None,
             None => Some(labelled(&name, &cut_beside(&old, new.as_slice()))),
             Some(gone) if gone.is_empty() => None,
             Some(gone) if name.is_empty() => Some(gone),
@@ -199,6 +201,12 @@ pub(crate) fn lost(before: &str, after: &str) -> String {
         }
     });
     cut(&lost.collect::<Vec<_>>().join(", "), 2 * LONGEST)
+}
+
+/// Returns whether a value is no longer blank, or is a number that has grown.
+pub(crate) fn is_gain(old: &str, new: &str) -> bool {
+    let (old, new) = unwrapped(old, new);
+    BLANK.contains(&old) || matches!([old, new].map(str::parse::<i128>), [Ok(old), Ok(new)] if old < new)
 }
 
 /// Removes wrappers such as `Some(..)` and `Log(..)` that both values have.
@@ -222,7 +230,7 @@ fn value_of<'f>(fields: &'f Fields, name: &str) -> Option<&'f str> {
 }
 
 /// Returns `name: value`. A process that is not a struct with named fields has only a value.
-fn labelled(name: &str, value: &str) -> String {
+pub(crate) fn labelled(name: &str, value: &str) -> String {
     if name.is_empty() { value.to_string() } else { format!("{name}: {value}") }
 }
 

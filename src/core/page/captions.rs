@@ -2,16 +2,15 @@
 
 use super::json::Json;
 use super::lesson::Caption;
-use super::recording::{Kind, Recording, Row};
+use super::recording::Recording;
+use crate::observe::trace::Kind;
 
 impl Recording {
-    /// Describes each arrival or loss of a message, each timer and each fault: `broker receives Ping from client-0 at 10ms`.
+    /// Returns each arrival or loss of a message, each timer and each fault in the syntax of `steps.events`:
+    /// `broker receives Ping from client-0 at 10ms`.
     #[doc(hidden)]
     pub fn events(&self) -> impl Iterator<Item = String> {
-        self.rows
-            .iter()
-            .filter(|row| is_event(row))
-            .map(|row| format!("{} at {}", self.sentence(row), row.time))
+        self.listed().map(|row| format!("{} at {}", self.as_listed(row), self.trace.rows[row].time))
     }
 
     /// Gives the first events their captions.
@@ -20,24 +19,24 @@ impl Recording {
         self.captions = captions;
     }
 
-    fn sentence(&self, row: &Row) -> String {
-        let name = |row: &Row| &self.nodes[row.node.index()].name;
-        let text = |row: &Row| {
-            self.with_ids.get(&row.text).map_or(&*self.texts.all[row.text as usize], String::as_str)
-        };
-        let sent = row.of.map_or(row, |of| &self.rows[of]);
-        match row.kind {
-            Kind::Delivered => format!("{} receives {} from {}", name(row), text(sent), name(sent)),
-            Kind::Dropped => format!("{} misses {} from {}", name(row), text(sent), name(sent)),
-            Kind::Fired => format!("{} has the timer {}", name(row), text(row)),
-            _ => text(row).to_string(),
-        }
+    fn listed(&self) -> impl Iterator<Item = usize> {
+        let events = self.trace.events.iter().copied();
+        events.filter(|row| !matches!(self.trace.rows[*row].kind, Kind::Started | Kind::Synced))
+    }
+
+    fn as_listed(&self, row: usize) -> String {
+        let text = self.with_ids.get(&row).map_or(self.trace.text(row), String::as_str);
+        self.trace.naming().scope(|| match (self.trace.rows[row].kind, &self.trace.nodes_of(row)[..]) {
+            (Kind::Delivered, [from, to]) => format!("{to} receives {text} from {from}"),
+            (Kind::Dropped, [from, to]) => format!("{to} misses {text} from {from}"),
+            (Kind::Fired, [node]) => format!("{node} has the timer {text}"),
+            _ => text.to_string(),
+        })
     }
 
     pub(super) fn write_captions(&self, json: &mut Json) {
         json.list(&self.captions, |json, caption| {
-            let mut events = self.rows.iter().enumerate().filter(|(_, row)| is_event(row));
-            let rows = events.nth(caption.events).map_or(self.rows.len(), |(next, _)| next);
+            let rows = self.listed().nth(caption.events).unwrap_or(self.trace.rows.len());
             json.object(&[
                 ("rows", &|json| json.plain(rows)),
                 ("text", &|json| json.text(&caption.text)),
@@ -54,8 +53,4 @@ impl Recording {
             ]);
         });
     }
-}
-
-fn is_event(row: &Row) -> bool {
-    matches!(row.kind, Kind::Delivered | Kind::Dropped | Kind::Fired | Kind::Fault)
 }

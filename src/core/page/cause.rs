@@ -1,7 +1,7 @@
 //! The JSON of the cause with which the page of a failure opens.
 
 use super::json::Json;
-use super::recording::{Kind, Recording};
+use super::recording::Recording;
 use crate::observe::cause::Cause;
 use crate::observe::diagram::{Row, Shape};
 
@@ -10,7 +10,7 @@ impl Recording {
         let Some(Cause { check, ids, diagram, waiting, moment, fields, case, .. }) = &self.cause else {
             return json.plain("null");
         };
-        let events = self.rows_of_events();
+        let events = &self.trace.events;
         let pairs = |json: &mut Json, pairs: &[(String, String)]| {
             json.list(pairs, |json, (name, text)| json.list([&**name, text], Json::text));
         };
@@ -19,9 +19,10 @@ impl Recording {
             ("ids", &|json| pairs(json, ids)),
             ("lanes", &|json| json.list(&diagram.lanes, |json, name| json.text(name))),
             ("hasNumbers", &|json| json.plain(diagram.has_numbers)),
+            ("numbered", &|json| json.list(if diagram.has_numbers { &events[..] } else { &[] }, Json::plain)),
             ("rows", &|json| {
                 let rows = diagram.rows.iter().zip(diagram.clocks());
-                json.list(rows, |json, (row, clock)| write_row(json, row, &clock, &events));
+                json.list(rows, |json, (row, clock)| write_row(json, row, &clock, events));
             }),
             ("footnote", &|json| json.text(diagram.footnote.as_deref().unwrap_or_default())),
             ("waiting", &|json| json.text(waiting.as_deref().unwrap_or_default())),
@@ -29,15 +30,6 @@ impl Recording {
             ("fields", &|json| pairs(json, fields)),
             ("case", &|json| json.list(case, |json, line| json.text(line))),
         ]);
-    }
-
-    /// Returns the row of each [event](crate::observe::record::What::is_event).
-    fn rows_of_events(&self) -> Vec<usize> {
-        let is_event = |row: &usize| {
-            use Kind::{Delivered, Dropped, Fault, Fired, Started, Synced};
-            matches!(self.rows[*row].kind, Started | Delivered | Dropped | Fired | Synced | Fault)
-        };
-        (0..self.rows.len()).filter(is_event).collect()
     }
 }
 

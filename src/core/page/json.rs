@@ -21,11 +21,11 @@ impl Json {
     }
 
     /// Writes an object whose fields are strings.
-    pub(crate) fn texts(&mut self, fields: &[(&str, String)]) {
+    pub(crate) fn texts(&mut self, fields: impl IntoIterator<Item = (impl Display, impl AsRef<str>)>) {
         self.sequence('{', '}', fields, |json, (name, value)| {
-            json.text(name);
+            json.text(&name.to_string());
             json.0.push(':');
-            json.text(value);
+            json.text(value.as_ref());
         });
     }
 

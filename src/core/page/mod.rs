@@ -19,30 +19,34 @@
 //! # The JSON of a run
 //!
 //! ```text
-//! { name, seed, case, digest, command, test, hidesIds,
+//! { name, seed, case, caseSentences, digest, command, test, hidesIds,
 //!   outcome: [line, ..], outcomeAt,
 //!   point:   { text, window: [from, to], nodes, messages, slow, gauge } or null,
 //!   captions: [{ rows, text, states: [{ node, text }], question, choices }],
 //!   sketch:  { narration: [{ rows, text }], footnote, sheets: [{ box, lanes, depths, arrows, shapes }] } or null,
 //!   stop:    { xLabel, yLabel, unit, value, x, readings: [{ label, y, theory }] } or null,
 //!   account: [{ at, kind, node, text, details }],
-//!   cause:   { check, ids, lanes, hasNumbers, rows: [{ kind, clock, ends, text, changes, rows }], footnote, waiting, moment, fields, case } or null,
+//!   cause:   { check, ids, lanes, hasNumbers, numbered, rows: [{ kind, clock, ends, text, changes, rows }], footnote, waiting, moment, fields, case } or null,
 //!   moments: [{ at, question, answer }],
 //!   prices:  [{ name, how, moments: [[node, at], ..] }],
 //!   tasks:   [{ text, controls, faultable, hints, solution, most, reached, now }],
 //!   checks:  [{ name, when, holds, judged, reached, at, how, hasReason, drawing, moments: [[node, at], ..] }],
 //!   figures: [{ name, svg }],
 //!   recording: {
-//!     end, full, nodes: [{ name, client, capacity }], kinds: [..], texts: [..], minor: [..],
-//!     faults: [{ row, end, kind, sides, oneWay, amount }], gaugeLabels: [[name, label], ..],
+//!     end, full, nodes: [{ name, client, capacity }], kinds: [..], texts: [..], minor: [..], labelled,
+//!     templates: [..], losses: [..], copy, steps: [..],
+//!     faults: [{ row, end, kind, sentence, sides, oneWay, amount }], gaugeLabels: [[name, label], ..],
 //!     measures: { invoked, availability, isEstimated, isOfTime, refused, outage, latency, median, max, window, windows: [..] },
-//!     time: [..], kind: [..], node: [..], of: [..], text: [..], number: [..] } }
+//!     time: [..], kind: [..], node: [..], of: [..], text: [..], number: [..], lasts: [..] } }
 //! ```
 //!
-//! Times are nanoseconds. The last six lists are the columns of a table with one row for each record, in order. `time` is
+//! Times are nanoseconds. The last seven lists are the columns of a table with one row for each record, in order. `time` is
 //! the time since the row before, `kind` an index into `kinds`, `node` into `nodes`, and `text` into `texts`, where text 0 is
 //! empty. `of` is -1 if there is nothing to refer to. `full` is when the recording reached its bounds, or null: later rows are
 //! missing. `minor` has the texts of [minor](crate::record::is_minor) messages and timers.
+//! `lasts` is the number of rows to the one that ends a row's message, timer, sync, operation or status, or 0. `steps` has the number
+//! of rows of each step: an event and its effects. `templates` has the sentences of each kind, `labelled` the kinds of messages whose
+//! texts begin with another word, and `numbered` the rows of the events #1, #2 and so on.
 //! `faults` describes each row of the kind `fault`; `end` is the row of its repair, or -1.
 //! A check that is not `judged` holds, and `how` says why there is no verdict. A caption is shown after its number of `rows`.
 //! `sketch` is the space-time diagram of a short run, and `stop` the place of the run on a slider.
@@ -62,20 +66,17 @@
 //! | `noted` | | the note | |
 //! | `invoked` | | the operation | its number |
 //! | `responded` | the row that invoked it | the response | 0 ok, 1 failed, 2 unknown |
-//! | `waits` (an event for a paused node) | | | |
+//! | `waits` (an event for a paused node) | the row that began its message | | |
 //! | `gauge` | | its name | its value |
 //! | `field` (a field of the node's state has changed) | its name, a text | its value | |
 //! | `status` (of the node has changed) | | the status | its key |
-//!
-//! A step begins with `started`, `delivered`, `fired`, `synced`, `fault`, `waits`, or a `dropped` that does not follow its
-//! own `sent`. The rows up to the next one are its effects.
+//! | `tasks` (of an async node) | | where they wait | |
 
 mod account;
 mod captions;
 mod cause;
 mod excerpt;
 mod export;
-mod faults;
 pub(crate) mod json;
 mod lesson;
 mod measures;
@@ -83,8 +84,11 @@ mod recording;
 mod slider;
 #[cfg(feature = "plot")]
 mod sweep;
+mod trace;
 
 use crate::judging::judge::{CUT, Checked, without_reason};
+#[doc(hidden)]
+pub use crate::observe::trace::{Label, Symptom};
 #[doc(hidden)]
 pub use account::{Entry, EntryKind};
 #[doc(hidden)]
@@ -95,8 +99,6 @@ pub(crate) use export::sequence;
 use json::Json;
 #[doc(hidden)]
 pub use lesson::{Caption, Moment, Point, Price, Task, TaskControls};
-#[doc(hidden)]
-pub use recording::Label;
 pub use recording::Recording;
 #[doc(hidden)]
 pub use slider::{Reading, Stop};
@@ -198,6 +200,7 @@ impl Run {
             ("name", &|json| json.text(&self.name)),
             ("seed", &|json| json.text(&self.seed.to_string())),
             ("case", &|json| json.text(&self.case)),
+            ("caseSentences", &|json| json.texts(&self.recording.case)),
             ("digest", &|json| json.text(&self.digest)),
             ("command", &|json| json.text(&self.command)),
             ("test", &|json| json.text(&self.test)),
@@ -267,7 +270,10 @@ fn write_parameter(json: &mut Json, parameter: &Parameter) {
 }
 
 fn write_engine(json: &mut Json, engine: &Engine) {
-    json.object(&[("url", &|json| json.text(&engine.url)), ("fields", &|json| json.texts(&engine.fields))]);
+    json.object(&[
+        ("url", &|json| json.text(&engine.url)),
+        ("fields", &|json| json.texts(engine.fields.clone())),
+    ]);
 }
 
 /// The modules of the page's script. Each imports only those before it.

@@ -4,7 +4,7 @@ use super::measure::Measure;
 use crate::base::time::Duration;
 use crate::observe::metrics::{Deadlines, Fraction};
 
-/// The meaning of availability in some settings. Axes, captions, tables and pages all take their words from it.
+/// The meaning of availability in some settings. Axes, captions and tables take their words from it.
 #[derive(Clone, Copy, Debug, Default)]
 #[non_exhaustive]
 pub struct Basis {

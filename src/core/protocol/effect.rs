@@ -20,6 +20,14 @@ use std::time::Duration;
 #[derive(Clone, Debug, Hash)]
 pub(crate) struct QueueCapacity(pub u64);
 
+/// The fact behind [`Context::report_progress`](super::process::Context::report_progress).
+#[derive(Clone, Debug, Hash)]
+pub(crate) struct Progress(pub RequestId, pub String);
+
+/// The fact of where the tasks of an async node wait.
+#[derive(Clone, Debug, Hash)]
+pub(crate) struct WaitingTasks(pub String);
+
 /// The outcome of a client's operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "data", derive(serde::Serialize))]
@@ -202,6 +210,11 @@ pub(crate) trait Environment {
     }
     /// Returns whether notes, gauges and marks are recorded.
     fn observed(&self) -> bool;
+    /// Returns whether an observer wants states, as a trace does.
+    fn traced(&self) -> bool {
+        false
+    }
+
     /// Returns whether the run is compared with another one, step by step.
     fn compared(&self) -> bool {
         false

@@ -400,6 +400,14 @@ impl<P: Process> Context<'_, P> {
         }
     }
 
+    /// Says how far this node has got with an operation, such as `reached 1 of the 2 replicas that it needs`. The page of a sweep
+    /// gives the last report as a reason if the operation gets no answer, or a stale one. Most runs never call `text`.
+    pub fn report_progress(&mut self, operation: RequestId, text: impl FnOnce() -> String) {
+        if self.core.environment.traced() {
+            self.report_fact(super::effect::Progress(operation, text()));
+        }
+    }
+
     /// Hands a value to the observers that know its type. It is neither in the trace nor part of the digest.
     #[doc(hidden)]
     pub fn report_fact(&mut self, fact: impl Value) {

@@ -1,6 +1,7 @@
 //! The ids, replies and backoff of requests, for clients and for calls.
 
 use crate::base::distribution::{Decimal, Distribution, uniform};
+use crate::base::names::mention_operation;
 use crate::base::node::{NodeId, Place, place_of, prints_names};
 use crate::base::time::seconds;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -33,6 +34,7 @@ impl<'de> Deserialize<'de> for RequestId {
 /// The third operation of n5 is `n5/3`. Failure reports have `op5.3`, since it often serves as a value, or a number such as `T7`.
 impl fmt::Debug for RequestId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        mention_operation(self.client.index(), self.operation);
         match place_of(self.client) {
             Some(place @ Place { prefix: Some(prefix), .. }) => {
                 write!(f, "{prefix}{}", place.number(self.operation))

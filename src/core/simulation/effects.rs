@@ -34,6 +34,7 @@ impl Engine {
         let mut environment =
             NodeEnvironment::new(node, self.now, &self.world, &self.random, &self.disks, next_draw, observed);
         environment.compared = self.is_compared;
+        environment.traced = self.wants_states;
         environment.host_faults = Some(&self.host_faults);
         {
             #[cfg(feature = "tracing")]
@@ -45,7 +46,7 @@ impl Engine {
             environment.draw_ahead(next_draw);
         }
         if self.wants_states
-            && let Some((state, status)) = self.world.watched(node)
+            && let Some((state, status)) = self.world.watched(node, true)
         {
             let what = What::State { node, state, status: status.as_ref() };
             Self::notify(&mut self.observers, Record { time: self.now, what });
@@ -117,7 +118,7 @@ impl Engine {
                     .for_each(|observer| observer.observe_timing(self.now, node, timing));
             }
             Other::Fact(ref fact) => {
-                self.observers.iter_mut().for_each(|observer| observer.observe_fact(self.now, node, &**fact));
+                self.record_fact(node, &**fact);
                 if self.cues.ambushes.are_waiting()
                     && let Some(moment) = fact.downcast_ref()
                 {
@@ -133,11 +134,7 @@ impl Engine {
                     .iter_mut()
                     .for_each(|observer| observer.observe_mark(self.now, operation, mark));
             }
-            Other::Timeout(timeout) => {
-                self.observers
-                    .iter_mut()
-                    .for_each(|observer| observer.observe_fact(self.now, node, &timeout));
-            }
+            Other::Timeout(timeout) => self.record_fact(node, &timeout),
             Other::Invoke { operation, ref value } => {
                 self.has_invoked = true;
                 self.record(What::Invoked { client: node, operation, value: &**value });

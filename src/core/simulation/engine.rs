@@ -27,6 +27,7 @@ use crate::faults::quorum::Quorum;
 use crate::network::{Address, Counters, Link, Network, Probability};
 use crate::observe::record::Observer;
 use crate::observe::story::Story;
+use crate::observe::trace::Label;
 use crate::protocol::effect::Effect;
 use crate::protocol::mail::{AnyMail, Letter};
 use crate::protocol::process::Process;
@@ -111,7 +112,8 @@ pub struct Engine {
     pub(super) bounds: Bounds,
     pub(super) step_limit: u64,
     pub(super) observers: Vec<Box<dyn Observer>>,
-    pub(super) wants_states: bool,
+    pub(crate) wants_states: bool,
+    pub(crate) label: Option<Label>,
     /// See [`Context::is_compared`](crate::process::Context::is_compared).
     pub(crate) is_compared: bool,
     pub(super) effects: Vec<Effect>,
@@ -192,6 +194,7 @@ impl Engine {
             step_limit: STEP_LIMIT,
             observers: Vec::new(),
             wants_states: false,
+            label: None,
             is_compared: false,
             effects: Vec::new(),
             next_nodes: Vec::new(),

@@ -35,6 +35,7 @@ pub(super) struct NodeEnvironment<'a> {
     next_draw: NextDraw,
     observed: bool,
     pub(super) compared: bool,
+    pub(super) traced: bool,
     /// Whether the node follows a path of the explorer.
     pub(super) is_rehearsal: bool,
 }
@@ -77,6 +78,7 @@ impl<'a> NodeEnvironment<'a> {
             next_draw,
             observed,
             compared: false,
+            traced: false,
             is_rehearsal: false,
         }
     }
@@ -99,6 +101,7 @@ impl<'a> NodeEnvironment<'a> {
             next_draw,
             observed: false,
             compared: false,
+            traced: false,
             is_rehearsal: false,
         }
     }
@@ -178,6 +181,10 @@ impl Environment for NodeEnvironment<'_> {
     fn observed(&self) -> bool {
         self.observed
     }
+    fn traced(&self) -> bool {
+        self.traced
+    }
+
     fn compared(&self) -> bool {
         self.compared
     }

@@ -2,11 +2,12 @@
 
 use super::Engine;
 use super::bounds::MOST_NOW;
-use super::pending::Pending;
+use super::pending::{Message, Pending};
 use crate::base::node::NodeId;
 use crate::base::time::Time;
 use crate::faults::event::Verb;
 use crate::observe::record::{Record, What, kind_of};
+use crate::observe::trace::Deferred;
 use crate::world::Event;
 
 impl Engine {
@@ -156,8 +157,14 @@ impl Engine {
 
     /// Defers an event until its node is ready.
     pub(super) fn defer(&mut self, node: NodeId, pending: Pending) {
-        if self.world.is_paused(node) {
+        let is_paused = self.world.is_paused(node);
+        if is_paused {
             self.record(What::Waits { node });
+        }
+        if self.wants_states
+            && let Pending::Message(Message { address, is_copy, .. }) = pending
+        {
+            self.record_fact(node, &Deferred { address, is_copy, is_paused });
         }
         self.backlogs.defer(node, pending);
         self.check_pending();

@@ -9,6 +9,7 @@ use crate::base::time::Time;
 use crate::faults::fault::{Fault, FaultKind, FaultPlan, LinkFault, Nesting};
 use crate::network::links::Links;
 use crate::observe::record::{DropReason, What};
+use crate::observe::trace::Stopped;
 use crate::protocol::process::Notice;
 use crate::world::Event;
 use std::time::Duration;
@@ -395,6 +396,7 @@ impl Engine {
 
     /// Removes everything that a crash cancels: the node's timers, its sync, and its deferred events.
     pub(super) fn cancel_events(&mut self, node: NodeId) {
+        self.record_fact(node, &Stopped);
         self.operations.iter_mut().for_each(|operations| operations.abandon(node));
         let timers = self.world.alarms(node).into_iter().filter_map(Option::take);
         let awaited = [self.backlogs.awaited(node).take(), self.backlogs.of(node).sync.take()];

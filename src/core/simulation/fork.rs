@@ -64,6 +64,7 @@ impl Engine {
             step_limit: self.step_limit,
             observers: Vec::new(),
             wants_states: false,
+            label: self.label,
             is_compared: false,
             effects: Vec::new(),
             next_nodes: Vec::new(),

@@ -6,6 +6,7 @@ use crate::base::sort::ColdSort;
 use crate::base::time::Time;
 use crate::faults::fault::Fault;
 use crate::observe::record::{What, is_minor};
+use crate::protocol::client::renamed_request;
 use crate::world::Event;
 
 impl Engine {
@@ -46,7 +47,11 @@ impl Engine {
     }
 
     pub(super) fn make_request(&mut self, fault: &Fault, node: NodeId, request: &str) {
-        let Some(index) = self.manual_requests(node).iter().position(|known| *known == request) else {
+        let Some(index) = self
+            .manual_requests(node)
+            .iter()
+            .position(|known| [request, renamed_request(request)].contains(known))
+        else {
             return;
         };
         self.record(What::Fault { fault, lost_writes: 0, lost_state: false });

@@ -6,6 +6,8 @@ use crate::base::time::Time;
 use crate::observe::digest::Digest;
 use crate::observe::record::{Observer, Record, What};
 use crate::observe::story::Story;
+use crate::observe::trace::Label;
+use crate::protocol::process::AnyValue;
 use crate::world::World;
 use std::any::Any;
 use std::fmt;
@@ -46,7 +48,7 @@ impl Engine {
     }
 
     #[track_caller]
-    pub(super) fn observer_mut<O: Observer>(&mut self, observed: Observed<O>) -> &mut O {
+    pub(crate) fn observer_mut<O: Observer>(&mut self, observed: Observed<O>) -> &mut O {
         let observer = self.observers.get_mut(observed.index).map(|observer| &mut **observer as &mut dyn Any);
         observer.and_then(<dyn Any>::downcast_mut).expect("the observer is attached to this simulation")
     }
@@ -58,6 +60,9 @@ impl Engine {
         if !self.world.prefixes().0.is_empty() {
             observer.observe_fact(self.now, NodeId::new(0), self.world.prefixes());
         }
+        if let Some(label) = &self.label {
+            observer.observe_fact(self.now, NodeId::new(0), label);
+        }
         self.attach(observer)
     }
 
@@ -65,8 +70,25 @@ impl Engine {
     #[doc(hidden)]
     pub fn number_operations(&mut self, role: &str, prefix: &'static str) {
         self.world.set_prefix(role, prefix);
-        for observer in &mut self.observers {
-            observer.observe_fact(self.now, NodeId::new(0), self.world.prefixes());
+        self.record_fact(NodeId::new(0), &self.world.prefixes().clone());
+    }
+
+    /// Gives messages these texts in all views.
+    #[doc(hidden)]
+    pub fn label_messages(&mut self, label: Label) {
+        self.label = Some(label);
+    }
+
+    pub(super) fn record_fact(&mut self, node: NodeId, fact: &dyn AnyValue) {
+        self.observers.iter_mut().for_each(|observer| observer.observe_fact(self.now, node, fact));
+    }
+
+    /// Records the states that no event has: those before the start, and after a panic.
+    pub(crate) fn record_states(&mut self) {
+        for node in self.world.ids() {
+            let Some((state, status)) = self.world.watched(node, self.stepped) else { continue };
+            let what = What::State { node, state, status: status.as_ref() };
+            Self::notify(&mut self.observers, Record { time: self.now, what });
         }
     }
 

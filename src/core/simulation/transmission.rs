@@ -10,6 +10,7 @@ use crate::faults::event::Verb;
 use crate::faults::fault::{Change, FaultKind, LinkFault};
 use crate::network::{Address, Block, Fate, Probability, drawn};
 use crate::observe::record::{DropReason, Record, What, kind_of};
+use crate::observe::trace::HitByFault;
 use crate::protocol::mail::Letter;
 use crate::world::Event;
 use std::fmt::Debug;
@@ -109,6 +110,9 @@ impl Engine {
             self.note_kind(address, letter);
             let drawn = self.apply_kind(address, drawn);
             let faulty = self.apply_slowdown(address, self.apply_link_faults(address, link, drawn));
+            if faulty == Fate::Lost && drawn != Fate::Lost {
+                self.record_fact(from, &HitByFault);
+            }
             let (edited, reason) = self.apply_edit(address, letter, faulty);
             self.note_delay(drawn, edited);
             (self.order.apply(address, self.now, edited), reason)

@@ -111,9 +111,9 @@ impl World {
     }
 
     /// Returns the process on `node` and its status, or `None` if the node is crashed.
-    pub(crate) fn watched(&self, node: NodeId) -> Option<(&dyn Debug, Option<Status>)> {
+    pub(crate) fn watched(&self, node: NodeId, has_started: bool) -> Option<(&dyn Debug, Option<Status>)> {
         let process = self.nodes[node.index()].process.as_ref()?.get();
-        Some((process.process(), Names::of(self).scope(|| process.status())))
+        Some((process.process(), if has_started { Names::of(self).scope(|| process.status()) } else { None }))
     }
 
     /// See [`Process::manual_requests`](crate::process::Process::manual_requests).

@@ -98,6 +98,8 @@ pub fn warn_if_cut(what: &str, recording: &Recording, warn: &dyn Fn(&str)) {
 
 /// Describes a run.
 pub fn run(name: &str, case: &Case, finished: &Finished) -> Run {
+    let mut recording = finished.recording.clone();
+    case.describe_in(&mut recording);
     Run {
         name: name.to_string(),
         seed: case.seed,
@@ -105,7 +107,7 @@ pub fn run(name: &str, case: &Case, finished: &Finished) -> Run {
         digest: finished.digest.clone(),
         checks: finished.checks.clone(),
         prices: prices(finished),
-        recording: finished.recording.clone(),
+        recording,
         ..Run::default()
     }
 }

@@ -32,7 +32,7 @@ fn memory_that_survives_a_crash_fails_unless_it_is_allowed() {
     let counting = || sweep(|memory| memory.lock().unwrap().add());
     let report = panic_of(|| counting().run());
     assert_has(&report, "a node keeps memory through a crash");
-    assert_has(&report, "server differs first, after handling `Add");
+    assert_has(&report, "server differs first, after `server gets Add");
 
     counting().allow_escapes().run();
     counting().faults(nemesis::pauses()).run();

@@ -302,7 +302,7 @@ fn a_part_is_one_lane_unless_its_own_check_fails() {
 
     let folded = story(100);
     assert!(has_lanes(&folded, "db web client") && !folded.contains("back says"), "{folded}");
-    assert_has(&folded, "pause back");
+    assert_has(&folded, "back pauses");
     assert_has(&folded, "front says 30");
 
     let whole = story(3);

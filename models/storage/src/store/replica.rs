@@ -206,6 +206,7 @@ impl Replica {
 
     /// Enabled when a replica has answered in operation `id`. Continues the operation if a quorum has.
     fn advance(&mut self, id: RequestId, ctx: &mut Context<Self>) {
+        self.report_progress(id, ctx);
         let Some(Call { operation, asked, phase }) = self.calls.get_mut(&id) else { return };
         let (operation, all) = (*operation, asked.len());
         match phase {
@@ -232,6 +233,7 @@ impl Replica {
                         if first {
                             let response = KeyValueResponse::Read(newest.map(|newest| newest.value));
                             ctx.send(id.client, Message::Done { id, response });
+                            self.report_progress(id, ctx);
                         }
                         if let (Some(mut newest), AfterRead::Repair) = (newest, after) {
                             if self.options.mistake == Mistake::RepairsAsNew {

@@ -39,6 +39,10 @@ impl Observer for Lines {
         true
     }
 
+    fn wants_states(&self) -> bool {
+        true
+    }
+
     fn observe(&mut self, record: Record<'_>) {
         let mut inner = self.0.borrow_mut();
         let line = line(record, inner.names.as_ref());

@@ -2,16 +2,14 @@
 //!
 //! Random numbers are addressed, so runs differ only in their inputs and in what follows from them.
 
-use super::log::{Event, Key, Log};
+use super::log::{Event, Key, events};
 use super::readable;
-use crate::base::node::Names;
 use crate::base::sort::ColdSort;
 use crate::base::sorted::LargeMap;
 use crate::base::time::Time;
-use crate::check::experiment::{Experiment, Run, Stop, Trial};
+use crate::check::experiment::{Experiment, Stop, Trial};
 use crate::check::shrink::Case;
 use crate::judging::judge::Checked;
-use crate::observe::named::Named;
 use std::fmt;
 
 /// What differs between two runs.
@@ -45,19 +43,24 @@ impl Row {
 }
 
 impl Comparison {
-    /// Compares two runs until the end of the first.
-    pub(super) fn of(one: &Log, other: &Log) -> Comparison {
-        let end = one.events.last().map_or(Time::ZERO, |(_, event)| event.time);
-        let mut left: LargeMap<&Key, &Event> = other.events.iter().map(|(key, event)| (key, event)).collect();
+    /// Runs a case of each experiment, and returns their difference until the first violation in the first run.
+    pub(in crate::check) fn of_cases(
+        [one, other]: [(&Experiment<'_>, &Case); 2],
+    ) -> Result<Comparison, Checked> {
+        let one = events(one.0, &Trial { stop: Stop::AtFirst, ..Trial::case(one.1) })?;
+        let other = events(other.0, &Trial::case(other.1))?;
+
+        let end = one.last().map_or(Time::ZERO, |(_, event, _)| event.time);
+        let mut left: LargeMap<&Key, &Event> = other.iter().map(|(key, event, _)| (key, event)).collect();
         let (mut rows, mut same) = (Vec::new(), Vec::new());
-        for ((key, event), led_to_end) in one.events.iter().zip(one.led_to_last()) {
+        for &(ref key, ref event, led_to_end) in &one {
             match left.remove(key) {
                 Some(other) if other == event => same.push(event.time),
                 other => rows.push(Row { one: Some(event.clone()), other: other.cloned(), led_to_end }),
             }
         }
         // In the order of the run, and not of the keys.
-        for (key, event) in &other.events {
+        for (key, event, _) in &other {
             if event.time <= end && left.contains_key(key) {
                 rows.push(Row { one: None, other: Some(event.clone()), led_to_end: false });
             }
@@ -65,30 +68,7 @@ impl Comparison {
         rows.cold_sort_by_key(Row::time);
         let first = rows.first().map_or(end, Row::time);
         let same_before = same.iter().filter(|time| **time < first).count();
-        Comparison { rows, same_before, same_after: same.len() - same_before }
-    }
-}
-
-impl Comparison {
-    /// Runs a case of each experiment, and returns their difference until the first violation in the first run.
-    pub(in crate::check) fn of_cases(
-        [one, other]: [(&Experiment<'_>, &Case); 2],
-    ) -> Result<Comparison, Checked> {
-        let first = Log::of(one.0, &Trial { stop: Stop::AtFirst, ..Trial::case(one.1) })?;
-        let second = Log::of(other.0, &Trial::case(other.1))?;
-        Ok(Comparison::of(&first, &second))
-    }
-}
-
-impl Log {
-    /// Returns the events of a run.
-    pub(super) fn of(experiment: &Experiment<'_>, trial: &Trial<'_>) -> Result<Log, Checked> {
-        let mut log = None;
-        let Run { sim, .. } = experiment.run(trial, &mut |sim| {
-            sim.detach_all();
-            log = Some(sim.observe(Named { names: Names::of(sim.world()), observer: Log::default() }));
-        })?;
-        Ok(log.map(|log| sim.observer(log).observer.clone()).unwrap_or_default())
+        Ok(Comparison { rows, same_before, same_after: same.len() - same_before })
     }
 }
 

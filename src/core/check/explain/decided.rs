@@ -1,6 +1,6 @@
 //! When a failure was decided: how likely it is if everything after a moment is drawn again, over all moments.
 
-use super::log::Log;
+use super::log::events;
 use super::{Event, Explainer, readable};
 use crate::base::sort::ColdSort;
 use crate::base::time::Time;
@@ -57,10 +57,10 @@ impl Explainer<'_> {
             moments.extend(self.moments(case, violated, vec![middle]));
             moments.cold_sort_by_key(|moment| moment.at);
         }
-        let log = Log::of(self.experiment, &Trial::case(case)).ok()?;
+        let log = events(self.experiment, &Trial::case(case)).ok()?.into_iter().map(|(_, event, _)| event);
         let mut decided = Decided { failure, moments, events: Vec::new() };
         if let Some([before, after]) = decided.between() {
-            decided.events = log.between(before.at, after.at);
+            decided.events = log.filter(|event| (before.at..after.at).contains(&event.time)).collect();
         }
         Some(decided)
     }

@@ -5,7 +5,7 @@ use crate::base::node::NodeId;
 use crate::check::experiment::{Experiment, Run, Stop, Trial};
 use crate::judging::blame::record_blame;
 use crate::judging::involved::needed;
-use crate::judging::judge::Checked;
+use crate::judging::judge::{Checked, violation_of};
 use crate::page::Entry;
 use crate::simulation::programs::Violated;
 use crate::world::World;
@@ -33,7 +33,7 @@ fn try_account(experiment: &Experiment<'_>, trial: &Trial<'_>, name: &str) -> Op
     });
     let Run { sim, checks, .. } = run.ok()?;
 
-    let check = checks.iter().find(|check| check.name == name && !check.holds())?;
+    let check = violation_of(&checks, name)?;
     let (world, observer) = (sim.world(), sim.observer_at(attached?));
     let subject = blamed.or_else(|| subject(experiment, check, world));
     Some((programs.account)(&Violated { world, observer, check, subject }))

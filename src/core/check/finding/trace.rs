@@ -6,6 +6,7 @@ use crate::base::node::Names;
 use crate::check::experiment::{Experiment, Stop, Trial};
 use crate::check::search::Watchdog;
 use crate::check::shrink::Base;
+use crate::judging::judge::violation_of;
 use crate::observe::cause::Cause;
 use crate::observe::diagram::Diagram;
 use crate::observe::story::Story;
@@ -50,7 +51,7 @@ impl Trace {
 /// Returns the messages and states that led to the violation.
 pub(super) fn cause(experiment: &Experiment<'_>, trial: &Trial<'_>, check: &str) -> Option<Cause> {
     let run = experiment.run(trial, &mut Engine::detach_all).ok()?;
-    let violated = run.checks.iter().find(|it| it.name == check && !it.holds())?;
+    let violated = violation_of(&run.checks, check)?;
     Some(Cause::of_trial(experiment, trial, violated))
 }
 
@@ -74,8 +75,8 @@ fn end_of_long_run(experiment: &Experiment<'_>, trial: &Trial<'_>, check: &str) 
 
     let story = run.sim.observer(story?);
     let footnote = Some("the last events; a shrunk run also shows the states and the causes".to_string());
-    let diagram = Diagram { footnote, ..Names::of(world).scope(|| story.last_events()) };
-    let breach = run.checks.iter().filter(|it| it.name == check).find_map(|it| it.breach.as_ref())?;
+    let diagram = Diagram { footnote, ..Names::of(world).scope(|| story.diagram()) };
+    let breach = violation_of(&run.checks, check)?.breach.as_ref()?;
     let headline = breach.how.lines().next().unwrap_or_default().to_string();
     Some(Cause { headline, check: check.to_string(), diagram, ..Cause::default() })
 }

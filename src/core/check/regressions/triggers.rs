@@ -2,6 +2,7 @@
 
 use crate::check::experiment::{Experiment, Stop, Trial};
 use crate::check::shrink::{Case, Redraw};
+use crate::judging::judge::violation_of;
 use crate::simulation::Engine;
 
 /// Returns a case with active triggers in place of their faults, for a regression test. After a fix, the conditions may hold at
@@ -16,7 +17,7 @@ pub(in crate::check) fn with_triggers(experiment: &Experiment<'_>, listed: &Case
     let fails = |case: &Case| {
         let run = experiment
             .run_with_ids(&Trial { stop: Stop::At(check), ..Trial::case(case) }, &mut Engine::detach_all);
-        run.is_ok_and(|(_, checks)| checks.iter().any(|it| it.name == check && !it.holds()))
+        run.is_ok_and(|(_, checks)| violation_of(&checks, check).is_some())
     };
     // The triggered faults are listed last.
     let prefix = |count: usize| Case { faults: case.faults[..count].to_vec(), ..case.clone() };

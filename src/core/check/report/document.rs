@@ -49,7 +49,7 @@ impl Document {
 
     /// Adds the space-time diagram of a story.
     pub fn story(&mut self, story: &Story) {
-        self.diagram(story.major_events());
+        self.diagram(story.diagram());
     }
 
     pub(crate) fn diagram(&mut self, diagram: Diagram) {

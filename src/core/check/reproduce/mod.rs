@@ -15,7 +15,7 @@ use crate::check::shrink::{
     Budget, Case, Failure, Heard, Listener, Mode, Ran, Shrinking, Shrunk, Spell, Subject, shrink,
 };
 use crate::faults::fault::{Fault, FaultKind};
-use crate::judging::judge::{Checked, Haste};
+use crate::judging::judge::{Checked, Haste, violation_of};
 use crate::judging::promise::Promise;
 use crate::judging::property::When;
 use crate::simulation::Engine;
@@ -75,7 +75,7 @@ impl<'r> Reproduction<'r> {
         });
         let Ok((sim, checks)) = run else { return Default::default() };
         inspect(&sim);
-        let same = checks.iter().find(|check| check.name == self.violated.name && !check.holds());
+        let same = violation_of(&checks, &self.violated.name);
         let listener = listener.map(|listener| sim.observer(listener));
         let (heard, happened) = listener.map(|it| (it.heard(&sim), it.threads.clone())).unwrap_or_default();
         (Ran { failure: same.map(Failure::of), heard, events: watchdog.events() }, happened)
@@ -84,7 +84,7 @@ impl<'r> Reproduction<'r> {
     /// Returns how a case violates the check, with names.
     pub(super) fn named_failure(&self, trial: &Trial<'_>) -> Option<Failure> {
         let run = self.experiment.run(trial, &mut Engine::detach_all).ok()?;
-        run.checks.iter().find(|check| check.name == self.violated.name && !check.holds()).map(Failure::of)
+        violation_of(&run.checks, &self.violated.name).map(Failure::of)
     }
 
     /// Shrinks a case. Returns `None` if the violation does not occur again.

@@ -63,24 +63,13 @@ impl Judgement {
 
         let seen = observe_promises(experiment, sim);
         let mut judgement =
-            Judgement::followed(experiment, sim, trial, healed, judge, &seen, reporting.on_event);
+            Judgement::with_ids(experiment, sim, trial, healed, judge, &seen, reporting.on_event);
         naming.at_end(sim, healed, &seen, &mut judgement.checks);
         judgement
     }
 
     /// Runs a simulation on to its end. `judge` has judged what has happened so far, and `seen` are the observers of the promises.
     pub(in crate::check) fn with_ids(
-        experiment: &Experiment<'_>,
-        sim: &mut Engine,
-        trial: &Trial<'_>,
-        healed: Time,
-        judge: Judge<'_>,
-        seen: &[usize],
-    ) -> Judgement {
-        Judgement::followed(experiment, sim, trial, healed, judge, seen, None)
-    }
-
-    fn followed(
         experiment: &Experiment<'_>,
         sim: &mut Engine,
         trial: &Trial<'_>,
@@ -119,6 +108,9 @@ impl Judgement {
         let panic = caught(|| runner.run(healed)).err();
         let spinner = runner.spinner.take();
         drop(runner);
+        if panic.is_some() && sim.wants_states {
+            _ = caught(|| sim.record_states());
+        }
 
         let ending = Ending { experiment, sim, is_stopped, panic, spinner };
         let (mut checks, evidence) = ending.conclude(judge, healed, seen);

@@ -76,7 +76,7 @@ impl Experiment<'_> {
         let seen = observe_promises(self, &mut sim);
         let mut judge = Judge::new(&self.properties, healed);
         judge.haste = haste;
-        let Judgement { checks, .. } = Judgement::with_ids(self, &mut sim, trial, healed, judge, &seen);
+        let Judgement { checks, .. } = Judgement::with_ids(self, &mut sim, trial, healed, judge, &seen, None);
         Ok((sim, checks))
     }
 

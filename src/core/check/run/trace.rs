@@ -31,12 +31,7 @@ pub(in crate::check) fn run_to_violation(
         is_over(sim) || judge.is_violated(name)
     };
     let trial = Trial { stop: Stop::At(name), limit: at, ..Trial::of(sim.seed()) };
-    let ran =
-        caught(|| Runner::new(experiment, &trial, sim, &mut judge, &mut watch, Purpose::Trace).run(healed));
-    if ran.is_err() {
-        // The event that panicked has not been seen.
-        let _ = caught(|| is_over(sim));
-    }
+    _ = caught(|| Runner::new(experiment, &trial, sim, &mut judge, &mut watch, Purpose::Trace).run(healed));
 
     if violated.must_hold(When::Always) { before } else { judge.memory(name) }
 }

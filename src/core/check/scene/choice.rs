@@ -1,20 +1,20 @@
 //! Chooses the events, nodes and fields that explain a violation. Every view of a failure draws this choice.
 
-use super::follower::{Events, Follower};
 use crate::base::node::NodeId;
 use crate::base::sort::ColdSort;
 use crate::base::sorted::{Map, Set};
-use crate::base::time::Time;
+use crate::base::time::{Time, nanoseconds};
 use crate::check::experiment::{Experiment, NO_PANIC};
+use crate::check::run::observe_promises;
 use crate::check::shrink::Case;
+use crate::faults::fault::Fault;
 use crate::judging::involved::{Reason, Seen, describe_nodes, needed, summarize_nodes, unnamed};
 use crate::judging::judge::{Breach, Checked};
 use crate::judging::promise::Ended;
 use crate::judging::property::{Memory, Property, When};
-use crate::observe::cause::Cause;
-use crate::observe::story::{Moment, Story, Topic, mentions};
+use crate::observe::cause::{Cause, Lines, Moment, Topic, mentions};
+use crate::observe::trace::{Kind, Trace};
 use crate::simulation::Engine;
-use crate::world::World;
 
 /// The max number of rows of a diagram. With the check and the headings above them, they fit a screen of 25 lines.
 const ROWS: usize = 18;
@@ -25,7 +25,9 @@ const MAX_ITEMS: usize = 30;
 pub(in crate::check) struct Ending<'e> {
     pub(in crate::check) experiment: &'e Experiment<'e>,
     pub(in crate::check) sim: &'e Engine,
-    pub(in crate::check) follower: &'e Follower,
+    pub(in crate::check) trace: &'e Trace,
+    /// See [`observe_parts`].
+    pub(in crate::check) promises: &'e [usize],
     /// When everything is repaired.
     pub(in crate::check) healed: Time,
     pub(in crate::check) violated: &'e Checked,
@@ -35,10 +37,16 @@ pub(in crate::check) struct Ending<'e> {
     pub(in crate::check) case: Option<&'e Case>,
 }
 
+/// Attaches the observers of the promises, if a report has to find the part that breaks one.
+pub(in crate::check) fn observe_parts(experiment: &Experiment<'_>, sim: &mut Engine) -> Vec<usize> {
+    if sim.parts().next().is_some() { observe_promises(experiment, sim) } else { Vec::new() }
+}
+
 impl Ending<'_> {
     pub(in crate::check) fn cause(&self) -> Cause {
-        let Ending { experiment, sim, follower, healed, violated, memory, .. } = *self;
-        let (names, events, world) = (&follower.names, sim.observer(follower.events), sim.world());
+        let Ending { experiment, sim, trace, healed, violated, memory, .. } = *self;
+        let names = &trace.naming();
+        let world = sim.world();
         let is_eventual = violated.must_hold(When::EventuallyAfterHeal);
         let case = self.case.filter(|case| case.items() <= MAX_ITEMS);
 
@@ -54,26 +62,19 @@ impl Ending<'_> {
         let mut named = blamed.clone();
         named.extend(world.ids().filter(|node| mentions(&how, world.name(*node))));
 
-        // The part of the run that it is about.
-        let mut story = events.story.clone();
-        if !moments.is_empty() {
-            // A replay learns of a wrong history only at its end.
-            story.end_at(at);
-        }
+        // The part of the run that it is about. A replay learns of a wrong history only at its end.
+        let len = if moments.is_empty() { trace.rows.len() } else { trace.rows_until(at) };
         let parts = self.folded();
-        let Focus { shown, lines, ends } =
-            events.at_responses(&story, &moments, &parts).unwrap_or_else(|| {
-                let mut involved =
-                    property.map(|property| needed(property, memory, world)).unwrap_or_default();
-                involved.extend(blamed.iter().copied());
-                events.at_end(&story, &involved, violated.must_hold(When::Always), world)
-            });
-        story.fold(parts.clone(), &lines);
+        let mut involved = property.map(|property| needed(property, memory, world)).unwrap_or_default();
+        involved.extend(blamed.iter().copied());
+        let Focus { shown, lines, ends } = Focus::at_responses(trace, len, &moments, &parts)
+            .unwrap_or_else(|| Focus::at_end(trace, len, &involved, violated.must_hold(When::Always)));
+        let run = Lines { trace, len, parts: parts.clone(), kept: lines.clone() };
 
         // The events. A property of the user may read the state of a part.
         let is_opaque =
             |node| world.is_workload(node) || parts.contains_key(&node) && !shown.contains_key(&node);
-        let changes = |node, lines| if is_opaque(node) { Vec::new() } else { follower.changes(node, lines) };
+        let changes = |node, lines| if is_opaque(node) { Vec::new() } else { trace.changes(node, lines) };
         let moment = Moment {
             topic: &topic,
             named,
@@ -82,25 +83,29 @@ impl Ending<'_> {
             is_blocked: !world.is_whole(),
             lines,
             ends,
-            changed: follower.changed(),
-            services: world.ids().filter(|node| world.is_async(*node)).collect(),
+            is_at_rest: sim.is_at_rest(),
             changes: &changes,
         };
         let mut diagram = names.scope(|| match is_eventual {
-            true => story.draw_stall(&moment, healed..sim.now(), ROWS),
-            false => story.draw_past(&moment, ROWS),
+            true => run.draw_stall(&moment, healed..sim.now(), ROWS),
+            false => run.draw_past(&moment, ROWS),
         });
-        names.scope(|| story.add_messages_in_flight(&moment, &mut diagram));
+        names.scope(|| run.add_messages_in_flight(&moment, &mut diagram));
 
         // The states. If something did not happen, any node may be the reason.
         let others = world.ids().filter(|node| is_eventual && !shown.contains_key(node) && !is_opaque(*node));
         let lines =
             shown.iter().map(|(node, line)| (*node, *line)).chain(others.map(|node| (node, usize::MAX)));
-        let mut states = Vec::from_iter(lines.map(|(node, line)| follower.seen(node, line)));
+        let seen = |(node, line)| Seen {
+            node,
+            before: trace.state_before(node, line),
+            after: trace.state_after(node, line),
+        };
+        let mut states = Vec::from_iter(lines.map(seen));
         states
             .cold_sort_by_key(|Seen { node, .. }| (world.count() > ROWS && !shown.contains_key(node), *node));
         // The last states that it knows are not the final ones.
-        states.retain(|_| !follower.is_full());
+        states.retain(|_| !trace.forgets_states());
 
         names.scope(|| Cause {
             headline: how.lines().next().unwrap_or_default().to_string(),
@@ -112,7 +117,7 @@ impl Ending<'_> {
             diagram,
             waiting: is_eventual.then(|| world.waiting_tasks()).flatten(),
             moment: if is_eventual { "final states" } else { "state at the violation" },
-            fields: summarize_nodes(world, &states, &topic, is_eventual),
+            fields: summarize_nodes(world, &states, &topic, is_eventual, &involved),
             state: describe_nodes(world, &states),
             case: case.map(|case| case.describe(names)).unwrap_or_default(),
         })
@@ -120,12 +125,12 @@ impl Ending<'_> {
 
     /// Returns the nodes of parts with the name of their part, except for a part that has violated its own check or has panicked.
     fn folded(&self) -> Map<NodeId, String> {
-        let Ending { experiment, sim, follower, healed, violated, .. } = *self;
-        let last = sim.observer(follower.events).handled.last().map(|(node, _)| *node);
+        let Ending { experiment, sim, trace, healed, violated, .. } = *self;
+        let last = last_event(trace, trace.rows.len()).map(|line| trace.rows[line].node);
         let properties = experiment.properties.iter().filter(|it| it.name == violated.name);
         // The user's guarantee often has the same name as that of a store.
         let ended = Ended { world: sim.world(), now: sim.now(), healed };
-        let promises = experiment.promises.iter().zip(&follower.promises).filter(|(promise, seen)| {
+        let promises = experiment.promises.iter().zip(self.promises).filter(|(promise, seen)| {
             promise.name() == violated.name
                 && matches!(promise.judge(sim.observer_at(**seen), &ended), Ok(Some(_)))
         });
@@ -153,22 +158,32 @@ struct Focus {
     ends: Map<NodeId, usize>,
 }
 
-impl Events {
+impl Focus {
     /// Focuses on the responses that clients got at these moments, and on their senders outside of `parts`.
     /// Returns `None` if there are none.
     fn at_responses(
-        &self,
-        story: &Story,
+        trace: &Trace,
+        len: usize,
         moments: &[(NodeId, Time)],
         parts: &Map<NodeId, String>,
     ) -> Option<Focus> {
+        // These are the moments of operations without a response.
+        let pending =
+            Vec::from_iter(trace.rows_of(Kind::Invoked).map(|(_, it)| (it.node, it.time + nanoseconds(1))));
+
         let mut focus = Focus::default();
-        for &(client, time) in moments.iter().filter(|moment| !self.pending.contains(moment)) {
-            let end = story.lines_until(time);
+        for &(client, time) in moments.iter().filter(|moment| !pending.contains(moment)) {
+            let end = trace.rows_until(time).min(len);
             focus.ends.entry(client).and_modify(|known| *known = end.max(*known)).or_insert(end);
-            if let Some((line, server, handled)) = story.last_received(client, end) {
+
+            let received =
+                trace.rows[..end].iter().rposition(|it| (it.kind, it.node) == (Kind::Delivered, client));
+            if let Some(line) = received
+                && let Some(handled) = trace.cause(line)
+            {
                 focus.lines.insert(line);
-                focus.shown.entry(server).and_modify(|known| *known = handled.max(*known)).or_insert(handled);
+                let known = focus.shown.entry(trace.rows[handled].node).or_default();
+                *known = handled.max(*known);
             }
         }
         focus.shown.retain(|node, _| !parts.contains_key(node));
@@ -176,15 +191,27 @@ impl Events {
     }
 
     /// Focuses on these nodes at the end of the run, and on the last event if that violated the check.
-    fn at_end(&self, story: &Story, involved: &Set<NodeId>, is_by_event: bool, world: &World) -> Focus {
-        let last = self.handled.last().map_or(0, |(_, line)| *line);
-        let changed = self.handled.iter().rev().take_while(|(_, line)| *line == last).copied();
-        let mut shown: Map<NodeId, usize> = involved.iter().map(|node| (*node, usize::MAX)).collect();
-        shown.extend(changed.filter(|(node, _)| is_by_event || involved.contains(node)));
+    fn at_end(trace: &Trace, len: usize, involved: &Set<NodeId>, is_by_event: bool) -> Focus {
+        let mut focus =
+            Focus { shown: involved.iter().map(|node| (*node, usize::MAX)).collect(), ..Focus::default() };
+        if is_by_event && let Some(last) = last_event(trace, len) {
+            let nodes = trace.faults.get(&last).map_or(vec![trace.rows[last].node], Fault::nodes);
+            focus.shown.extend(nodes.into_iter().map(|node| (node, last)));
+            focus.lines.insert(trace.origin(last));
+        }
 
         // If something did not happen, any node may be the reason.
-        let ends = world.ids().filter(|node| !is_by_event || shown.contains_key(node));
-        let ends = ends.map(|node| (node, story.len())).collect();
-        Focus { shown, lines: is_by_event.then_some(last).into_iter().collect(), ends }
+        let nodes = (0..trace.nodes.len()).map(NodeId::new);
+        focus.ends = nodes
+            .filter(|node| !is_by_event || focus.shown.contains_key(node))
+            .map(|node| (node, len))
+            .collect();
+        focus
     }
+}
+
+/// Returns the last event before the line `end` that may have changed a node.
+fn last_event(trace: &Trace, end: usize) -> Option<usize> {
+    let mut events = trace.events.iter().copied().filter(|line| *line < end);
+    events.rfind(|line| trace.rows[*line].kind != Kind::Dropped && !trace.nodes_of(*line).is_empty())
 }

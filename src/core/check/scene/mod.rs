@@ -1,20 +1,21 @@
 //! The scene of a violation: the state of the nodes involved, and what led to it.
 //!
-//! The failing run is repeated up to the violation, and the state of every node that handles an event is compared with
-//! its state before. So the drawing can leave out what changed nothing, such as most heartbeats.
+//! The failing run is repeated up to the violation, with a trace that has all states.
+//! So the drawing can leave out what changed nothing, such as most heartbeats.
 
 mod choice;
-mod follower;
 
-pub(super) use choice::Ending;
-pub(super) use follower::Follower;
+pub(super) use choice::{Ending, observe_parts};
 
 use super::experiment::{Experiment, Trial};
 use super::run::{Started, run_to_violation};
 use super::shrink::Case;
+use crate::base::caught::caught;
+use crate::base::node::Names;
 use crate::base::time::Time;
 use crate::judging::judge::Checked;
 use crate::observe::cause::Cause;
+use crate::observe::trace::{Detail, Trace};
 use crate::simulation::Engine;
 use std::fmt;
 
@@ -61,13 +62,15 @@ impl Cause {
         violated: &Checked,
         case: Option<&Case>,
     ) -> Cause {
-        let mut follower = Follower::attach(experiment, &mut sim, usize::MAX);
-        let names = follower.names.clone();
-        let mut follow = |sim: &Engine| {
-            follower.follow(sim);
-            false
-        };
-        let memory = names.in_notes(|| run_to_violation(experiment, &mut sim, healed, violated, &mut follow));
-        Ending { experiment, sim: &sim, follower: &follower, healed, violated, memory: &memory, case }.cause()
+        let names = Names::of(sim.world());
+        let trace = sim.observe(Trace::new(Detail::Whole { names: names.clone(), max_bytes: usize::MAX }));
+        sim.record_states();
+        let promises = &observe_parts(experiment, &mut sim);
+
+        let memory =
+            &names.in_notes(|| run_to_violation(experiment, &mut sim, healed, violated, &mut |_| false));
+        _ = caught(|| sim.record_states());
+        let trace = sim.observer(trace);
+        Ending { experiment, sim: &sim, trace, promises, healed, violated, memory, case }.cause()
     }
 }

@@ -228,7 +228,7 @@ impl<'e> Walks<'e> {
 
         let tick = || watchdog.tick();
         let trial = Trial { stop: Stop::AtFirst, interrupted: Some(&tick), ..Trial::case(case) };
-        let checks = Judgement::with_ids(experiment, sim, &trial, healed, judge, seen).checks;
+        let checks = Judgement::with_ids(experiment, sim, &trial, healed, judge, seen, None).checks;
 
         // Late messages may be to blame for a missed deadline.
         let has_delays = case.edits.iter().any(|edit| matches!(edit.change, Change::Delay(_)));
@@ -317,7 +317,8 @@ impl Sampler for Walks<'_> {
             Ok(()) if self.goal == Goal::Safety || judge.has_violation() => {
                 // Repairs do not begin, since they are due after the limit.
                 let trial = Trial { limit: sim.now(), stop: Stop::AtFirst, ..Trial::case(&case) };
-                let checks = Judgement::with_ids(experiment, &mut sim, &trial, healed, judge, &seen).checks;
+                let checks =
+                    Judgement::with_ids(experiment, &mut sim, &trial, healed, judge, &seen, None).checks;
                 checks.into_iter().find(|check| is_unsafe(experiment, check))
             }
             Ok(()) => self.go_on(&mut sim, &mut case, &judge, &seen, end_of_faults, &watchdog),

@@ -4,6 +4,7 @@ use super::{Base, Case, Drawn, Redraw};
 use crate::base::node::{Names, NodeId};
 use crate::base::time::{Time, format_span};
 use crate::faults::fault::Edit;
+use crate::page::Recording;
 
 /// The max number of entries that are printed of a list.
 const MAX_ENTRIES: usize = 6;
@@ -29,6 +30,16 @@ impl Case {
             lines.extend(self.redraws.iter().map(Redraw::describe));
             lines
         })
+    }
+
+    /// Gives the page of its run a sentence for each fault and edit, also for those that have not happened.
+    #[doc(hidden)]
+    pub fn describe_in(&self, recording: &mut Recording) {
+        let trace = &recording.trace;
+        let faults = self.faults.iter().map(|it| (it.fault.to_string(), trace.describe_fault(&it.fault)));
+        let edits =
+            self.edits.iter().map(|edit| (edit.to_string(), trace.naming().scope(|| edit.describe())));
+        recording.case = faults.chain(edits).collect();
     }
 
     fn describe_network(&self) -> Option<String> {

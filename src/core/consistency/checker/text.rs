@@ -121,6 +121,24 @@ impl Witness {
         }
         Some(text)
     }
+
+    /// Returns a line for each operation, with its place in the linearization and its times.
+    pub(crate) fn list(&self) -> String {
+        let mut text = String::new();
+        for Bar { client, label, invoked, responded, place, impossible } in &self.bars {
+            let end = responded.map_or("outcome unknown".to_string(), |moment| format!("to {moment}"));
+            let place = match place {
+                _ if *impossible => "!".to_string(),
+                Some(place) => format!("{place}."),
+                None => "-".to_string(),
+            };
+            _ = writeln!(text, "  {place:>3} {}: {label} ({invoked} {end})", client.label());
+        }
+        if let hidden @ 1.. = self.operations.len().saturating_sub(self.bars.len()) {
+            _ = writeln!(text, "      and {hidden} more operations");
+        }
+        text
+    }
 }
 
 impl fmt::Display for Witness {
@@ -129,18 +147,7 @@ impl fmt::Display for Witness {
         if let Some(drawing) = self.draw() {
             writeln!(f, "{drawing}")?;
         }
-        for Bar { client, label, invoked, responded, place, impossible } in &self.bars {
-            let end = responded.map_or("outcome unknown".to_string(), |moment| format!("to {moment}"));
-            let place = match place {
-                _ if *impossible => "!".to_string(),
-                Some(place) => format!("{place}."),
-                None => "-".to_string(),
-            };
-            writeln!(f, "  {place:>3} {}: {label} ({invoked} {end})", client.label())?;
-        }
-        if let hidden @ 1.. = self.operations.len().saturating_sub(self.bars.len()) {
-            writeln!(f, "      and {hidden} more operations")?;
-        }
+        f.write_str(&self.list())?;
         let responses = self.responses;
         match self.prefix {
             Some(prefix) => {

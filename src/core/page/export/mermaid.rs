@@ -1,37 +1,28 @@
 //! Sequence diagrams for Mermaid.
 
-use super::super::recording::{Kind, Recording, shortened};
+use crate::observe::trace::{Kind, Trace, shortened};
 use std::fmt::Write;
 
 /// Longer messages are shortened.
 const LONGEST: usize = 60;
 
-pub(super) fn write(recording: &Recording) -> String {
+pub(super) fn write(trace: &Trace) -> String {
     let mut out = "sequenceDiagram\n".to_string();
-    for (node, watched) in recording.nodes.iter().enumerate() {
+    for (node, watched) in trace.nodes.iter().enumerate() {
         let kind = if watched.is_client { "actor" } else { "participant" };
         let _ = writeln!(out, "    {kind} n{node} as {}", escaped(&watched.name));
     }
-    for (place, row) in recording.rows.iter().enumerate() {
-        let text = recording.text_of(row);
-        let _ = match (row.kind, row.of) {
-            (Kind::Delivered | Kind::Dropped, Some(of)) => {
-                let sent = recording.rows[of];
-                let arrow = if row.kind == Kind::Delivered { "->>" } else { "-x" };
-                let message = escaped(&shortened(recording.text_of(&sent), LONGEST));
-                writeln!(out, "    {}{arrow}{}: {message}", sent.node, row.node)
+    let last = trace.nodes.len().saturating_sub(1);
+    for (index, row) in trace.rows.iter().enumerate() {
+        let sentence = || escaped(&trace.sentence(index, usize::MAX));
+        let _ = match (row.kind, trace.fate(index)) {
+            (_, Some(message)) => {
+                let arrow = if message.lost.is_some() { "-x" } else { "->>" };
+                let text = escaped(&shortened(message.text, LONGEST));
+                writeln!(out, "    {}{arrow}{}: {text}", message.address.from, row.node)
             }
-            (Kind::Fired, _) => writeln!(out, "    Note over {}: timer {}", row.node, escaped(text)),
-            (Kind::Noted, _) => writeln!(out, "    Note over {}: {}", row.node, escaped(text)),
-            (Kind::Fault, _) => {
-                let last = recording.nodes.len().saturating_sub(1);
-                writeln!(
-                    out,
-                    "    Note over n0,n{last}: {} at {}",
-                    escaped(&recording.fault_at(place)),
-                    row.time
-                )
-            }
+            (Kind::Fired | Kind::Noted, _) => writeln!(out, "    Note over {}: {}", row.node, sentence()),
+            (Kind::Fault, _) => writeln!(out, "    Note over n0,n{last}: {} at {}", sentence(), row.time),
             _ => Ok(()),
         };
     }

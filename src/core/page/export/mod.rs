@@ -7,11 +7,7 @@ mod perfetto;
 pub(crate) mod sequence;
 mod shiviz;
 
-use super::recording::{Kind, Recording, Row};
-use crate::base::time::Time;
-use crate::network::Address;
-use crate::observe::record::kind_of;
-use std::fmt;
+use super::recording::Recording;
 
 /// A format of another tool.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -41,47 +37,10 @@ impl Recording {
     /// Returns the run in the format of another tool.
     pub fn export(&self, format: Format) -> Vec<u8> {
         match format {
-            Format::Mermaid => mermaid::write(self).into_bytes(),
-            Format::Pcapng => pcapng::write(self),
-            Format::Perfetto => perfetto::write(self).into_bytes(),
-            Format::ShiViz => shiviz::write(self).into_bytes(),
+            Format::Mermaid => mermaid::write(&self.trace).into_bytes(),
+            Format::Pcapng => pcapng::write(&self.trace),
+            Format::Perfetto => perfetto::write(&self.trace).into_bytes(),
+            Format::ShiViz => shiviz::write(&self.trace).into_bytes(),
         }
     }
-
-    /// Returns what became of each message, in the order of arrival or loss.
-    fn fates(&self) -> impl Iterator<Item = Fate<'_>> {
-        let ended = self.rows.iter().filter(|row| matches!(row.kind, Kind::Delivered | Kind::Dropped));
-        ended.filter_map(|row| {
-            let of = row.of?;
-            let sent = self.rows[of];
-            let address = Address { from: sent.node, to: row.node, number: sent.number };
-            let lost = (row.kind == Kind::Dropped).then(|| self.text_of(row));
-            Some(Fate { address, sent: sent.time, ended: row.time, lost, text: self.text_of(&sent) })
-        })
-    }
-
-    /// Returns the fault of a row with names. The text of the row has ids, as in a case.
-    fn fault_at(&self, row: usize) -> String {
-        self.naming().show(&self.faults[&row].fault)
-    }
-
-    fn text_of(&self, row: &Row) -> &str {
-        &self.texts.all[row.text as usize]
-    }
-}
-
-/// What became of a message.
-struct Fate<'r> {
-    address: Address,
-    sent: Time,
-    /// When it was delivered or lost.
-    ended: Time,
-    /// Why it was lost.
-    lost: Option<&'r str>,
-    text: &'r str,
-}
-
-/// Returns the kind of a message or timer from its text.
-fn kind(text: &str) -> String {
-    kind_of(&format_args!("{text}") as &dyn fmt::Debug)
 }

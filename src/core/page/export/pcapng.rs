@@ -4,16 +4,15 @@
 //! A message is a UDP packet to the port of syslog, so that Wireshark shows its text in the list of packets. Lost messages
 //! have a comment.
 
-use super::super::recording::Recording;
-use super::Fate;
 use crate::base::node::NodeId;
+use crate::observe::trace::{Message, Trace};
 
 /// The port of syslog (RFC 5426).
 const PORT: u16 = 514;
 /// The link type of packets that begin with an IPv4 header.
 const IPV4: u16 = 228;
 
-pub(super) fn write(recording: &Recording) -> Vec<u8> {
+pub(super) fn write(trace: &Trace) -> Vec<u8> {
     let mut out = Vec::new();
     let mut header = 0x1a2b_3c4d_u32.to_le_bytes().to_vec();
     header.extend([1, 0, 0, 0]);
@@ -29,7 +28,7 @@ pub(super) fn write(recording: &Recording) -> Vec<u8> {
     block(&mut out, 1, &interface);
 
     let mut names = Vec::new();
-    for (node, watched) in recording.nodes.iter().enumerate() {
+    for (node, watched) in trace.nodes.iter().enumerate() {
         let mut name = address(NodeId::new(node)).to_vec();
         name.extend(watched.name.bytes().chain([0]));
         option(&mut names, 1, &name);
@@ -37,8 +36,9 @@ pub(super) fn write(recording: &Recording) -> Vec<u8> {
     option(&mut names, 0, &[]);
     block(&mut out, 4, &names);
 
-    for fate in recording.fates() {
-        let (packet, time) = (packet(&fate), fate.ended.as_nanoseconds());
+    for &row in &trace.events {
+        let Some(fate) = trace.fate(row) else { continue };
+        let (packet, time) = (packet(&fate), trace.rows[row].time.as_nanoseconds());
         let length = (packet.len() as u32).to_le_bytes();
         let mut body = vec![0; 4];
         body.extend(((time >> 32) as u32).to_le_bytes());
@@ -46,8 +46,9 @@ pub(super) fn write(recording: &Recording) -> Vec<u8> {
         body.extend([length, length].concat());
         body.extend(&packet);
         pad(&mut body);
-        let lost = fate.lost.map(|reason| format!(", lost: {reason}")).unwrap_or_default();
-        option(&mut body, 1, format!("{}, sent at {}{lost}", fate.address, fate.sent).as_bytes());
+        let lost = fate.lost.map(|reason| format!(", lost: {}", reason.word())).unwrap_or_default();
+        let sent = trace.rows[fate.sent].time;
+        option(&mut body, 1, format!("{}, sent at {sent}{lost}", fate.address).as_bytes());
         option(&mut body, 0, &[]);
         block(&mut out, 6, &body);
     }
@@ -82,7 +83,7 @@ fn address(node: NodeId) -> [u8; 4] {
 }
 
 /// Returns a message as an IPv4 packet with a UDP header.
-fn packet(fate: &Fate<'_>) -> Vec<u8> {
+fn packet(fate: &Message<'_>) -> Vec<u8> {
     // The priority of a syslog message: user-level, informational.
     let text = format!("<14>{}", fate.text);
     let length = text.len() as u16 + 8;

@@ -6,12 +6,11 @@
 //! sent and received them; gauges are counters.
 
 use super::super::json::{Field, Json};
-use super::super::recording::{Kind, Recording, Row};
-use super::kind;
 use crate::base::node::NodeId;
 use crate::base::sorted::Map;
 use crate::base::time::Time;
 use crate::faults::fault::smaller_side;
+use crate::observe::trace::{Kind, Row, Trace};
 
 /// The maximum length at which an event is drawn, in nanoseconds. In the simulation, events take no time.
 const EVENT: u64 = 1_000;
@@ -21,7 +20,7 @@ const EVENTS: usize = 1;
 const STATUS: usize = 2;
 const FAULTS: usize = 3;
 const OPERATIONS: usize = 4;
-/// The threads for faults at the same time begin beyond those of all operations that a recording can hold.
+/// The threads for faults at the same time begin beyond those of all operations that a trace can hold.
 const MORE_FAULTS: usize = 1_000_000;
 
 /// Assigns the slices of each node to lanes in which they do not overlap. It holds the end of the last slice in each lane.
@@ -49,7 +48,7 @@ struct Entry<'e> {
     more: &'e [Field<'e>],
 }
 
-pub(super) fn write(recording: &Recording) -> String {
+pub(super) fn write(trace: &Trace) -> String {
     let mut entries: Vec<String> = Vec::new();
     let mut add = |entry: Entry<'_>| {
         let mut json = Json::default();
@@ -64,7 +63,7 @@ pub(super) fn write(recording: &Recording) -> String {
         entries.push(json.0);
     };
     let threads = [(EVENTS, "events"), (STATUS, "status"), (FAULTS, "faults"), (OPERATIONS, "operations")];
-    for (node, watched) in recording.nodes.iter().enumerate() {
+    for (node, watched) in trace.nodes.iter().enumerate() {
         let mut named = |what: &str, thread: usize, name: &str| {
             let arguments = |json: &mut Json| json.object(&[("name", &|json| json.text(name))]);
             let (node, at) = (NodeId::new(node), Time::ZERO);
@@ -79,76 +78,55 @@ pub(super) fn write(recording: &Recording) -> String {
         let more: [Field<'_>; 2] = [("dur", &length), ("args", &arguments)];
         add(Entry { phase: "X", name, node, thread, at: from, more: &more });
     };
-    // The statuses that last.
-    let mut lasting: Map<NodeId, Row> = Map::new();
     let mut operations = Lanes::default();
-    for (row, end) in recording.rows.iter().zip(ends(recording)) {
-        let text = recording.text_of(row);
-        match (row.kind, row.of) {
-            (Kind::Fired, _) => slice(EVENTS, &kind(text), row.node, row.time, end, text),
-            (Kind::Delivered, Some(of)) => {
-                let message = recording.text_of(&recording.rows[of]);
-                slice(EVENTS, &kind(message), row.node, row.time, end, message);
+    let mut faults = Lanes::default();
+    for (index, (row, end)) in trace.rows.iter().zip(ends(trace)).enumerate() {
+        let Row { node, time, .. } = *row;
+        let text = trace.text(index);
+        let until = trace.until(row);
+        match row.kind {
+            Kind::Fired | Kind::Delivered => slice(EVENTS, &trace.kind_of(index), node, time, end, text),
+            Kind::Sent => slice(EVENTS, &format!("send {}", trace.kind_of(index)), node, time, end, text),
+            Kind::Status if !text.is_empty() => slice(STATUS, text, node, time, until, ""),
+            Kind::Invoked => {
+                let response = row.end.map_or("no answer by the end", |end| trace.text(end));
+                slice(OPERATIONS + operations.take(node, time, until), text, node, time, until, response);
             }
-            (Kind::Sent, _) => slice(EVENTS, &format!("send {}", kind(text)), row.node, row.time, end, text),
-            (Kind::Responded, Some(of)) => {
-                let begin = recording.rows[of].time;
-                let free = operations.take(row.node, begin, row.time);
-                let operation = recording.text_of(&recording.rows[of]);
-                slice(OPERATIONS + free, operation, row.node, begin, row.time, text);
-            }
-            (Kind::Status, _) => {
-                if let Some(before) = lasting.remove(&row.node) {
-                    slice(STATUS, recording.text_of(&before), row.node, before.time, row.time, "");
-                }
-                if !text.is_empty() {
-                    lasting.insert(row.node, *row);
+            Kind::Fault if trace.faults[&index].kind().is_some() => {
+                for node in trace.faults[&index].links().map_or(vec![node], smaller_side) {
+                    let lane = faults.take(node, time, until);
+                    let thread = if lane == 0 { FAULTS } else { MORE_FAULTS + lane };
+                    slice(thread, &trace.sentence(index, usize::MAX), node, time, until, "");
                 }
             }
             _ => {}
         }
     }
-    for row in lasting.into_values() {
-        slice(STATUS, recording.text_of(&row), row.node, row.time, recording.end, "");
-    }
 
-    let mut faults = Lanes::default();
-    for (row, recorded) in recording.faults.iter().filter(|(_, it)| it.fault.kind().is_some()) {
-        let (name, row) = (recording.fault_at(*row), &recording.rows[*row]);
-        let end = recorded.end.map_or(recording.end, |end| recording.rows[end].time).max(row.time);
-        let links = recorded.fault.links();
-        for node in links.map_or(vec![row.node], smaller_side) {
-            let thread = match faults.take(node, row.time, end) {
-                0 => FAULTS,
-                lane => MORE_FAULTS + lane,
-            };
-            slice(thread, &name, node, row.time, end, "");
-        }
-    }
-
-    for (number, fate) in recording.fates().enumerate().filter(|(_, fate)| fate.lost.is_none()) {
+    for (number, row) in trace.rows_of(Kind::Delivered) {
         let id = |json: &mut Json| json.plain(number);
         let category = |json: &mut Json| json.text("message");
         let enclosing = |json: &mut Json| json.text("e");
         let more: [Field<'_>; 3] = [("id", &id), ("cat", &category), ("bp", &enclosing)];
-        let (name, address) = (kind(fate.text), fate.address);
-        for (phase, node, at) in [("s", address.from, fate.sent), ("f", address.to, fate.ended)] {
+        let name = trace.kind_of(number);
+        let sent = row.of.map_or(row, |sent| &trace.rows[sent]);
+        for (phase, &Row { node, time: at, .. }) in [("s", sent), ("f", row)] {
             add(Entry { phase, name: &name, node, thread: EVENTS, at, more: &more });
         }
     }
-    for row in recording.rows.iter().filter(|row| row.kind == Kind::Gauge) {
+    for (index, row) in trace.rows_of(Kind::Gauge) {
         let value = |json: &mut Json| json.object(&[("value", &|json| json.plain(row.number))]);
-        let (name, more): (_, [Field<'_>; 1]) = (recording.text_of(row), [("args", &value)]);
+        let (name, more): (_, [Field<'_>; 1]) = (trace.text(index), [("args", &value)]);
         add(Entry { phase: "C", name, node: row.node, thread: 0, at: row.time, more: &more });
     }
     format!("{{\"displayTimeUnit\":\"ms\",\"traceEvents\":[\n{}\n]}}\n", entries.join(",\n"))
 }
 
 /// Returns when the slice of each row ends: before the next event of its node.
-fn ends(recording: &Recording) -> Vec<Time> {
+fn ends(trace: &Trace) -> Vec<Time> {
     let never = Time::MAX;
     // For each node, the times of the current event and of the next. Rows of equal time belong to one event.
-    let mut next: Vec<(Time, Time)> = vec![(never, never); recording.nodes.len()];
+    let mut next: Vec<(Time, Time)> = vec![(never, never); trace.nodes.len()];
     let end = |row: &Row| {
         let next = &mut next[row.node.index()];
         if row.time < next.0 {
@@ -156,7 +134,7 @@ fn ends(recording: &Recording) -> Vec<Time> {
         }
         next.1.min(Time::from_nanoseconds(row.time.as_nanoseconds().saturating_add(EVENT)))
     };
-    let mut ends: Vec<Time> = recording.rows.iter().rev().map(end).collect();
+    let mut ends: Vec<Time> = trace.rows.iter().rev().map(end).collect();
     ends.reverse();
     ends
 }

@@ -1,11 +1,14 @@
 //! The content of a space-time diagram: the events of an interval, and those before it that still have an effect.
 
-use super::super::recording::{Kind, Recording, Row};
+use super::super::recording::Recording;
 use crate::base::node::NodeId;
 use crate::base::sorted::{Map, Set};
 use crate::base::time::{Duration, Time};
 use crate::faults::fault::Fault;
 use crate::network::links::Links;
+use crate::observe::record::DropReason;
+use crate::observe::state::labelled;
+use crate::observe::trace::{Kind, Row, Trace};
 use crate::protocol::process::Status;
 use std::ops::{Range, RangeInclusive};
 
@@ -69,8 +72,6 @@ pub(crate) struct Message<'r> {
     pub from: NodeId,
     pub to: NodeId,
     pub text: &'r str,
-    /// The model's words for it, if it has any.
-    pub label: Option<&'r str>,
     pub is_copy: bool,
     pub fate: Fate,
     /// The rows at which it starts and ends.
@@ -106,107 +107,88 @@ pub(crate) enum Condition<'r> {
 impl Recording {
     /// Returns the distinct times in an interval at which a diagram may have an event.
     pub(crate) fn times(&self, interval: &RangeInclusive<Time>) -> Vec<Time> {
-        let rows = self.rows[self.rows_in(interval)].iter().filter(|row| match (row.kind, row.of) {
-            (Kind::Sent | Kind::Fired, _) => !self.minor.contains(&row.text),
-            (Kind::Delivered, Some(sent)) => !self.minor.contains(&self.rows[sent].text),
-            (Kind::Dropped | Kind::Fault | Kind::Invoked | Kind::Responded | Kind::Synced, _) => true,
+        let rows = self.rows_in(interval).filter(|row| match self.trace.rows[*row].kind {
+            Kind::Sent | Kind::Fired | Kind::Delivered => !self.trace.is_minor(*row),
+            Kind::Dropped | Kind::Fault | Kind::Invoked | Kind::Responded | Kind::Synced => true,
             _ => false,
         });
-        let mut times = Vec::from_iter(rows.map(|row| row.time));
+        let mut times = Vec::from_iter(rows.map(|row| self.trace.rows[row].time));
         times.dedup();
         times
     }
 
     pub(crate) fn sequence(&self, interval: &RangeInclusive<Time>) -> Sequence<'_> {
         let rows = self.rows_in(interval);
-        let clients = (0..self.nodes.len()).filter(|node| self.nodes[*node].is_client).map(NodeId::new);
-        let clients =
-            clients.chain(self.rows.iter().filter(|row| row.kind == Kind::Invoked).map(|row| row.node));
-        let sequence = Sequence { names: self.names(), clients: clients.collect(), ..Sequence::default() };
-        let dropped = self.rows[rows.clone()].iter().filter(|row| row.kind == Kind::Dropped);
-        let statuses = self.rows.iter().filter(|row| row.kind == Kind::Status);
-        let mut reader = Reader {
-            recording: self,
-            sequence,
-            dropped: dropped.filter_map(|row| row.of).collect(),
-            in_flight: Map::new(),
-            described: statuses.map(|row| row.node).collect(),
-        };
+        let trace = &*self.trace;
+        let nodes_with = |kind| trace.rows_of(kind).map(|(_, row)| row.node);
+        let clients = (0..trace.nodes.len()).map(NodeId::new).filter(|node| trace.is_client(*node));
+        let clients = clients.chain(nodes_with(Kind::Invoked)).collect();
+        let sequence = Sequence { names: self.names(), clients, ..Sequence::default() };
+        let described = nodes_with(Kind::Status).collect();
+        let mut reader = Reader { trace, sequence, end: rows.end, arriving: Map::new(), described };
 
-        for row in self.lasting_at(rows.start) {
-            reader.read(row, When::Earlier);
+        for (index, row) in trace.rows[..rows.start].iter().enumerate() {
+            let can_last = matches!(row.kind, Kind::Sent | Kind::Duplicated | Kind::Invoked | Kind::Status)
+                || trace.faults.get(&index).is_some_and(|fault| fault.kind().is_some());
+            if can_last && row.end.is_none_or(|end| end >= rows.start) {
+                reader.read(index, When::Earlier);
+            }
         }
         for row in rows {
-            reader.read(row, When::At(self.rows[row].time));
+            reader.read(row, When::At(trace.rows[row].time));
         }
-        let later = reader.in_flight.into_values().map(|message| (When::Later, Event::End(message)));
-        reader.sequence.events.extend(later);
+
+        let Sequence { events, messages, .. } = &mut reader.sequence;
+        let later = (0..messages.len()).filter(|message| messages[*message].fate == Fate::InFlight);
+        events.extend(later.map(|message| (When::Later, Event::End(message))));
         reader.sequence
     }
 
     fn rows_in(&self, interval: &RangeInclusive<Time>) -> Range<usize> {
-        let start = self.rows.partition_point(|row| row.time < *interval.start());
-        start..self.rows.partition_point(|row| row.time <= *interval.end()).max(start)
-    }
-
-    /// Returns the rows of the messages in flight, the open operations, the faults in force and the statuses before a row.
-    fn lasting_at(&self, first: usize) -> Set<usize> {
-        let (mut lasting, mut messages, mut statuses) = (Set::new(), Map::new(), Map::new());
-        for (index, row) in self.rows[..first].iter().enumerate() {
-            match (row.kind, row.of) {
-                (Kind::Sent, _) => _ = messages.insert((index, false), index),
-                (Kind::Duplicated, Some(sent)) => _ = messages.insert((sent, true), index),
-                (Kind::Delivered | Kind::Dropped, Some(sent)) => {
-                    _ = messages.remove(&(sent, row.number == 1))
-                }
-                (Kind::Invoked, _) => _ = lasting.insert(index),
-                (Kind::Responded, Some(invoked)) => _ = lasting.remove(&invoked),
-                (Kind::Status, _) => _ = statuses.insert(row.node, index),
-                (Kind::Fault, _) if self.faults[&index].is_fatal() => _ = statuses.remove(&row.node),
-                _ => {}
-            }
-        }
-
-        let faults = self.faults.range(..first).filter(|(_, it)| it.fault.kind().is_some());
-        lasting.extend(faults.filter(|(_, it)| it.end.is_none_or(|end| end >= first)).map(|(row, _)| *row));
-        lasting.extend(messages.into_values().chain(statuses.into_values()));
-        lasting
+        let start = self.trace.rows.partition_point(|row| row.time < *interval.start());
+        start..self.trace.rows_until(*interval.end()).max(start)
     }
 }
 
 /// Turns rows into events.
 struct Reader<'r> {
-    recording: &'r Recording,
+    trace: &'r Trace,
     sequence: Sequence<'r>,
-    /// The rows that sent the messages which are lost in the interval.
-    dropped: Set<usize>,
-    /// The indices of messages, by the row that sent them and whether they are its copy.
-    in_flight: Map<(usize, bool), usize>,
+    /// The first row after the interval.
+    end: usize,
+    /// The indices of messages, by the rows that end them.
+    arriving: Map<usize, usize>,
     /// The nodes with statuses. These and the arrows tell their operations, in the words of the model.
     described: Set<NodeId>,
 }
 
 impl Reader<'_> {
     fn read(&mut self, index: usize, when: When) {
-        let row = &self.recording.rows[index];
-        let text = self.recording.text_of(row);
+        let trace = self.trace;
+        let row = &trace.rows[index];
+        let text = trace.text(index);
         let note = |topic, text| Event::Note(Note { node: Some(row.node), topic, text, row: Some(index) });
 
         let event = match (row.kind, row.of) {
-            (Kind::Sent, _) => self.send(index, index, when),
-            (Kind::Duplicated, Some(sent)) => self.send(sent, index, when),
-            (Kind::Delivered | Kind::Dropped, Some(sent)) => self.end(sent, index, when),
+            (Kind::Sent | Kind::Duplicated, _) => self.send(index, when),
+            (Kind::Delivered | Kind::Dropped, _) => self.arriving.remove(&index).map(Event::End),
             (Kind::Synced, _) => Some(Event::Mark(row.node, Mark::Synced, index)),
             (Kind::Fault, _) => Some(self.fault(index)),
-            (Kind::Fired, _) if !self.recording.minor.contains(&row.text) => {
-                Some(note(Topic::Timer, with_value("timer", text)))
+            // Source locations belong to the debugger.
+            (Kind::Fired, _) if trace.located.contains(&row.text) => {
+                Some(note(Topic::Timer, with_value("timer", &trace.kind_of(index))))
             }
+            (Kind::Fired, _) if !trace.is_minor(index) => Some(note(Topic::Timer, with_value("timer", text))),
+            (Kind::Field, _) => self.declared_state(index).map(|text| note(Topic::Status, text)),
             (Kind::Invoked, _) => {
                 // Neither the timer that paces a client nor its new status says more than the operation.
                 for topic in [Topic::Status, Topic::Timer] {
                     self.sequence.events.pop_if(|last| last.0 == when && last.1.is_note(row.node, topic));
                 }
-                let period = Period { condition: Condition::Operation(row.node), end: None };
+                let period = Period {
+                    condition: Condition::Operation(row.node),
+                    end: row.end.filter(|end| *end < self.end),
+                };
                 self.sequence.periods.insert(index, period);
                 Some(match self.described.contains(&row.node) {
                     true => Event::Mark(row.node, Mark::Invoked, index),
@@ -214,13 +196,10 @@ impl Reader<'_> {
                 })
             }
             (Kind::Responded, invoked) => {
-                if let Some(period) = invoked.and_then(|row| self.sequence.periods.get_mut(&row)) {
-                    period.end.get_or_insert(index);
-                }
                 let text = match invoked.filter(|_| self.described.contains(&row.node)) {
                     Some(invoked) => {
                         let words = ["took", "failed after", "no result after"][row.number as usize];
-                        format!("{words} {}", rounded(row.time - self.recording.rows[invoked].time))
+                        format!("{words} {}", rounded(row.time - trace.rows[invoked].time))
                     }
                     None => with_value(["ok", "failed", "unknown"][row.number as usize], text),
                 };
@@ -232,57 +211,61 @@ impl Reader<'_> {
         self.sequence.events.extend(event.map(|event| (when, event)));
     }
 
-    /// `index` is the row `sent` itself, or the one that duplicates it.
-    fn send(&mut self, sent: usize, index: usize, when: When) -> Option<Event> {
-        let (row, is_copy) = (&self.recording.rows[sent], index != sent);
-        if self.recording.minor.contains(&row.text) && !self.dropped.contains(&sent) {
+    fn send(&mut self, index: usize, when: When) -> Option<Event> {
+        if self.trace.is_minor(index) {
             self.sequence.folded += 1;
             return None;
         }
 
-        let (to, text) = (NodeId::new(row.of?), self.recording.text_of(row));
+        let sent = self.trace.message(index)?;
+        let end = sent.end.filter(|end| *end < self.end);
         let message = self.sequence.messages.len();
+        self.arriving.extend(end.map(|end| (end, message)));
         self.sequence.messages.push(Message {
-            from: row.node,
-            to,
-            text,
-            label: self.recording.labels.get(&row.text).map(String::as_str),
-            is_copy,
-            fate: Fate::InFlight,
-            rows: (index, None),
-            times: (when, When::Later),
+            from: sent.address.from,
+            to: sent.address.to,
+            text: sent.text,
+            is_copy: sent.is_copy,
+            fate: match sent.lost {
+                _ if end.is_none() => Fate::InFlight,
+                None => Fate::Delivered,
+                Some(DropReason::Partition) => Fate::Blocked,
+                Some(_) => Fate::Lost,
+            },
+            rows: (index, end),
+            times: (when, end.map_or(When::Later, |end| When::At(self.trace.rows[end].time))),
         });
-        self.in_flight.insert((sent, is_copy), message);
         Some(Event::Send(message))
     }
 
-    fn end(&mut self, sent: usize, index: usize, when: When) -> Option<Event> {
-        let row = &self.recording.rows[index];
-        let message = self.in_flight.remove(&(sent, row.number == 1))?;
-        let Message { fate, rows, times, .. } = &mut self.sequence.messages[message];
-        (rows.1, times.1) = (Some(index), when);
-        *fate = match (row.kind, self.recording.text_of(row)) {
-            (Kind::Delivered, _) => Fate::Delivered,
-            (_, "partition") => Fate::Blocked,
-            _ => Fate::Lost,
-        };
-        Some(Event::End(message))
+    /// At the first field that an event changes in an async node without statuses, returns all of them.
+    fn declared_state(&self, first: usize) -> Option<String> {
+        let Trace { rows, nodes, texts, .. } = self.trace;
+        let Row { node, event, .. } = rows[first];
+        let is_shown = nodes[node.index()].tasks.is_some() && !self.described.contains(&node);
+        if !is_shown || rows[event].kind == Kind::Started || rows[first - 1].kind == Kind::Field {
+            return None;
+        }
+
+        let fields = rows[first..].iter().take_while(|row| row.kind == Kind::Field);
+        let fields =
+            fields.filter_map(|row| Some(labelled(&texts.all[row.of?], &texts.all[row.text as usize])));
+        Some(Vec::from_iter(fields).join(", "))
     }
 
     fn fault(&mut self, row: usize) -> Event {
-        let recorded = &self.recording.faults[&row];
-        let condition = match &recorded.fault {
+        let fault = &self.trace.faults[&row];
+        let end = self.trace.rows[row].end;
+        let condition = match fault {
             Fault::Crash(node) | Fault::Kill(node) => Some(Condition::Down(*node)),
             Fault::Pause(node) => Some(Condition::Paused(*node)),
             Fault::Partition(links) => Some(Condition::Partition(links)),
             _ => None,
         };
-        self.sequence
-            .periods
-            .extend(condition.map(|condition| (row, Period { condition, end: recorded.end })));
+        self.sequence.periods.extend(condition.map(|condition| (row, Period { condition, end })));
 
-        let text = self.recording.naming().scope(|| in_words(&recorded.fault));
-        Event::Note(Note { node: recorded.fault.node(), topic: Topic::Fault, text, row: Some(row) })
+        let text = self.trace.sentence(row, 0);
+        Event::Note(Note { node: fault.node(), topic: Topic::Fault, text, row: Some(row) })
     }
 
     /// Adds a status, in place of one that has lasted no time.
@@ -343,25 +326,5 @@ fn rounded(latency: Duration) -> String {
     match latency.as_micros() {
         ..1_000 => format!("{} µs", latency.as_micros()),
         microseconds => format!("{} ms", (microseconds + 500) / 1_000),
-    }
-}
-
-fn in_words(fault: &Fault) -> String {
-    let listed = |side: &[NodeId]| Vec::from_iter(side.iter().map(NodeId::to_string)).join(", ");
-    match fault {
-        Fault::Crash(node) => format!("{node} crashes"),
-        Fault::Restart(node) => format!("{node} restarts"),
-        Fault::Pause(node) => format!("{node} pauses"),
-        Fault::Resume(node) => format!("{node} resumes"),
-        Fault::Request { node, request } => match request.strip_suffix(" key 0") {
-            Some(verb @ ("read" | "write")) => format!("{node} is asked to {verb} x"),
-            _ => format!("{node} is asked to {request}"),
-        },
-        Fault::FireEarly { node, .. } => format!("a timer of {node} runs out early"),
-        Fault::Partition(Links { from, to, one_way: false }) => {
-            format!("a partition separates {} from {}", listed(from), listed(to))
-        }
-        Fault::HealPartition(_) => "the partition heals".to_string(),
-        _ => fault.to_string(),
     }
 }

@@ -1,12 +1,16 @@
-//! Captions for a run that no author has described: a few sentences for each instant, in the words of its diagram.
+//! Captions for a run that no author has described: a few sentences for each instant, in the words of its trace.
 
 use super::labels::fans;
-use super::words::{self, wording};
+use super::words;
 use crate::base::node::NodeId;
-use crate::page::sequence::{Event, Fate, Mark, Note, Sequence, Topic, When};
+use crate::observe::trace::Trace;
+use crate::page::sequence::{Event, Mark, Message, Note, Sequence, Topic, When};
+
+/// The max length of a message in a caption.
+const LONGEST: usize = 60;
 
 /// Returns each caption with the last row that it tells.
-pub(super) fn narrate(sequence: &Sequence<'_>) -> Vec<(usize, String)> {
+pub(super) fn narrate(trace: &Trace, sequence: &Sequence<'_>) -> Vec<(usize, String)> {
     let instants = Vec::from_iter(sequence.events.chunk_by(|a, b| a.0 == b.0));
     let times = words::times(&Vec::from_iter(instants.iter().map(|instant| instant[0].0)));
     let fans = fans(sequence);
@@ -14,9 +18,11 @@ pub(super) fn narrate(sequence: &Sequence<'_>) -> Vec<(usize, String)> {
     let mut captions = Vec::new();
     for (instant, time) in instants.iter().zip(times).filter(|(instant, _)| instant[0].0 != When::Later) {
         let events = || instant.iter().map(|(_, event)| event);
-        let mut sentences = Vec::from_iter(events().filter_map(|it| sentence(sequence, &fans, instant, it)));
+        let mut sentences =
+            Vec::from_iter(events().filter_map(|it| sentence(trace, sequence, &fans, instant, it)));
         if sentences.is_empty() {
-            sentences.extend(events().find_map(|event| beginning(sequence, instant, event)));
+            let marks = events().skip(1).filter(|event| matches!(event, Event::Mark(..)));
+            sentences.extend(events().take(1).chain(marks).filter_map(|it| beginning(trace, sequence, it)));
         }
 
         let row = events().filter_map(|event| sequence.row_of(event)).max().unwrap_or_default();
@@ -27,6 +33,7 @@ pub(super) fn narrate(sequence: &Sequence<'_>) -> Vec<(usize, String)> {
 
 /// Tells an event. The first message of a fan, and the first of equal statuses, stand for the others.
 fn sentence(
+    trace: &Trace,
     sequence: &Sequence<'_>,
     fans: &[Vec<usize>],
     instant: &[(When, Event)],
@@ -36,22 +43,20 @@ fn sentence(
         Event::End(first) => {
             let message = &sequence.messages[*first];
             let fan = fans.iter().find(|fan| fan.contains(first))?;
-            let alike = fan.iter().map(|it| &sequence.messages[*it]).filter(|it| it.fate == message.fate);
+            let lost = |it: &Message<'_>| trace.rows[it.rows.1?].lost;
+            let alike = fan.iter().map(|it| &sequence.messages[*it]).filter(|it| lost(it) == lost(message));
             alike.clone().next().filter(|it| it.rows == message.rows)?;
 
-            let label = wording(message).long;
             let from = listed(sequence, alike.clone().map(|it| it.from));
             let to = listed(sequence, alike.map(|it| it.to));
-            let fate = if message.fate == Fate::Delivered { "reaches" } else { "is lost on its way to" };
-            Some(format!("{label} from {from} {fate} {to}"))
+            Some(trace.sentence_about(message.rows.1?, &to, &from, LONGEST))
         }
         Event::Note(Note { topic: Topic::Status, node, text, .. }) => {
             let nodes = instant.iter().filter_map(|(_, event)| match event {
                 Event::Note(other) if other.topic == Topic::Status && other.text == *text => other.node,
                 _ => None,
             });
-            let each = if nodes.clone().count() > 1 { "each of " } else { "" };
-            (nodes.clone().next() == *node).then(|| format!("{each}{} {text}", listed(sequence, nodes)))
+            (nodes.clone().next() == *node).then(|| format!("{} {text}", listed(sequence, nodes)))
         }
         Event::Note(Note { topic: Topic::Fault, text, .. }) => Some(text.clone()),
         Event::Note(Note { node, text, .. }) => Some(format!("{}: {text}", sequence.names[(*node)?.index()])),
@@ -60,34 +65,20 @@ fn sentence(
 }
 
 /// Tells an event of an instant at which nothing arrives or changes.
-fn beginning(sequence: &Sequence<'_>, instant: &[(When, Event)], event: &Event) -> Option<String> {
-    match event {
-        Event::Send(message) => {
-            let message = &sequence.messages[*message];
-            Some(format!("{} sends {}", sequence.names[message.from.index()], wording(message).long))
-        }
-        Event::Mark(_, mark, _) => {
-            let nodes = instant.iter().filter_map(|(_, event)| match event {
-                Event::Mark(node, other, _) if other == mark => Some(*node),
-                _ => None,
-            });
-            let names = listed(sequence, nodes);
-            Some(match mark {
-                Mark::Synced => format!("the writes of {names} are on disk"),
-                Mark::Timer => format!("a timer fires at {names}"),
-                Mark::Invoked => format!("a request begins at {names}"),
-            })
-        }
-        Event::End(_) | Event::Note(_) => None,
+fn beginning(trace: &Trace, sequence: &Sequence<'_>, event: &Event) -> Option<String> {
+    match *event {
+        // Only a reader of the source knows the names of timers.
+        Event::Mark(_, Mark::Timer, row) => Some(trace.sentence(row, 0)),
+        _ => Some(trace.sentence(sequence.row_of(event)?, LONGEST)),
     }
 }
 
-/// Returns `a, b and c`.
+/// Returns `a`, or `each of a, b and c`.
 fn listed(sequence: &Sequence<'_>, nodes: impl Iterator<Item = NodeId>) -> String {
     let mut names = Vec::from_iter(nodes.map(|node| sequence.names[node.index()]));
     names.dedup();
     match &names[..] {
-        [first @ .., last] if !first.is_empty() => format!("{} and {last}", first.join(", ")),
+        [first @ .., last] if !first.is_empty() => format!("each of {} and {last}", first.join(", ")),
         _ => names.concat(),
     }
 }

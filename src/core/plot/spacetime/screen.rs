@@ -6,6 +6,7 @@ use super::layout::{Layout, TOP};
 use super::paint::{self, Appearance, OPERATION, Painted, STATUS};
 use super::{MAX_INSTANTS, MAX_MESSAGES, fit, narration};
 use crate::base::time::Time;
+use crate::observe::trace::Trace;
 use crate::page::Recording;
 use crate::page::json::Json;
 use crate::page::sequence::{Sequence, When};
@@ -46,7 +47,7 @@ impl Recording {
 
         let mut json = Json::default();
         json.object(&[
-            ("narration", &|json| write_narration(json, &sequence)),
+            ("narration", &|json| write_narration(json, &self.trace, &sequence)),
             ("footnote", &|json| json.text(&format!("{}{cut}", sheets[0].1))),
             ("sheets", &|json| json.list(&sheets, |json, (sheet, _)| json.plain(sheet))),
         ]);
@@ -64,8 +65,8 @@ impl Recording {
     }
 }
 
-fn write_narration(json: &mut Json, sequence: &Sequence<'_>) {
-    json.list(narration::narrate(sequence), |json, (row, text)| {
+fn write_narration(json: &mut Json, trace: &Trace, sequence: &Sequence<'_>) {
+    json.list(narration::narrate(trace, sequence), |json, (row, text)| {
         json.object(&[("rows", &|json| json.plain(row + 1)), ("text", &|json| json.text(&text))]);
     });
 }
@@ -137,7 +138,7 @@ fn write_shape(json: &mut Json, painted: &Painted, index: usize) {
     json.object(&[
         ("row", &|json| json.or_null(row)),
         ("tag", &|json| json.text(tag)),
-        ("attributes", &|json| json.texts(&attributes)),
+        ("attributes", &|json| json.texts(attributes.clone())),
         ("text", &|json| json.text(text)),
     ]);
 }

@@ -4,6 +4,7 @@ use crate::base::time::Time;
 use crate::base::units::TimeUnit;
 use crate::observe::fields::{fields, tuple};
 use crate::observe::record::kind_of;
+use crate::observe::trace::COPY;
 use crate::page::sequence::{Message, When};
 use crate::plot::text::{EM, shorten, text_width};
 
@@ -26,8 +27,8 @@ pub(super) struct Wording {
 }
 
 pub(super) fn wording(message: &Message<'_>) -> Wording {
-    let copy = if message.is_copy { "copy of " } else { "" };
-    let text = message.label.unwrap_or(message.text);
+    let copy = if message.is_copy { COPY } else { "" };
+    let text = message.text;
     let whole = format!("{copy}{text}");
     let kind = kind_of(&format_args!("{text}"));
     let values: Vec<String> = match &text[kind.len()..] {

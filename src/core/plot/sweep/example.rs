@@ -6,6 +6,7 @@ use super::groups::{LATENCY, SIDES, STAGES};
 use crate::base::node::NodeId;
 use crate::base::time::{Duration, Time, format_span};
 use crate::observe::metrics::gauge_label;
+use crate::page::{Recording, Symptom};
 use crate::plot::chart::significant;
 use crate::plot::grouping::Grouping;
 use crate::plot::measure::Measure;
@@ -55,6 +56,18 @@ impl Example {
             value: took,
             ..Example::run(self.seed)
         })
+    }
+
+    /// Says why it went wrong or took long, if it is an operation and the recording of its run has evidence.
+    pub fn reason(&self, recording: &Recording) -> Option<String> {
+        let Subject::Operation(facts, [.., stage]) = &self.subject else { return None };
+        let symptom = match facts.ending {
+            _ if !STAGES.contains(&stage.as_str()) => return None,
+            _ if facts.is_stale == Some(true) => Symptom::Stale,
+            Ending::Unanswered => Symptom::Unanswered,
+            _ => Symptom::Slow,
+        };
+        recording.reason(self.client?, self.during.clone(), symptom)
     }
 
     /// Returns whether it is an operation that went wrong.

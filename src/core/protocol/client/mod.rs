@@ -31,6 +31,7 @@ use crate::base::sorted::{LargeMap, LargeSet};
 pub use crate::protocol::request::{Backoff, NoReply, Reply, RequestId};
 pub use activity::Activity;
 pub use options::{Arrivals, Burst, ClientOptions};
+pub(crate) use workload::renamed_request;
 pub use workload::{
     Draws, KeyValueOperation, KeyValueOptions, KeyValueResponse, KeyValueWorkload, Keys, NextOperation, Same,
     Script, Workload,

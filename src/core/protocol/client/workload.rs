@@ -334,8 +334,17 @@ impl KeyValueWorkload {
 }
 
 // Manual requests all use one key, so that a read shows the fate of a write.
-const READ: &str = "read key 0";
-const WRITE: &str = "write key 0";
+const READ: &str = "read x";
+const WRITE: &str = "write x";
+
+/// Returns today's name of a manual request in a stored case.
+pub(crate) fn renamed_request(name: &str) -> &str {
+    match name {
+        "read key 0" => READ,
+        "write key 0" => WRITE,
+        _ => name,
+    }
+}
 
 impl Workload for KeyValueWorkload {
     type Operation = KeyValueOperation;
@@ -362,7 +371,7 @@ impl Workload for KeyValueWorkload {
     }
 
     fn manual_operation(&mut self, request: &str, id: RequestId) -> Option<KeyValueOperation> {
-        match request {
+        match renamed_request(request) {
             READ => Some(KeyValueOperation::Read { key: 0 }),
             WRITE => Some(KeyValueOperation::Write { key: 0, value: id }),
             _ => None,

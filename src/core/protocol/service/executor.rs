@@ -5,7 +5,7 @@ use crate::base::distribution::constant;
 use crate::base::fingerprint::{Fingerprinter, fingerprint};
 use crate::base::node::NodeId;
 use crate::protocol::calls::{Calls, Ended};
-use crate::protocol::effect::{Core, Effect, Other, Synced};
+use crate::protocol::effect::{Core, Effect, Other, Synced, WaitingTasks};
 use crate::protocol::forecast::Forecast;
 use crate::protocol::mail::Mail;
 use crate::protocol::process::Unfinished;
@@ -90,14 +90,6 @@ impl Executor {
             .unwrap_or_default()
     }
 
-    /// Returns the waits in one line.
-    pub(super) fn status(&self) -> String {
-        match self.runtime.as_ref().map_or(0, |it| it.tasks.len() + it.inbox.messages.len()) {
-            ..MAX_LISTED => self.waits().join(", "),
-            count => format!("at least {} tasks or unread messages", 1usize << count.ilog2()),
-        }
-    }
-
     pub(super) fn unfinished(&self) -> Option<Unfinished> {
         if self.is_done {
             return None;
@@ -128,6 +120,14 @@ impl Executor {
         }
         let learned = self.history.as_mut().map(|history| history.record(&event, runtime, core.storage));
         let runtime = self.run(event, core.storage);
+        // Before the actions, because nothing may follow their sync.
+        if core.environment.traced() {
+            let waits = match runtime.tasks.len() + runtime.inbox.messages.len() {
+                ..MAX_LISTED => runtime.describe().join(", "),
+                count => format!("at least {} tasks or unread messages", 1usize << count.ilog2()),
+            };
+            core.request(Other::Fact(Arc::new(WaitingTasks(waits))));
+        }
         perform(&mut runtime.actions, outlets);
         if let (Some(history), Some(runtime)) = (&mut self.history, &mut self.runtime) {
             let choices = runtime.choices.take();

@@ -4,7 +4,6 @@ use super::executor::{Event, Executor, Outlets, Program};
 use super::node::Node;
 use super::runtime::{BoxFuture, Wakeup};
 use crate::base::caught::panic_at;
-use crate::base::fingerprint::fingerprint;
 use crate::base::node::NodeId;
 use crate::protocol::process::{AnyMessage, Context, Process, Status, Style, Unfinished, Value};
 use std::fmt;
@@ -112,8 +111,8 @@ impl<S: Value> Async<S> {
         self
     }
 
-    /// Describes the declared state for people who watch a run, as [`Process::status`] does. While `status` returns `None`, they see
-    /// where the tasks wait.
+    /// Describes the declared state for people who watch a run, as [`Process::status`] does. Without it, they see the fields
+    /// that change.
     #[must_use]
     pub fn with_status(self, status: fn(&S) -> Option<Status>) -> Self {
         Async { status, ..self }
@@ -162,10 +161,7 @@ impl<S: Value> Process for Async<S> {
     }
 
     fn status(&self) -> Option<Status> {
-        (self.status)(self).or_else(|| {
-            let text = self.executor.status();
-            (!text.is_empty()).then(|| Status { key: fingerprint(&text) as u16 as u64, text })
-        })
+        (self.status)(self)
     }
 
     fn may_keep_memory(&self) -> bool {

@@ -1,6 +1,7 @@
 //! The state of a replica in words.
 
 use super::{Call, Phase, Replica};
+use netsplit::client::RequestId;
 use netsplit::prelude::*;
 use netsplit_models_common::words::{counted, store};
 
@@ -25,6 +26,12 @@ pub(super) fn of(replica: &Replica) -> Status {
         Some(call) => format!("{values}, {call}"),
         None => values,
     })
+}
+
+impl Replica {
+    pub(super) fn report_progress(&self, id: RequestId, ctx: &mut Context<Self>) {
+        ctx.report_progress(id, || progress(self, &self.calls[&id]));
+    }
 }
 
 /// Says how many replicas an operation has heard from, this one included.

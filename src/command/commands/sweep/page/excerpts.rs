@@ -1,7 +1,6 @@
 //! Runs seeds again to record the parts that the points of a page lead to.
 
 use super::points::Point;
-use super::reasons::Reasons;
 use crate::commands::sweep::row::Row;
 use crate::system::interrupt;
 use netsplit::check::experiment::{Experiment, Trial};
@@ -120,23 +119,20 @@ pub(super) fn record(runner: &Runner, excerpts: &[&Excerpt], points: &[Point]) -
     };
     let needs_checks = checked.faults.nemesis.is_some() || runner.model.runs_programs();
 
-    let examples = excerpts.iter().flat_map(|excerpt| &excerpt.points).map(|point| &points[*point].example);
-    let mut observers = Some((observer, Reasons::new(examples)));
+    let mut observer = Some(observer);
     let mut observed = None;
     let run = if needs_checks { checked } else { &unchecked }.run(&trial, &mut |sim| {
         sim.detach_all();
-        observed = observers.take().map(|(excerpts, reasons)| (sim.observe(excerpts), sim.observe(reasons)));
+        observed = observer.take().map(|observer| sim.observe(observer));
     });
-    let Some((run, (observed, reasons))) =
-        run.ok().zip(observed).filter(|_| !interrupt::is_nearly_cancelled())
-    else {
+    let Some((run, observed)) = run.ok().zip(observed).filter(|_| !interrupt::is_nearly_cancelled()) else {
         return Vec::new();
     };
 
-    let mut reasons = runner.names.scope(|| Vec::from_iter(run.sim.observer(reasons).all())).into_iter();
     let recorded = |index: usize| {
-        let reasons = reasons.by_ref().take(excerpts[index].points.len()).collect();
         let mut recording = run.sim.observer(observed).get(index, run.sim.now())?;
+        let reasons =
+            excerpts[index].points.iter().map(|it| points[*it].example.reason(&recording)).collect();
         if runner.model.hides_ids() {
             recording.hide_ids();
         }

@@ -2,7 +2,6 @@
 
 mod excerpts;
 mod points;
-mod reasons;
 
 use super::figures::{self, Figures};
 use super::row::Row;
@@ -133,12 +132,8 @@ impl SweepPage {
             });
 
             let lack = if point.lacks_example { "No example of this value is known. " } else { "" };
-            let lead = if example.is_anomaly() { "Why:" } else { "Meanwhile," };
-            let why = reasons
-                .remove(&index)
-                .flatten()
-                .map(|reason| format!(" {lead} {reason}."))
-                .unwrap_or_default();
+            let why =
+                reasons.remove(&index).flatten().map(|reason| format!(" Why: {reason}.")).unwrap_or_default();
             points.push(json!({
                 "run": run,
                 "label": point.label,

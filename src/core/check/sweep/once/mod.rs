@@ -26,6 +26,7 @@ use crate::check::{Sweep, Way};
 use crate::faults::fault::FaultPlan;
 use crate::judging::judge::Checked;
 use crate::simulation::Engine;
+use comparison::Comparison;
 use printer::BREAK;
 use run::Replayed;
 use selection::TRACE;
@@ -77,13 +78,16 @@ impl Sweep<'_> {
             self.fail(finding, place, None);
         }
 
-        let replayed = match Replayed::run(&self.experiment, &trial, comparison::path(replay, place)) {
+        let replayed = match Replayed::run(&self.experiment, &trial) {
             Ok(replayed) => replayed,
             Err(check) => panic!("netsplit: the replay cannot begin: {}", Failure::of(&check).how),
         };
+        let comparison = Comparison::of(&replayed.run.sim.observer(replayed.recording).trace, replay, place);
         match violation(&replayed.run, &trial) {
-            Some(violated) => terminal::fail(&self.report_replay(&trial, replayed, violated, place)),
-            None => self.pass_replay(replayed),
+            Some(violated) => {
+                terminal::fail(&self.report_replay(&trial, replayed, &comparison, violated, place))
+            }
+            None => self.pass_replay(replayed, &comparison),
         }
     }
 
@@ -123,10 +127,12 @@ impl Sweep<'_> {
         &self,
         trial: &Trial<'_>,
         replayed: Replayed,
+        comparison: &Comparison,
         mut violated: Checked,
         place: &Place,
     ) -> Document {
-        let Replayed { run, tally, follower, memories, .. } = &replayed;
+        let Replayed { run, tally, promises, memories, .. } = &replayed;
+        let trace = &run.sim.observer(replayed.printer).trace;
         let (experiment, sim) = (&self.experiment, &run.sim);
         let index = experiment.properties.iter().position(|property| property.name == violated.name);
         let memory = &index.and_then(|index| memories.get(index)).cloned().unwrap_or_default();
@@ -138,13 +144,13 @@ impl Sweep<'_> {
             finding.describe(experiment);
         } else {
             let (healed, case) = (healed(experiment, &run.plan, &run.drawn, trial), trial.as_case());
-            let ending = Ending { experiment, sim, follower, healed, violated: &violated, memory, case };
+            let ending =
+                Ending { experiment, sim, trace, promises, healed, violated: &violated, memory, case };
             finding.trace = Some(Trace::Cause(Box::new(ending.cause())));
         }
 
         let mut report = finding.numbered().document(true).after("netsplit: ");
         report.prose(format!("\n{}  seed    {} (engine {})", sim.caveats(), trial.seed, crate::ENGINE));
-        let comparison = sim.observer(replayed.comparison);
         comparison.keep_if_first();
         let notes = [
             ("differs", comparison.difference().or_else(|| stale(run))),
@@ -152,7 +158,7 @@ impl Sweep<'_> {
                 let recorded = page::recorded("Replay", trial, run, tally, replayed.recording);
                 page::write(&finding, vec![recorded], place, "-replay").map(|path| path.display().to_string())
             }),
-            ("states", follower.is_full().then(|| "too large to follow to the end".to_string())),
+            ("states", trace.forgets_states().then(|| "too large to follow to the end".to_string())),
             ("trace", sim.observer(replayed.printer).left_out()),
             ("debug", Some(format!("with {BREAK}=N, a debugger can stop before event #N"))),
             ("shrink", Some(format!("add {SHRINK}=1, or {KEEP}=1 to keep the result, too"))),
@@ -166,9 +172,9 @@ impl Sweep<'_> {
     }
 
     #[track_caller]
-    fn pass_replay(&self, Replayed { run, tally, printer, comparison, .. }: Replayed) {
+    fn pass_replay(&self, Replayed { run, tally, printer, .. }: Replayed, comparison: &Comparison) {
         run.sim.observer(printer).left_out().inspect(|hint| eprintln!("netsplit: {hint}"));
-        let difference = run.sim.observer(comparison).difference_of_pass().or_else(|| stale(&run));
+        let difference = comparison.difference_of_pass().or_else(|| stale(&run));
         drop(run);
         self.assert_evidence(&tally, Extent::Sample, false);
 

@@ -2,37 +2,35 @@
 
 use super::selection::{SHORT, Selection, TRACE};
 use crate::base::node::{Names, NodeId};
-use crate::base::sorted::Map;
-use crate::observe::named::{nodes_of, sentence};
-use crate::observe::record::{Observer, Record, What, is_minor, text_up_to};
+use crate::base::time::Time;
+use crate::check::finding::MAX_STATE_BYTES;
+use crate::observe::record::{Observer, Record, What};
 use crate::observe::state;
-use crate::simulation::{Engine, Observed};
+use crate::observe::trace::{Detail, Trace};
+use crate::protocol::process::AnyValue;
 use std::env;
 use std::io::{self, Write};
 
 // Environment: `NETSPLIT_BREAK=N` makes a replay stop in gdb just before the handler of event N.
 pub(super) const BREAK: &str = "NETSPLIT_BREAK";
 
-/// States are compared up to this length.
-const LONGEST_STATE: usize = 100_000;
+/// The max length of a message or a timer.
+const LONGEST: usize = 300;
 /// The max length of the changes of an event.
 const LONGEST_CHANGES: usize = 240;
 /// The width of the number and the time of an event.
 const MARGIN: usize = 22;
 
 pub(super) struct Printer {
-    names: Names,
+    pub(super) trace: Trace,
     selection: Selection,
     /// The event at which a debugger stops.
     stop: Option<u64>,
-    events: u64,
     printed: u64,
     /// The number of events that are not printed. Minor ones count only in an interval.
     left_out: u64,
     /// Whether the event whose handler runs is printed.
     is_printing: bool,
-    /// The last state of each node.
-    states: Map<NodeId, String>,
 }
 
 impl Printer {
@@ -54,71 +52,45 @@ impl Printer {
             selection.numbers = stop.saturating_sub(SHORT / 2)..=u64::MAX;
         }
 
-        let names = names.clone();
-        Printer {
-            names,
-            selection,
-            stop,
-            events: 0,
-            printed: 0,
-            left_out: 0,
-            is_printing: false,
-            states: Map::new(),
-        }
-    }
-
-    pub(super) fn attach(mut self, sim: &mut Engine) -> Observed<Printer> {
-        let world = sim.world();
-        self.states =
-            self.names.scope(|| world.ids().filter_map(|node| Some((node, world.state(node)?))).collect());
-        eprintln!("netsplit: a replay of seed {} begins", sim.seed());
-        sim.observe(self)
+        let trace = Trace::new(Detail::Whole { names: names.clone(), max_bytes: 10 * MAX_STATE_BYTES });
+        Printer { trace, selection, stop, printed: 0, left_out: 0, is_printing: false }
     }
 
     /// Says what the user has asked for or may expect, and has not got.
     pub(super) fn left_out(&self) -> Option<String> {
-        let Printer { events, printed, .. } = self;
-        if let Some(stop) = self.stop.filter(|stop| stop > events) {
+        let events = self.trace.events.len() as u64;
+        if let Some(stop) = self.stop.filter(|stop| *stop > events) {
             return Some(format!("{BREAK}={stop} has no effect: the run ends with event #{events}"));
         }
         let choice = format!("{TRACE} takes `all`, `100..200`, `1s..2s` or the names of nodes");
-        (self.left_out > 0).then(|| format!("{printed} of {events} events are printed; {choice}"))
+        (self.left_out > 0).then(|| format!("{} of {events} events are printed; {choice}", self.printed))
     }
 
     fn is_full(&self) -> bool {
         !self.selection.has_interval && self.printed >= SHORT
     }
 
-    fn event(&mut self, record: Record<'_>) {
-        self.events += 1;
-        let is_stop = self.stop == Some(self.events);
-        let is_minor = match record.what {
-            _ if self.selection.has_interval => false,
-            What::Delivered { message: value, .. } | What::Fired { timer: value, .. } => is_minor(value),
-            _ => false,
-        };
-        let is_selected =
-            !self.is_full() && self.selection.contains(self.events, record.time, &nodes_of(record.what));
+    fn event(&mut self, row: usize) {
+        let number = self.trace.number(row);
+        let time = self.trace.rows[row].time;
+        let is_stop = self.stop == Some(number);
+        let is_minor = !self.selection.has_interval && self.trace.is_minor(row);
+        let is_selected = !self.is_full() && self.selection.contains(number, time, &self.trace.nodes_of(row));
         let is_printed = is_stop || is_selected && !is_minor;
         self.left_out += u64::from(!is_printed && !is_minor);
 
-        // A message can be lost while its sender's event goes on.
-        if !matches!(record.what, What::Dropped { .. }) {
+        if self.trace.rows[row].event == row {
             self.is_printing = is_printed;
         }
         if is_printed {
             self.printed += 1;
-            let number = format!("#{}", self.events);
-            eprintln!(
-                "{number:>7} {:>11.6}s  {}",
-                record.time.as_seconds(),
-                self.names.scope(|| sentence(record.what))
-            );
+            let sentence = self.trace.sentence(row, LONGEST);
+            eprintln!("{:>7} {:>11.6}s  {sentence}", format!("#{number}"), time.as_seconds());
             if self.is_full() {
                 eprintln!(
                     "{:MARGIN$}(later events are not printed; {TRACE}={}.. prints them)",
                     "",
-                    self.events + 1
+                    number + 1
                 );
             }
         }
@@ -128,28 +100,39 @@ impl Printer {
         }
     }
 
-    fn state(&mut self, node: NodeId, state: String) {
-        if let Some(before) = self.states.get(&node).filter(|_| self.is_printing) {
-            let changes =
-                Vec::from_iter(state::changes(before, &state).into_iter().map(|change| change.text));
-            if !changes.is_empty() {
-                eprintln!("{:MARGIN$}=> {}", "", state::fitting(&changes, LONGEST_CHANGES));
-            }
+    fn changes(&self, node: NodeId, event: usize) {
+        let changes = self.trace.changes(node, event..=event).into_iter().map(|change| change.text);
+        let changes = Vec::from_iter(self.trace.describe_loss(event).into_iter().chain(changes));
+        if !changes.is_empty() {
+            eprintln!("{:MARGIN$}=> {}", "", state::fitting(&changes, LONGEST_CHANGES));
         }
-        self.states.insert(node, state);
     }
 }
 
 impl Observer for Printer {
     fn observe(&mut self, record: Record<'_>) {
+        // Large states take long to format, and are no longer shown.
+        if matches!(record.what, What::State { .. }) && self.is_full() && self.trace.forgets_states() {
+            return;
+        }
+
+        // After a panic, all states are recorded again.
+        let is_told =
+            self.trace.rows.last().is_some_and(|last| self.is_printing && self.trace.has_changed(last.event));
+        self.trace.observe(record);
+        let Some(last) = self.trace.rows.len().checked_sub(1) else { return };
         match record.what {
-            what if what.is_event() => self.event(record),
-            What::State { node, state, .. } if self.is_printing || !self.is_full() => {
-                self.state(node, self.names.scope(|| text_up_to(state, LONGEST_STATE)));
+            what if what.is_event() => self.event(last),
+            What::State { node, .. } if self.is_printing && !is_told => {
+                self.changes(node, self.trace.rows[last].event)
             }
             What::Noted { text, .. } if self.is_printing => eprintln!("{:MARGIN$}\"{text}\"", ""),
             _ => {}
         }
+    }
+
+    fn observe_fact(&mut self, time: Time, node: NodeId, fact: &dyn AnyValue) {
+        self.trace.observe_fact(time, node, fact);
     }
 
     fn wants_logs(&self) -> bool {

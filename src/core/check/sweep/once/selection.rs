@@ -1,6 +1,6 @@
 //! The events that a replay prints.
 
-use crate::base::names::quoted;
+use crate::base::names::{quoted, role_of};
 use crate::base::node::{Names, NodeId};
 use crate::base::sorted::Set;
 use crate::base::time::{Time, parse_span};
@@ -74,9 +74,7 @@ impl Selection {
 
 /// Returns the node with this name, or the nodes of this role.
 fn nodes(name: &str, names: &Names) -> Result<Vec<NodeId>, String> {
-    let is_meant =
-        |other: &str| other == name || other.rsplit_once('-').is_some_and(|(role, _)| role == name);
-    let meant = names.iter().enumerate().filter(|(_, other)| is_meant(other));
+    let meant = names.iter().enumerate().filter(|(_, other)| [*other, role_of(other)].contains(&name));
     let nodes = Vec::from_iter(meant.map(|(index, _)| NodeId::new(index)));
     if nodes.is_empty() {
         let known = quoted(names.iter().take(12));

@@ -76,7 +76,7 @@ export function offerItems({ run, node, at, edit, isPlain }, { canAct, requests,
   const later = timers.filter(({ due }) => due > at && !isPlain);
   const isMute = !isPlain && run.recording.nodes[node].client && !requests.length;
   return [
-    ...requests.map((name) => edit(capitalized(name.replace(/^(read|write) key 0$/, "$1 x")), add("request", name))),
+    ...requests.map((name) => edit(capitalized(name), add("request", name))),
     ...later.slice(0, MAX_TIMERS).map(fire),
     later.length > MAX_TIMERS && element("span", {}, `Not shown: ${counted(later.length - MAX_TIMERS, "later timer")}.`),
     isMute && element("span", {}, "This client cannot send a request for you."),

@@ -70,6 +70,12 @@ export function faultsInForce(text, at) {
 }
 
 /**
+ * Returns the nodes on both sides of a fault of links, or else one side with its node.
+ * @param {string} fault such as `partition {n0} | {n1 n2}`
+ */
+export const sidesIn = (fault) => fault.split(/[|>]/).map((side) => [...side.matchAll(/\bn(\d+)/g)].map(([, node]) => Number(node)));
+
+/**
  * Leaves out the ends of faults.
  * @param {string} text a case, or a line of it
  */

@@ -2,9 +2,9 @@
 
 import { button, copyButton, element, fill, keepingFocus } from "../view/dom.js";
 import { withCaptions } from "../run/captions.js";
-import { nanoseconds } from "../run/format.js";
+import { nanoseconds, rounded } from "../run/format.js";
 import { readRun } from "../run/run.js";
-import { lineInWords, withNames } from "../run/words.js";
+import { withNames } from "../run/words.js";
 import { addedLines, isManual, linesOf, rebased, timedFault, withoutEnd } from "./case.js";
 /** @import { Request, Source } from "./source.js" */
 /** @import { Run } from "../run/run.js" */
@@ -236,6 +236,18 @@ export class Changes {
     this.draw();
   }
 
+  /**
+   * Says what a line of a case does. One that no version has run yet stays as it is.
+   * @param {string} line
+   */
+  inWords(line) {
+    const { run } = this.current;
+    const subject = timedFault(line)?.fault ?? line;
+    const sentence = this.versions.map((it) => it.run.json.caseSentences[subject]).findLast(Boolean);
+    const inUnit = (/** @type {string} */ time) => `${nanoseconds(time) / run.unit.size}\u00a0${run.unit.name}`;
+    return sentence ? rounded(sentence) + line.slice(subject.length).replace(/\S+s\b/g, inUnit) : withNames(run, line);
+  }
+
   draw() {
     this.onDraw();
     const { run, drawn } = this.current;
@@ -253,7 +265,7 @@ export class Changes {
         .join("\n");
     const isLost = (/** @type {string} */ line) => !this.pending && added.includes(line) && isInVain(run, line);
     const chip = (/** @type {string} */ line, /** @type {string} */ next, /** @type {string} */ title) => {
-      const label = lineInWords(run, line) + (isLost(line) ? " (no effect: not possible at that time)" : "");
+      const label = this.inWords(line) + (isLost(line) ? " (no effect: not possible at that time)" : "");
       const content = element("span", {}, label, element("b", { "aria-hidden": true }, "×"));
       return button(content, () => this.edit(next), { class: "trace", title: `${title}: ${withNames(run, line)}` });
     };

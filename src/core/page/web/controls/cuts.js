@@ -1,9 +1,7 @@
 // The part of a node's menu that cuts links and heals them.
 
-import { faultsInForce, withFault, withRepair } from "./case.js";
+import { faultsInForce, sidesIn, withFault, withRepair } from "./case.js";
 import { button, element, fill } from "../view/dom.js";
-import { faultOfCase } from "../run/faults.js";
-import { faultInWords } from "../run/words.js";
 /** @import { Target } from "./actions.js" */
 
 /**
@@ -25,10 +23,10 @@ export function cutItems(target) {
   const { run, node, at, edit, turnTo, isPlain } = target;
   const others = [...run.recording.nodes.keys()].filter((other) => other !== node);
   const cuts = [...new Set(faultsInForce(run.json.case, at))].flatMap((text) => {
-    const fault = faultOfCase(text);
-    if (fault?.kind !== "partition" || !fault.sides.flat().includes(node)) return [];
-    const isolates = !fault.oneWay && fault.sides.some((side) => String(side) === String(others));
-    return [{ text, isolates, label: isolates ? "Reconnect it" : isPlain ? "Heal the partition" : `Heal: ${faultInWords(run, fault)}` }];
+    const sides = sidesIn(text);
+    if (!text.startsWith("partition ") || !sides.flat().includes(node)) return [];
+    const isolates = text.includes("|") && sides.some((side) => String(side) === String(others));
+    return [{ text, isolates, label: isolates ? "Reconnect it" : isPlain ? "Heal the partition" : `Heal: ${run.json.caseSentences[text]}` }];
   });
   const heals = cuts.map(({ text, label }) => edit(label, withRepair(run.json.case, text, at)));
   if (!others.length || cuts.some(({ isolates }) => isolates)) return heals;

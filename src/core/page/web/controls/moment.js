@@ -1,13 +1,14 @@
 // The panel about the last step: what happened, what it changed, what is under way, and what led to it.
 
 import { pathTo } from "../run/causes.js";
-import { differences } from "../run/debug.js";
+import { plain, withoutCommon } from "../run/debug.js";
 import { button, element, fill } from "../view/dom.js";
 import { moment } from "../run/format.js";
 import { HIDDEN } from "../view/filter.js";
 import { inFlight } from "../run/messages.js";
 import { logsAt } from "./logs.js";
-import { ROW, numberOf, upTo } from "../run/recording.js";
+import { ROW, upTo } from "../run/recording.js";
+import { changesAt } from "../run/states.js";
 import { inWords } from "../view/sentence.js";
 import { atStep, changed, withOrder } from "../view/view.js";
 import { effectsOf, inShort, messageLabel, whatHappened, whyLost } from "../run/words.js";
@@ -30,7 +31,7 @@ export function drawMoment(parent, view, change, choose) {
   const place = upTo(shown.steps, step);
   const effects = effectsOf(run, step);
   const when = moment(time[first[step]], unit);
-  const number = run.json.cause?.hasNumbers ? `, #${numberOf(recording, step)} of the run` : "";
+  const number = run.json.cause?.hasNumbers ? `, #${upTo(run.json.cause.numbered, first[step])} of the run` : "";
   fill(
     parent,
     element(
@@ -58,15 +59,8 @@ export function drawMoment(parent, view, change, choose) {
 /** @param {View} view */
 function differencesAt({ run, step }) {
   const { recording, states } = run;
-  const { first, kind, of, text, texts, node, nodes } = recording;
-  const lines = [];
-  for (let row = first[step]; row < first[step + 1]; row++) {
-    if (kind[row] !== ROW.field) continue;
-    const rows = states.fields[node[row]].find(({ name }) => name === texts[of[row]])?.rows ?? [];
-    const before = rows[upTo(rows, row) - 2];
-    if (before === undefined) continue;
-    lines.push(...differences(texts[of[row]], texts[text[before]], texts[text[row]]));
-  }
+  const { first, node, nodes } = recording;
+  const lines = changesAt(run, step).map(({ name, was, now }) => ({ path: name, ...withoutCommon(plain(was), plain(now)) }));
   const hasStates = states.fields.some((fields) => fields.length > 0);
   if (!hasStates) return element("p", {}, "States were not recorded. Rerun this seed alone to see them.");
   if (!lines.length) return null;

@@ -4,7 +4,7 @@ import { button, copyButton, element, fill } from "../view/dom.js";
 import { isManual, linesOf, withoutEnd } from "./case.js";
 import { exact, nanoseconds } from "../run/format.js";
 import { createControls } from "./values.js";
-import { lineInWords, withNames } from "../run/words.js";
+import { withNames } from "../run/words.js";
 /** @import { Changes, Version } from "./changes.js" */
 /** @import { Parameter, Source } from "./source.js" */
 
@@ -96,7 +96,7 @@ function drawLines(parent, changes) {
         "label",
         { title: withNames(run, line) },
         element("input", { type: "checkbox", checked: isOn, onchange: toggle }),
-        element("span", {}, lineInWords(run, hasEnd ? fault : line)),
+        element("span", {}, changes.inWords(hasEnd ? fault : line)),
       ),
       hasEnd && element("label", { class: "until" }, "until", end, unit.name),
     );

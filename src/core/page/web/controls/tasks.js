@@ -1,8 +1,7 @@
 // Tasks: what the reader can try to reach by changing the run. The simulator says whether a run reaches it.
 
 import { button, copyButton, element, fill, keepingFocus } from "../view/dom.js";
-import { addedLines, linesOf, timedFault, withoutEnd } from "./case.js";
-import { faultOfCase } from "../run/faults.js";
+import { addedLines, linesOf, sidesIn, timedFault, withoutEnd } from "./case.js";
 import { counted, duration } from "../run/format.js";
 /** @import { Changes } from "./changes.js" */
 
@@ -176,11 +175,12 @@ function allowsLine({ controls, faultable }, line, drawn) {
   if (!timed) return controls.includes("single messages");
   if (linesOf(withoutEnd(drawn)).includes(withoutEnd(line))) return controls.includes("fault durations");
 
-  const { kind, sides = [] } = faultOfCase(timed.fault) ?? {};
+  const [kind] = line.split(" ");
   if (kind === "request") return controls.includes("manual requests");
   if (kind === "fire") return controls.includes("early timers");
 
   // A cut belongs to its smaller side.
+  const sides = sidesIn(timed.fault);
   const fewest = Math.min(...sides.map((side) => side.length));
   return sides.some((side) => side.length === fewest && side.every((node) => faultable.includes(node)));
 }

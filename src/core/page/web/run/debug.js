@@ -99,29 +99,6 @@ export function leaves(path, text, depth = 2) {
   return value.items.flatMap(([key, item]) => leaves(path ? `${path}.${key}` : key, item, depth - 1));
 }
 
-/**
- * Describes how a value has changed. `was` and `now` are empty for items that did not exist.
- * @typedef {{path: string, was: string, now: string}} Difference
- */
-
-/**
- * Compares two values and returns the parts that differ.
- * @param {string} path
- * @param {string} was
- * @param {string} now
- * @returns {Difference[]}
- */
-export function differences(path, was, now) {
-  if (was === now) return [];
-  const before = taken(plain(was));
-  const after = taken(plain(now));
-  const whole = [{ path, ...withoutCommon(plain(was), plain(now)) }];
-  if (!before || !after || before.name !== after.name || before.open !== after.open) return whole;
-  if (before.open === "(" && before.items.length !== after.items.length) return whole;
-  const isList = after.open !== "(" && [...before.items, ...after.items].every(([key]) => !key);
-  return isList ? listDifferences(path, before, after) : itemDifferences(path, before, after);
-}
-
 /** Long values are reduced to what differs, with this much around it. */
 const CONTEXT = 16;
 
@@ -130,7 +107,7 @@ const CONTEXT = 16;
  * @param {string} was
  * @param {string} now
  */
-function withoutCommon(was, now) {
+export function withoutCommon(was, now) {
   const shorter = Math.min(was.length, now.length);
   if (Math.max(was.length, now.length) < 60) return { was, now };
   let start = 0;
@@ -142,39 +119,4 @@ function withoutCommon(was, now) {
   const part = (/** @type {string} */ text) =>
     (from ? "…" : "") + text.slice(from, text.length - until) + (until ? "…" : "");
   return { was: part(was), now: part(now) };
-}
-
-/**
- * @param {string} path
- * @param {Value} before
- * @param {Value} after
- * @returns {Difference[]}
- */
-function listDifferences(path, before, after) {
-  const old = new Set(before.items.map(([, item]) => item));
-  const young = new Set(after.items.map(([, item]) => item));
-  const gone = before.items.filter(([, item]) => !young.has(item)).map(([, item]) => ({ path, was: item, now: "" }));
-  const come = after.items.filter(([, item]) => !old.has(item)).map(([, item]) => ({ path, was: "", now: item }));
-  return [...gone, ...come];
-}
-
-/**
- * @param {string} path
- * @param {Value} before
- * @param {Value} after
- * @returns {Difference[]}
- */
-function itemDifferences(path, before, after) {
-  const name = (/** @type {string} */ key) => (!key ? path : !path ? key : `${path}.${key}`);
-  const old = new Map(before.items.map(([key, item], place) => [key || String(place), item]));
-  /** @type {Difference[]} */
-  const found = [];
-  after.items.forEach(([key, item], place) => {
-    const was = old.get(key || String(place));
-    old.delete(key || String(place));
-    if (was === undefined) found.push({ path: name(key), was: "", now: item });
-    else found.push(...differences(name(key), was, item));
-  });
-  for (const [key, item] of old) found.push({ path: name(key), was: item, now: "" });
-  return found;
 }

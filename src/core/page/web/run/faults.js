@@ -2,19 +2,16 @@
 
 /** @import { Recording } from "./recording.js" */
 
-/** @typedef {"heal" | "healPartition" | "healDelay" | "healLink"} HealKind */
-/** @typedef {HealKind | "restart" | "resume" | "setClock" | "repairDisk" | "repairDns"} RepairKind */
-
 /**
  * A fault or a repair.
- * @typedef {object} Fault
- * @property {keyof typeof FAULT_KINDS | RepairKind | "request" | "fire" | "threads"} kind
+ * @typedef {object} RecordedFault
+ * @property {number} row
+ * @property {number} end the row of its repair, or -1
+ * @property {string} kind
+ * @property {string} sentence
  * @property {number[][]} sides the two sides of links, or one with the node
  * @property {boolean} oneWay
- * @property {string} amount a duration with its unit, parts per million, bytes per second, a percentage, a request, a timer, or empty
  */
-
-/** @typedef {Fault & {row: number, end: number}} RecordedFault `end` is the row of its repair, or -1 */
 
 /**
  * A fault with its repair.
@@ -22,7 +19,6 @@
  * @property {"crash" | "pause" | "partition" | "slow" | "clock" | "disk" | "reset"} kind a killed or terminated
  *   process counts as crashed, and a throttled, lossy or duplicating link or a fault of DNS as slow
  * @property {string} label of its bar
- * @property {string} text as in a case, such as `crash n2`
  * @property {number} from the step of the fault
  * @property {number} to the step of its repair, or -1
  * @property {number} begin its time
@@ -64,16 +60,15 @@ const FAULT_KINDS = /** @type {const} */ ({
  * @returns {Spell[]}
  */
 export function spellsOf(recording) {
-  const { faults, text, texts, step, time } = recording;
+  const { faults, step, time } = recording;
   const begun = Object.values(faults).filter(({ kind }) => kind in FAULT_KINDS);
   return begun.map((fault) => {
     const { row, end, sides, oneWay } = fault;
     const [kind, label] = FAULT_KINDS[/** @type {keyof typeof FAULT_KINDS} */ (fault.kind)];
-    const isOneLink = cutsOneLink(recording, fault);
+    const isOneLink = kind === "partition" && !oneWay && sides.flat().length === 2 && recording.nodes.length > 2;
     return {
       kind,
       label: isOneLink ? "cut link" : kind === "partition" && oneWay ? "one-way partition" : label,
-      text: texts[text[row]],
       from: step[row],
       to: end < 0 ? -1 : step[end],
       begin: time[row],
@@ -84,14 +79,6 @@ export function spellsOf(recording) {
       isOneLink,
     };
   });
-}
-
-/**
- * @param {Recording} recording
- * @param {Fault} fault
- */
-export function cutsOneLink({ nodes }, { kind, sides, oneWay }) {
-  return kind === "partition" && !oneWay && sides.flat().length === 2 && nodes.length > 2;
 }
 
 /**
@@ -108,53 +95,4 @@ export function bandsOf(spells) {
     bands.set(key, { ...spell, nodes: [...(bands.get(key)?.nodes ?? []), ...nodes] });
   });
   return [...bands.values()];
-}
-
-/**
- * The faults in the syntax of a case. The group of a pattern is the amount.
- * @type {[Fault["kind"], RegExp][]}
- */
-const FAULT_SYNTAX = [
-  ["crash", /^crash /],
-  ["kill", /^kill /],
-  ["terminate", /^terminate /],
-  ["reset", /^reset /],
-  ["pause", /^pause /],
-  ["partition", /^partition /],
-  ["slow", /^slow .* \+(\S+)$/],
-  ["throttle", /^throttle .* (\d+)B\/s$/],
-  ["loss", /^loss (\S+)% /],
-  ["duplication", /^duplication (\S+)% /],
-  ["wipe", /^wipe /],
-  ["drift", /^clock \S+ (\S+)ppm$/],
-  ["jump", /^clock \S+ (\S+)$/],
-  ["slowDisk", /^disk \S+ slow \+(\S+)$/],
-  ["writeErrors", /^disk \S+ write errors$/],
-  ["syncErrors", /^disk \S+ sync errors$/],
-  ["fullDisk", /^disk \S+ full$/],
-  ["missingName", /^dns \S+ missing$/],
-  ["slowLookups", /^dns \S+ slow \+(\S+)$/],
-  ["unansweredLookups", /^dns \S+ unanswered$/],
-  ["readdress", /^readdress /],
-  ["silence", /^silence /],
-  ["threads", /^threads of \S+ (.*)$/],
-];
-
-/**
- * Reads a fault of a case, which the reader edits before it is run and recorded.
- * @param {string} text such as `crash n2`
- * @returns {Fault | null}
- */
-export function faultOfCase(text) {
-  // The name of a timer can look like nodes and links.
-  const [, action, node, amount] = /^(\w+) n(\d+) \((.*)\)$/.exec(text) ?? [];
-  if (action === "request" || action === "fire") return { kind: action, sides: [[Number(node)]], oneWay: false, amount };
-
-  const nodesIn = (/** @type {string} */ side) => [...side.matchAll(/\bn(\d+)\b/g)].map(([, index]) => Number(index));
-  for (const [kind, pattern] of FAULT_SYNTAX) {
-    const found = pattern.exec(text);
-    if (!found) continue;
-    return { kind, sides: text.split(/[|>]/).map(nodesIn), oneWay: text.includes(">"), amount: found[1] ?? "" };
-  }
-  return null;
 }

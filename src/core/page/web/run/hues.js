@@ -2,6 +2,7 @@
 
 import { scalar } from "./debug.js";
 import { ROW } from "./recording.js";
+import { spanAt } from "./states.js";
 /** @import { Recording } from "./recording.js" */
 /** @import { Messages } from "./messages.js" */
 /** @import { Span, States } from "./states.js" */
@@ -46,13 +47,9 @@ function byStatus({ count, from, row }, spans) {
     if (!byKey.has(String(key))) byKey.set(String(key), 1 + (byKey.size % HUES));
   }
   const ofMessage = new Uint8Array(count);
-  const places = new Int32Array(spans.length);
   for (let message = 0; message < count; message++) {
-    const all = spans[from[message]];
-    const sent = row[message];
-    while (places[from[message]] < all.length && all[places[from[message]]].last <= sent) places[from[message]]++;
-    const span = all[places[from[message]]];
-    if (span && span.row <= sent) ofMessage[message] = byKey.get(String(span.key)) ?? 0;
+    const span = spanAt(spans[from[message]], row[message]);
+    if (span) ofMessage[message] = byKey.get(String(span.key)) ?? 0;
   }
   return { byKey, ofMessage };
 }

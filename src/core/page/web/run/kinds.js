@@ -53,7 +53,7 @@ export function kindsOf(recording, messages) {
   for (let message = 0; message < messages.count; message++) {
     const text = messages.text[message];
     if (ofText[text] < 0) {
-      const name = nameOf(texts[text]);
+      const name = recording.labelled[text] ?? nameOf(texts[text]);
       const place = places.get(name) ?? all.length;
       if (place === all.length) all.push({ name, shape: "message", count: 0, isNoise: false });
       places.set(name, place);
@@ -71,7 +71,7 @@ export function kindsOf(recording, messages) {
  * Returns the first word of a message, which is its kind.
  * @param {string} text
  */
-export function nameOf(text) {
+function nameOf(text) {
   return /^[\w:]+/.exec(text)?.[0] ?? text.slice(0, 12);
 }
 

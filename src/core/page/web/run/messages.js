@@ -1,6 +1,6 @@
 // The messages of a run, ready to be drawn.
 
-import { ROW, upTo } from "./recording.js";
+import { ROW, countWhile, upTo } from "./recording.js";
 /** @import { Recording } from "./recording.js" */
 
 /**
@@ -72,14 +72,7 @@ export function messagesOf(recording) {
  * @returns {[number, number]}
  */
 export function inFlight({ latest, sent }, from, to) {
-  let low = 0;
-  let high = latest.length;
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (latest[middle] < from) low = middle + 1;
-    else high = middle;
-  }
-  return [low, upTo(sent, to)];
+  return [countWhile(latest.length, (message) => latest[message] < from), upTo(sent, to)];
 }
 
 /**

@@ -1,6 +1,6 @@
-// The operations of clients: how long they took, how they ended, and which one is impossible.
+// The operations of clients: how long they took, and how they ended.
 
-import { brief, plain, scalar, taken } from "./debug.js";
+import { brief, scalar, taken } from "./debug.js";
 import { ROW } from "./recording.js";
 /** @import { Recording } from "./recording.js" */
 
@@ -118,18 +118,6 @@ export function endingOf({ kind, first, step, number, minor }, response) {
 }
 
 /**
- * Returns the last operation that was answered at a time, or -1.
- * @param {Operations} operations
- * @param {number} time
- */
-export function answeredAt({ count, end, outcome }, time) {
-  for (let index = count - 1; index >= 0; index--) {
-    if (end[index] === time && outcome[index] !== OUTCOME.open) return index;
-  }
-  return -1;
-}
-
-/**
  * Returns the operation of a client that ends at a time, or else the last one that began before it. The list is empty if there is none.
  * @param {Operations} operations
  * @param {number} node
@@ -139,28 +127,4 @@ export function operationAt({ ofNode, begin, end }, node, time) {
   const own = [...(ofNode[node]?.index ?? [])];
   const ending = own.filter((index) => end[index] === time);
   return (ending.length ? ending : own.filter((index) => begin[index] < time)).slice(-1);
-}
-
-/**
- * Returns the write that a stale read of a key-value store has missed: the last write of the same key that was
- * acknowledged before the read began, if the read has returned another value. Returns -1 if there is none.
- * @param {Recording} recording
- * @param {Operations} operations
- * @param {number} read
- */
-export function missedBy({ texts, text, answer }, operations, read) {
-  const { row, begin, end, outcome } = operations;
-  const field = (/** @type {number} */ index, /** @type {string} */ name) =>
-    taken(texts[text[row[index]]])?.items.find(([key]) => key === name)?.[1];
-  const key = field(read, "key");
-  const response = answer[row[read]];
-  if (key === undefined || field(read, "value") !== undefined || response < 0) return -1;
-  const seen = plain(scalar(texts[text[response]]));
-  let missed = -1;
-  for (let index = 0; index < read; index++) {
-    const isWrite = field(index, "value") !== undefined && field(index, "key") === key;
-    if (!isWrite || outcome[index] !== OUTCOME.ok || end[index] > begin[read]) continue;
-    if (missed < 0 || end[index] > end[missed]) missed = index;
-  }
-  return missed >= 0 && plain(field(missed, "value") ?? "") !== seen ? missed : -1;
 }

@@ -7,7 +7,7 @@ import { HUES, huesOf } from "./hues.js";
 import { kindsOf } from "./kinds.js";
 import { messagesOf } from "./messages.js";
 import { gaugesOf } from "./gauges.js";
-import { answeredAt, missedBy, operationAt, operationsOf } from "./operations.js";
+import { OUTCOME, operationAt, operationsOf } from "./operations.js";
 import { pricesOf } from "./prices.js";
 import { queuesOf } from "./queues.js";
 import { decode, stepAt } from "./recording.js";
@@ -68,6 +68,7 @@ import { statesOf } from "./states.js";
  * @property {string[][]} ids the ids in the message of a panic, each with a name
  * @property {string[]} lanes
  * @property {boolean} hasNumbers whether rows have the numbers that the replay of a Rust test takes
+ * @property {number[]} numbered the rows of these events
  * @property {CauseRow[]} rows
  * @property {string} footnote
  * @property {string} waiting
@@ -82,6 +83,7 @@ import { statesOf } from "./states.js";
  * @property {string} name
  * @property {string} seed
  * @property {string} case
+ * @property {Record<string, string>} caseSentences by the faults and edits of the case
  * @property {string} digest
  * @property {string} command
  * @property {string} test
@@ -109,8 +111,8 @@ import { statesOf } from "./states.js";
  * @property {Check} check
  * @property {number} step
  * @property {number} operation the impossible operation, or -1
- * @property {number} missed the operation that it contradicts, or -1
- * @property {number[]} involved the other operations that show the violation, unless one is missed
+ * @property {number} missed the last operation of the witness that was acknowledged before it, or -1
+ * @property {number[]} involved the other operations that show the violation
  * @property {boolean} hasMoment whether its step violates the check
  * @property {Set<number>} causes the steps of the cause, if the page has one
  */
@@ -143,7 +145,7 @@ export function readRun(json) {
   const recording = decode(json.recording);
   const spells = spellsOf(recording);
   const messages = messagesOf(recording);
-  const states = statesOf(recording, spells);
+  const states = statesOf(recording);
   const operations = operationsOf(recording);
   const kinds = kindsOf(recording, messages);
   const emphasized = kinds.all.map(({ name }) => 1 + (json.point?.messages.indexOf(name) ?? -1));
@@ -182,12 +184,12 @@ function violationOf(run) {
   if (!check) return null;
   const step = stepAt(recording, check.at);
   const named = (check.moments ?? []).flatMap(([node, time]) => operationAt(operations, node, time));
-  const answered = check.when === "history" ? answeredAt(operations, check.at) : -1;
   // Several responses can have the time of the violation. The impossible one is named last.
   const isBlamed = (/** @type {number} */ index) => operations.end[index] === check.at;
-  const operation = answered < 0 ? Math.max(-1, ...named) : (named.filter(isBlamed).at(-1) ?? answered);
-  const missed = operation < 0 ? -1 : missedBy(recording, operations, operation);
-  const involved = missed < 0 ? named.filter((index) => index !== operation) : [];
+  const operation = named.findLast(isBlamed) ?? Math.max(-1, ...named);
+  const isOver = (/** @type {number} */ index) => operations.end[index] < operations.begin[operation];
+  const [missed = -1] = named.filter((index) => isOver(index) && operations.outcome[index] === OUTCOME.ok).slice(-1);
+  const involved = named.filter((index) => index !== operation && index !== missed);
   const lastStep = (/** @type {number} */ index) =>
     recording.step[Math.max(operations.row[index], recording.answer[operations.row[index]])];
   const at = operation < 0 ? step : lastStep(operation);

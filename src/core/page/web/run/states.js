@@ -1,9 +1,8 @@
 // The state of each node over time: its fields, its statuses, and the values worth showing.
 
 import { brief, leaves } from "./debug.js";
-import { ROW, upTo } from "./recording.js";
+import { ROW, countWhile, upTo } from "./recording.js";
 /** @import { Recording } from "./recording.js" */
-/** @import { Spell } from "./faults.js" */
 
 /**
  * A field of a node's state with the rows at which it has changed.
@@ -41,12 +40,11 @@ export const ROUTINE = 2 ** 32 - 1;
 
 /**
  * @param {Recording} recording
- * @param {Spell[]} spells
  * @returns {States}
  */
-export function statesOf(recording, spells) {
+export function statesOf(recording) {
   const fields = fieldsOf(recording);
-  const statuses = spansOf(recording, spells);
+  const statuses = spansOf(recording);
   const { kind, first, step } = recording;
   // A node that has words for its state from the start needs no raw fields beside them.
   const isDescribed = statuses.map(([status]) => status && kind[first[step[status.row]]] === ROW.started);
@@ -87,6 +85,17 @@ export function valueAt({ texts, text, first }, { rows }, step) {
     return place ? texts[text[rows[place - 1]]] : "";
   };
   return { now: value(first[step + 1] - 1), was: value(first[step] - 1) };
+}
+
+/**
+ * Returns the fields that a step has changed.
+ * @param {{recording: Recording, states: States}} run
+ * @param {number} step
+ */
+export function changesAt({ recording, states }, step) {
+  const fields = states.fields[recording.node[recording.first[step]]] ?? [];
+  const values = fields.map((field) => ({ name: field.name, ...valueAt(recording, field, step) }));
+  return values.filter(({ was, now }) => was && was !== now);
 }
 
 /** The number of changes that are looked at to choose what is shown of a state. */
@@ -131,41 +140,18 @@ function watchedOf({ texts, text }, fields) {
 }
 
 /**
- * Returns the statuses of each node in order. A crash interrupts a status.
+ * Returns the statuses of each node in order.
  * @param {Recording} recording
- * @param {Spell[]} spells
  * @returns {Span[][]}
  */
-function spansOf({ count, kind, node, text, texts, number, time, end, nodes, first }, spells) {
+function spansOf({ count, kind, node, text, texts, number, time, end, nodes, answer }) {
   /** @type {Span[][]} */
   const spans = nodes.map(() => []);
   for (let row = 0; row < count; row++) {
-    if (kind[row] !== ROW.status) continue;
-    const all = spans[node[row]];
-    const before = all[all.length - 1];
-    if (before && before.last > row) Object.assign(before, { last: row, end: time[row] });
-    const status = {
-      node: node[row],
-      text: texts[text[row]],
-      key: number[row],
-      row,
-      last: count,
-      begin: time[row],
-      end,
-    };
-    if (status.text) all.push(status);
-  }
-  for (const { kind: what, nodes, from, to } of spells) {
-    const [crashed] = nodes;
-    if (what !== "crash") continue;
-    const crash = first[from];
-    const restart = to < 0 ? count : first[to];
-    const all = spans[crashed];
-    const place = all.findIndex((span) => span.row <= crash && span.last > crash);
-    if (place < 0) continue;
-    const span = all[place];
-    if (restart < span.last) all.splice(place + 1, 0, { ...span, row: restart, begin: time[restart] });
-    Object.assign(span, { last: crash, end: time[crash] });
+    if (kind[row] !== ROW.status || !text[row]) continue;
+    const last = answer[row] < 0 ? count : answer[row];
+    const times = { begin: time[row], end: time[last] ?? end };
+    spans[node[row]].push({ node: node[row], text: texts[text[row]], key: number[row], row, last, ...times });
   }
   return spans;
 }
@@ -176,13 +162,6 @@ function spansOf({ count, kind, node, text, texts, number, time, end, nodes, fir
  * @param {number} row
  */
 export function spanAt(spans, row) {
-  let low = 0;
-  let high = spans.length;
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (spans[middle].row <= row) low = middle + 1;
-    else high = middle;
-  }
-  const span = spans[low - 1];
+  const span = spans[countWhile(spans.length, (index) => spans[index].row <= row) - 1];
   return span && span.last > row ? span : undefined;
 }

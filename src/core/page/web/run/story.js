@@ -3,7 +3,7 @@
 import { duration } from "./format.js";
 import { labelOf } from "./operations.js";
 import { stepAt } from "./recording.js";
-import { faultSentence } from "./words.js";
+import { spoken, whatHappened } from "./words.js";
 /** @import { Run } from "./run.js" */
 /** @import { Span } from "./states.js" */
 
@@ -74,10 +74,9 @@ function statusCaptions({ recording, states, violation }) {
  * @returns {Caption[]}
  */
 function faultCaptions(run) {
-  const { recording, spells, violation } = run;
-  const { faults, first } = recording;
+  const { spells, violation } = run;
   const isCalm = spells.length <= 5;
-  const textAt = (/** @type {number} */ step) => `${faultSentence(run, faults[first[step]])}.`;
+  const textAt = (/** @type {number} */ step) => `${spoken(run, whatHappened(run, step))}.`;
   return spells.flatMap(({ from, to, begin, end }) => {
     const weight = violation?.causes.has(from) || isCalm ? 5 : 1;
     const fault = { at: begin, step: from, text: textAt(from), weight };
@@ -105,7 +104,7 @@ function violationCaptions({ violation, operations, recording }) {
     });
   }
   for (const index of operation < 0 ? [] : [...involved, operation]) {
-    const after = missed < 0 ? "" : `, ${duration(operations.begin[index] - operations.end[missed])} later`;
+    const after = missed < 0 || index !== operation ? "" : `, ${duration(operations.begin[index] - operations.end[missed])} later`;
     const [name] = labelOf(recording, operations, index).split(":");
     const text = `${nodes[operations.node[index]].name} begins ${name}${after}.`;
     captions.push({

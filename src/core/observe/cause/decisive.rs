@@ -21,7 +21,7 @@ const LONGEST_SLICE: usize = 64;
 /// A change with a longer text comes last in its row, where it would be cut off.
 const LONG_CHANGE: usize = 80;
 
-/// The changes of some lines of a story.
+/// The changes of some lines of a trace.
 pub(super) struct Decisive<'c> {
     topic: &'c Topic<'c>,
     changes: Map<usize, &'c [Change]>,

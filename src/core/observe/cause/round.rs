@@ -1,12 +1,12 @@
 //! Finds one round of the cycle in which a run is stuck.
 
+use super::Lines;
 use super::past::Moment;
-use super::{Story, StoryEvent};
 use crate::base::node::NodeId;
 use crate::base::sort::ColdSort;
 use crate::base::sorted::{Map, Set};
 use crate::base::time::Duration;
-use crate::observe::record::kind_of;
+use crate::observe::trace;
 use std::ops::Range;
 
 /// An event is part of a cycle if it occurs this often.
@@ -34,21 +34,18 @@ pub(super) struct Round {
     pub(super) period: Duration,
 }
 
-impl Story {
+impl Lines<'_> {
     pub(super) fn kind(&self, line: usize) -> Option<Kind> {
-        let local = |node: &NodeId, name| Some(Kind { name, is_lost: false, from: *node, to: *node });
-        match &self.lines[line].event {
-            _ if self.lines[line].is_minor => None,
-            StoryEvent::Arrow { address, message, lost, .. } => Some(Kind {
-                name: kind_of(&**message),
-                is_lost: lost.is_some(),
-                from: address.from,
-                to: address.to,
-            }),
-            StoryEvent::Timer { node, timer } => local(node, format!("timer {}", kind_of(&**timer))),
-            StoryEvent::Note { node, text } => local(node, text.replace(char::is_numeric, "")),
-            StoryEvent::Synced { .. } | StoryEvent::Fault { .. } => None,
-        }
+        let row = &self.trace.rows[line];
+        let name = match row.kind {
+            _ if !self.is_shown(line) => return None,
+            trace::Kind::Delivered | trace::Kind::Dropped => self.trace.kind_of(line),
+            trace::Kind::Fired => format!("timer {}", self.trace.kind_of(line)),
+            trace::Kind::Noted => self.trace.text(line).replace(char::is_numeric, ""),
+            trace::Kind::Synced if self.trace.has_changed(line) => "sync".to_string(),
+            _ => return None,
+        };
+        Some(Kind { name, is_lost: row.lost.is_some(), from: self.trace.nodes_of(line)[0], to: row.node })
     }
 
     /// Returns a late round, given the lines of each kind in the idle end.
@@ -57,9 +54,9 @@ impl Story {
     /// as heartbeats, also occur in a healthy run.
     pub(super) fn round(&self, idle: &Map<Kind, Vec<usize>>, moment: &Moment<'_>) -> Option<Round> {
         let recurring = || idle.iter().filter(|(_, lines)| lines.len() >= RECURRENCES);
-        let has_client = |kind: &Kind| self.clients.contains(&kind.from) || self.clients.contains(&kind.to);
+        let has_client = |kind: &Kind| self.trace.is_client(kind.from) || self.trace.is_client(kind.to);
         let (pacer, pace) = recurring().min_by_key(|(kind, lines)| {
-            let is_timer = matches!(self.lines[lines[0]].event, StoryEvent::Timer { .. });
+            let is_timer = self.trace.rows[lines[0]].kind == trace::Kind::Fired;
             (!is_timer, has_client(kind), !moment.named.contains(&kind.to), lines.len())
         })?;
 
@@ -71,7 +68,7 @@ impl Story {
         })?;
 
         // Each kind is shown where it first changes a node, or else where it first occurs.
-        let changes = |line: &usize| moment.changed.contains_key(line);
+        let changes = |line: &usize| self.trace.has_changed(*line);
         let mut counts: Map<(&str, bool), usize> = Map::new();
         let mut examples = Vec::new();
         for (kind, lines) in recurring() {
@@ -96,7 +93,7 @@ impl Story {
         }
         ranked.cold_sort();
 
-        let length = self.lines[pace[pace.len() - 1]].time - self.lines[pace[0]].time;
+        let length = self.trace.rows[pace[pace.len() - 1]].time - self.trace.rows[pace[0]].time;
         let lines = ranked.into_iter().map(|(.., line)| line).collect();
         Some(Round { lines, period: length / (pace.len() as u32 - 1) })
     }

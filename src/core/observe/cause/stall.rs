@@ -1,21 +1,21 @@
-//! Selects the lines of a story in which something never happens.
+//! Selects the lines of a run in which something never happens.
 //!
 //! Such a run goes on long after its cause, and its end shows only what the nodes do anyway. So the drawing has two parts. The first
 //! follows the things that the error names and the nodes that fell silent. The second is one round of what repeats to the end.
 
+use super::Lines;
 use super::decisive::in_turns;
-use super::past::{COMPARED, Moment, SEARCHED};
+use super::past::{COMPARED, Moment};
 use super::round::{Kind, MAX_ALIKE, Round};
 use super::subject::Subject;
-use super::{Story, StoryEvent};
 use crate::base::node::NodeId;
 use crate::base::sort::ColdSort;
 use crate::base::sorted::{Map, Set};
 use crate::base::time::Time;
 use crate::faults::fault::Fault;
 use crate::observe::diagram::{Diagram, Row, Shape};
-use crate::observe::record::text_up_to;
 use crate::observe::state::Change;
+use crate::observe::trace;
 use std::ops::Range;
 
 /// The max number of silent nodes whose last event is drawn.
@@ -27,9 +27,9 @@ const EFFECTS: usize = 3;
 /// The max number of rows of the round.
 const ROUND: usize = 12;
 
-/// A story, divided into its idle end and what comes before.
+/// A run, divided into its idle end and what comes before.
 struct Stall<'s> {
-    story: &'s Story,
+    run: &'s Lines<'s>,
     /// The first line of the idle end.
     idle: usize,
     /// The kinds of events in the idle end, each with its lines.
@@ -38,24 +38,24 @@ struct Stall<'s> {
     changes: Map<usize, Vec<Change>>,
 }
 
-impl Story {
+impl Lines<'_> {
     /// Draws why a property does not hold at any time of `waiting`: its faults, and at most `rows` other rows.
     pub(crate) fn draw_stall(&self, moment: &Moment<'_>, waiting: Range<Time>, rows: usize) -> Diagram {
         let stall = Stall::new(self, moment, waiting.clone());
         // Under a fault that lasts, the system is stuck all the time that it is awaited.
-        let stuck = if moment.is_blocked { self.lines_until(waiting.start) } else { stall.idle };
-        let round = self.round(&stall.repeating, moment);
+        let stuck = if moment.is_blocked { self.trace.rows_until(waiting.start) } else { stall.idle };
+        let round = if moment.is_at_rest { None } else { self.round(&stall.repeating, moment) };
         let repeated = self.fitting(round.as_ref().map_or(&[], |round| &round.lines), ROUND);
 
         let silent = stall.silent(&moment.named);
         let (way_in, focus) = stall.way_in(moment, &silent, stuck);
         let mut drawn = self.fitting(&way_in, rows - self.rows(&repeated).len());
-        let faults = Vec::from_iter((0..self.len()).filter(|line| self.fault(*line).is_some()));
+        let faults = Vec::from_iter((0..self.len).filter(|line| self.fault(*line).is_some()));
         drawn.extend(self.faults(moment, &faults, focus));
         drawn.extend(repeated.iter().copied());
 
         let describe = |first: usize, last: usize| {
-            let handler = self.lines[last].handler();
+            let handler = self.handler(last);
             let mut changes = handler.map(|node| (moment.changes)(node, first..=last)).unwrap_or_default();
             changes.cold_sort_by_key(|change| {
                 let is_named =
@@ -67,20 +67,19 @@ impl Story {
             let silence = ending.map(|(node, _)| format!("{node} falls silent"));
             silence
                 .into_iter()
-                .chain(moment.lost(last))
+                .chain(self.trace.describe_loss(last))
                 .chain(changes.into_iter().map(|it| it.text))
                 .collect()
         };
-        let mut diagram = self.excerpt(&drawn, &moment.named, &describe);
+        let mut diagram = self.draw(&drawn, &moment.named, &describe);
 
         if let Some((Round { period, .. }, first)) = round.zip(repeated.first()) {
-            let first = &self.lines[*first];
             let period = (Time::ZERO + period).brief();
             let heading = format!("one round of what repeats to the end, about every {period}");
-            let place = diagram.rows.partition_point(|row| row.events[0] < first.number);
-            diagram.rows.insert(place, Row::new(first.time, Shape::Heading, heading));
+            let place = diagram.rows.partition_point(|row| row.events[0] < self.trace.number(*first));
+            diagram.rows.insert(place, Row::new(self.trace.rows[*first].time, Shape::Heading, heading));
         }
-        diagram.footnote = match self.len() - drawn.len() {
+        diagram.footnote = match self.shown().filter(|line| !drawn.contains(line)).count() {
             0 => None,
             1 => Some("1 other event is left out".to_string()),
             more => Some(format!("{more} other events are left out")),
@@ -91,19 +90,19 @@ impl Story {
 
 impl<'s> Stall<'s> {
     /// The second half of the time of waiting counts as idle.
-    fn new(story: &'s Story, moment: &Moment<'_>, waiting: Range<Time>) -> Self {
-        let healed = story.lines_until(waiting.start);
-        let idle = story.lines_until(waiting.start + waiting.end.since(waiting.start) / 2);
-        let mut stall = Stall { story, idle, repeating: Map::new(), changes: Map::new() };
-        for (line, kind) in (idle..story.len()).filter_map(|line| Some((line, story.kind(line)?))) {
+    fn new(run: &'s Lines<'s>, moment: &Moment<'_>, waiting: Range<Time>) -> Self {
+        let healed = run.trace.rows_until(waiting.start);
+        let idle = run.trace.rows_until(waiting.start + waiting.end.since(waiting.start) / 2);
+        let mut stall = Stall { run, idle, repeating: Map::new(), changes: Map::new() };
+        for (line, kind) in (idle..run.len).filter_map(|line| Some((line, run.kind(line)?))) {
             stall.repeating.entry(kind).or_default().push(line);
         }
 
-        let changed = moment.changed.keys().copied().filter(|line| *line < story.len());
+        let changed = (0..run.len).filter(|line| run.trace.has_changed(*line));
         let (mut early, late): (Vec<usize>, Vec<usize>) = changed.partition(|line| *line < idle);
         early.sort_by_cached_key(|line| (stall.repeats(*line), *line > healed, line.abs_diff(healed)));
         let compared = early.into_iter().take(COMPARED).chain(late.into_iter().rev().take(COMPARED / 4));
-        let changes = |line: usize| Some((line, (moment.changes)(story.lines[line].handler()?, line..=line)));
+        let changes = |line: usize| Some((line, (moment.changes)(run.handler(line)?, line..=line)));
         stall.changes = compared.filter_map(changes).collect();
         stall
     }
@@ -111,35 +110,31 @@ impl<'s> Stall<'s> {
     /// Returns the lines that show how the run got stuck before the line `stuck`, the most telling first, and the one that
     /// others are near.
     fn way_in(&self, moment: &Moment<'_>, silent: &[(NodeId, usize)], stuck: usize) -> (Vec<usize>, usize) {
-        let story = self.story;
+        let run = self.run;
         let named = self.named(&moment.topic.subjects);
         let last_events = silent.iter().flat_map(|&(node, line)| [Some(line), self.lost_after(node, line)]);
 
-        let is_at_client =
-            |line: usize| story.lines[line].handler().is_some_and(|node| story.clients.contains(&node));
+        let is_at_client = |line: usize| run.handler(line).is_some_and(|node| run.trace.is_client(node));
         let is_at_named = |line| {
-            story
-                .kind(line)
-                .is_some_and(|it| moment.named.contains(&it.to) || moment.named.contains(&it.from))
+            run.kind(line).is_some_and(|it| moment.named.contains(&it.to) || moment.named.contains(&it.from))
         };
         let mut unusual = self.unusual();
         unusual.retain(|line| *line < stuck);
-        let effects = in_turns(
-            story.listed_faults(moment).iter().map(|fault| self.effects(*fault, &unusual)).collect(),
-        );
+        let effects =
+            in_turns(run.listed_faults(moment).iter().map(|fault| self.effects(*fault, &unusual)).collect());
         let focus = *named.first().or(unusual.last()).unwrap_or(&self.idle);
         unusual.sort_by_cached_key(|line| (!is_at_named(*line), is_at_client(*line), line.abs_diff(focus)));
         let mut counts: Map<Option<String>, usize> = Map::new();
         unusual.retain(|line| {
-            let count = counts.entry(story.kind(*line).map(|kind| kind.name)).or_default();
+            let count = counts.entry(run.kind(*line).map(|kind| kind.name)).or_default();
             *count += 1;
             *count <= MAX_ALIKE
         });
-        let lost = unusual.iter().copied().filter(|line| story.kind(*line).is_some_and(|it| it.is_lost));
+        let lost = unusual.iter().copied().filter(|line| run.kind(*line).is_some_and(|it| it.is_lost));
         let lost = Vec::from_iter(lost.take(LOST));
 
         let with_causes = |lines: &[usize]| -> Vec<usize> {
-            let cause = |line: usize| story.cause(line).filter(|cause| !is_at_client(*cause));
+            let cause = |line: usize| run.cause(line).filter(|cause| !is_at_client(*cause));
             lines.iter().take(2 * ROUND).flat_map(|line| [Some(*line), cause(*line)]).flatten().collect()
         };
         let first =
@@ -147,61 +142,57 @@ impl<'s> Stall<'s> {
         ([first, with_causes(&unusual)].concat(), focus)
     }
 
-    /// Returns the first `unusual` lines that follow from a fault: at its nodes, and then along their messages. An edited message
-    /// affects its sender, which misses the answer.
+    /// Returns the first message that a fault drops, and the first `unusual` lines that follow from it: at its nodes, and then along
+    /// their messages. An edited message affects its sender, which misses the answer.
     fn effects(&self, fault: usize, unusual: &[usize]) -> Vec<usize> {
-        let story = self.story;
-        let (start, nodes) = match story.lines[fault].address() {
-            Some(address) => (story.sent.get(&address).copied().unwrap_or(fault), vec![address.from]),
-            None => (fault, story.fault(fault).map(Fault::nodes).unwrap_or_default()),
+        let run = self.run;
+        let (start, nodes) = match run.trace.message(fault) {
+            Some(message) => (message.sent, vec![message.address.from]),
+            None => (fault, run.fault(fault).map(Fault::nodes).unwrap_or_default()),
         };
 
         let mut effects: Vec<usize> = Vec::new();
         for &line in unusual.iter().skip_while(|line| **line < start).take(COMPARED) {
             let follows = match effects.last() {
-                None => story.lines[line].handler().is_some_and(|node| nodes.contains(&node)),
-                Some(last) => story.cause(line) == Some(*last),
+                None => run.handler(line).is_some_and(|node| nodes.contains(&node)),
+                Some(last) => run.cause(line) == Some(*last),
             };
             if follows && effects.len() < EFFECTS {
                 effects.push(line);
             }
         }
-        effects
+        let victim = run.shown().find(|line| run.trace.fault_of(*line) == Some(fault));
+        victim.into_iter().chain(effects).collect()
     }
 
     fn repeats(&self, line: usize) -> bool {
-        self.story.kind(line).is_some_and(|kind| self.repeating.contains_key(&kind))
+        self.run.kind(line).is_some_and(|kind| self.repeating.contains_key(&kind))
     }
 
     /// Returns the lines before the idle end that do what it does not: another kind of event, or a change of another field.
     fn unusual(&self) -> Vec<usize> {
         let fields = |line: usize| self.changes.get(&line).into_iter().flatten().map(|change| &*change.field);
-        let usual: Set<&str> = (self.idle..self.story.len()).flat_map(fields).collect();
-        let is_unusual = |line: &usize| match self.story.lines[*line].event {
-            _ if self.story.lines[*line].is_minor => false,
-            StoryEvent::Fault { .. } | StoryEvent::Synced { .. } => false,
-            _ => !self.repeats(*line) || fields(*line).any(|field| !usual.contains(field)),
+        let usual: Set<&str> = (self.idle..self.run.len).flat_map(fields).collect();
+        let is_unusual = |line: &usize| {
+            self.run.kind(*line).is_some()
+                && (!self.repeats(*line) || fields(*line).any(|field| !usual.contains(field)))
         };
         (0..self.idle).filter(is_unusual).collect()
     }
 
     /// Returns the lines about the subjects, the latest first. Of lines that repeat each other, only a few are among them.
     fn named(&self, subjects: &[Subject<'_>]) -> Vec<usize> {
-        let text = |line: usize| match &self.story.lines[line].event {
-            StoryEvent::Arrow { message, .. } => text_up_to(message, SEARCHED),
-            StoryEvent::Timer { timer, .. } => text_up_to(timer, SEARCHED),
-            StoryEvent::Note { text, .. } => text.clone(),
-            _ => String::new(),
-        };
+        let text = |line: usize| self.run.trace.text(line);
+        let events = || self.run.shown().filter(|line| self.run.trace.rows[*line].kind != trace::Kind::Fault);
         let mut kinds: Map<Option<Kind>, Set<usize>> = Map::new();
         for subject in subjects {
-            let is_strict = (0..self.story.len()).any(|line| subject.is_in(&text(line), true));
-            for line in 0..self.story.len() {
+            let is_strict = events().any(|line| subject.is_in(text(line), true));
+            for line in events() {
                 let mut changes = self.changes.get(&line).into_iter().flatten();
-                if subject.is_in(&text(line), is_strict)
+                if subject.is_in(text(line), is_strict)
                     || changes.any(|it| subject.is_changed_by(it, is_strict))
                 {
-                    kinds.entry(self.story.kind(line)).or_default().insert(line);
+                    kinds.entry(self.run.kind(line)).or_default().insert(line);
                 }
             }
         }
@@ -221,17 +212,14 @@ impl<'s> Stall<'s> {
     /// Returns nodes that send nothing in the idle end, each with its last event, or with the last one in which it sent
     /// something if it still handles events. `named` nodes come first, and then those that fell silent first.
     fn silent(&self, named: &Set<NodeId>) -> Vec<(NodeId, usize)> {
-        let Stall { story, idle, .. } = *self;
+        let Stall { run, idle, .. } = *self;
         let mut last_sent: Map<NodeId, usize> = named.iter().map(|node| (*node, 0)).collect();
-        for (address, line) in &story.sent {
-            let last = last_sent.entry(address.from).or_default();
-            *last = *line.max(last);
-        }
-        last_sent
-            .retain(|node, sent| *sent <= idle && (named.contains(node) || !story.clients.contains(node)));
+        last_sent.extend(run.trace.rows_of(trace::Kind::Sent).map(|(line, row)| (row.node, line)));
+        last_sent.retain(|node, sent| *sent <= idle && (named.contains(node) || !run.trace.is_client(*node)));
         let last_event = |(node, sent): (NodeId, usize)| {
-            let last = story.handled_before(node, story.len()).filter(|line| *line < idle);
-            Some((node, last.or_else(|| story.handled_before(node, sent))?))
+            let handled_before = |end: usize| (0..end).rfind(|line| run.handler(*line) == Some(node));
+            let last = handled_before(run.len).filter(|line| *line < idle);
+            Some((node, last.or_else(|| handled_before(sent))?))
         };
         let mut silent: Vec<_> = last_sent.into_iter().filter_map(last_event).collect();
         silent.cold_sort_by_key(|(node, line)| (!named.contains(node), *line));
@@ -241,9 +229,8 @@ impl<'s> Stall<'s> {
 
     /// Returns the first message from or to a node that is lost after `line`.
     fn lost_after(&self, node: NodeId, line: usize) -> Option<usize> {
-        (line..self.idle).find(|line| {
-            matches!(self.story.lines[*line].event,
-                StoryEvent::Arrow { address, lost: Some(_), .. } if [address.from, address.to].contains(&node))
-        })
+        let trace = self.run.trace;
+        (line..self.idle)
+            .find(|line| trace.rows[*line].lost.is_some() && trace.nodes_of(*line).contains(&node))
     }
 }

@@ -93,7 +93,7 @@ impl<'t> Subject<'t> {
     }
 }
 
-/// Returns the values in a sentence: words, bracketed groups and entries of maps that have a digit. Ids of nodes and bare numbers
+/// Returns the values in a sentence: words, bracketed groups and entries of maps that have a digit. Ids of nodes and short numbers
 /// are left out, because they are often equal by chance.
 fn values(text: &str) -> Set<&str> {
     let (mut depth, mut last) = (0i32, [' '; 2]);
@@ -104,7 +104,9 @@ fn values(text: &str) -> Set<&str> {
         letter == ' ' && depth <= 0 && !follows_key
     });
     let words = words.map(|word| word.trim_end_matches([',', '.', ':', ';']));
-    let is_value = |word: &&str| word.parse::<NodeId>().is_err() && word.parse::<u64>().is_err();
+    let is_value = |word: &&str| {
+        word.parse::<NodeId>().is_err() && !word.parse::<u64>().is_ok_and(|number| number < 10_000)
+    };
     words.filter(|word| word.contains(|letter: char| letter.is_ascii_digit())).filter(is_value).collect()
 }
 

@@ -1,5 +1,18 @@
 //! The cause of a violation, as data. The terminal, the trace viewer and the figure of a failure draw it, and choose nothing.
 
+mod decisive;
+mod faults;
+mod lines;
+mod past;
+mod round;
+mod rows;
+mod stall;
+mod subject;
+
+pub(crate) use lines::Lines;
+pub(crate) use past::Moment;
+pub(crate) use subject::{Topic, mentions};
+
 use super::diagram::Diagram;
 
 /// The events that led to a violation, and the state of the nodes involved.

@@ -1,0 +1,171 @@
+//! The states and statuses of nodes, and how each event has changed them.
+
+use super::{Detail, Kind, Trace, shortened};
+use crate::base::node::NodeId;
+use crate::base::sorted::abridged::Abridged;
+use crate::base::sorted::{Map, Set};
+use crate::observe::fields::{fields, visit_changed, visit_fields};
+use crate::observe::print::print;
+use crate::observe::state::{self, Change};
+use crate::protocol::process::Status;
+use std::collections::VecDeque;
+use std::fmt::Debug;
+use std::ops::RangeInclusive;
+
+/// Pages describe states up to this length. It bounds the time that an event takes to record.
+const LONGEST_STATE: usize = 4_096;
+/// They shorten longer fields. The viewer draws the end of a log only if its text is whole.
+const LONGEST_FIELD: usize = 360;
+
+/// The states of one node.
+#[derive(Clone, Debug, Default)]
+pub(super) struct States {
+    /// With [`Detail::Whole`], each distinct state and the number of rows before it. A node that is down has no state.
+    whole: VecDeque<(usize, Option<String>)>,
+    /// With [`Detail::Fields`], the latest state, and the texts of the names and values of its fields.
+    latest: String,
+    fields: Map<u32, u32>,
+    /// The lengths of the top-level fields in `latest`, unless that is cut off.
+    lengths: Vec<usize>,
+}
+
+impl Trace {
+    /// Returns the state of a node before a row. Like the other queries of this file, it needs [`Detail::Whole`].
+    pub(crate) fn state_before(&self, node: NodeId, row: usize) -> Option<&str> {
+        let states = &self.nodes[node.index()].states.whole;
+        states.get(states.partition_point(|(rows, _)| *rows <= row).saturating_sub(1))?.1.as_deref()
+    }
+
+    pub(crate) fn state_after(&self, node: NodeId, event: usize) -> Option<&str> {
+        self.state_before(node, self.effects(event).end)
+    }
+
+    /// Returns whether an event has changed its node.
+    pub(crate) fn has_changed(&self, event: usize) -> bool {
+        let node = self.rows[event].node;
+        self.rows[event].event == event && self.state_before(node, event) != self.state_after(node, event)
+    }
+
+    /// Returns how some events have changed a node.
+    pub(crate) fn changes(&self, node: NodeId, events: RangeInclusive<usize>) -> Vec<Change> {
+        match (self.state_before(node, *events.start()), self.state_after(node, *events.end())) {
+            (Some(before), Some(after)) if before != after => state::changes(before, after),
+            _ => Vec::new(),
+        }
+    }
+
+    /// Lists the fields that an event has changed, with their new values.
+    pub(crate) fn new_values(&self, event: usize) -> String {
+        let node = self.rows[event].node;
+        let states = self.state_before(node, event).zip(self.state_after(node, event));
+        match states {
+            Some((before, after)) if self.has_changed(event) => {
+                let before = fields(before);
+                let changed = fields(after).into_iter().filter(|field| !before.contains(field));
+                Vec::from_iter(changed.map(|(name, value)| state::labelled(&name, &value))).join(", ")
+            }
+            _ => String::new(),
+        }
+    }
+
+    /// Says what a node has lost that restarts in this event, and which values it has recovered beyond those that it had.
+    pub(crate) fn describe_loss(&self, event: usize) -> Option<String> {
+        let node = self.faults.get(&event)?.node()?;
+        let states = &self.nodes[node.index()].states.whole;
+        let mut earlier = states.iter().rev().skip_while(|(rows, _)| *rows > event);
+        let ((_, None), (_, Some(before))) = (earlier.next()?, earlier.next()?) else { return None };
+
+        let after = self.state_after(node, event)?;
+        let lost =
+            Some(state::lost(before, after)).filter(|it| !it.is_empty()).map(|it| format!("lost {it}"));
+        let gains =
+            state::changes(before, after).into_iter().filter(|it| state::is_gain(&it.removed, &it.added));
+        gains.map(|gain| gain.text).chain(lost).reduce(|one, other| format!("{one}; {other}"))
+    }
+
+    /// Returns whether the oldest states have given way to later ones.
+    pub(crate) fn forgets_states(&self) -> bool {
+        matches!(self.detail, Detail::Whole { max_bytes, .. } if self.state_bytes > max_bytes)
+    }
+
+    pub(super) fn set_state(&mut self, node: NodeId, state: Option<&dyn Debug>, status: Option<&Status>) {
+        match (&self.detail, state) {
+            (Detail::Whole { names, .. }, _) => {
+                self.add_whole(node, state.map(|state| names.scope(|| format!("{state:?}"))));
+            }
+            (Detail::Fields, Some(state)) => self.add_abridged(node, state),
+            _ => {}
+        }
+
+        let before = self.nodes[node.index()].status;
+        let (text, key) = status.map_or(("", 0), |status| (&status.text, status.key));
+        if before.map_or(("", 0), |row| (self.text(row), self.rows[row].number)) != (text, key) {
+            let text = self.texts.number(text);
+            let row = Some(self.add(Kind::Status, node, None, text, key));
+            self.nodes[node.index()].status = row;
+            if let Some(before) = before {
+                self.rows[before].end = row;
+            }
+        }
+    }
+
+    fn add_whole(&mut self, node: NodeId, state: Option<String>) {
+        self.state_bytes += state.as_ref().map_or(0, String::len);
+        let forgets = self.forgets_states();
+        let states = &mut self.nodes[node.index()].states.whole;
+        if states.back().is_some_and(|(_, before)| *before == state) {
+            return;
+        }
+
+        // A restart is compared with the last state but one.
+        if forgets && states.len() > 2 {
+            states.drain(..(states.len() - 2).min(2));
+        }
+        states.push_back((self.rows.len(), state));
+    }
+
+    fn add_abridged(&mut self, node: NodeId, state: &dyn Debug) {
+        let mut text = std::mem::take(&mut self.formatted);
+        let is_whole = self.naming().scope(|| print(&Abridged(state), &mut text, LONGEST_STATE));
+        if !is_whole {
+            // The last field is cut off, and those behind it are missing.
+            text.push_str("… }");
+        }
+        if text != self.nodes[node.index()].states.latest {
+            self.add_fields(node, &text, is_whole);
+            std::mem::swap(&mut self.nodes[node.index()].states.latest, &mut text);
+        }
+        self.formatted = text;
+    }
+
+    fn add_fields(&mut self, node: NodeId, state: &str, is_whole: bool) {
+        let States { fields, lengths, latest, .. } = &mut self.nodes[node.index()].states;
+        let texts = &mut self.texts;
+        let (mut changed, mut shown) = (Vec::new(), Set::new());
+        let mut visit = |name: &str, value: &str| {
+            // The name of the last field can be cut off, too.
+            if !is_whole && name.is_empty() && !shown.is_empty() {
+                return;
+            }
+            let name = texts.number(name);
+            let before = fields.get(&name).copied();
+            let value = texts.number_near(before, &shortened(value, LONGEST_FIELD));
+            changed.extend((before != Some(value)).then_some((name, value)));
+            shown.extend((!is_whole).then_some(name));
+        };
+
+        if is_whole {
+            visit_changed(state, latest, lengths, &mut visit);
+        } else {
+            visit_fields(state, &mut visit);
+            lengths.clear();
+            let unknown = texts.number("…");
+            let hidden = fields.iter().filter(|(name, value)| **value != unknown && !shown.contains(name));
+            changed.extend(hidden.map(|(name, _)| (*name, unknown)));
+        }
+        fields.extend(changed.iter().copied());
+        for (name, value) in changed {
+            self.add(Kind::Field, node, Some(name as usize), value, 0);
+        }
+    }
+}
