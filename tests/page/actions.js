@@ -77,7 +77,7 @@ export const ofActions = (exported) => ({
     await shows(page, "#outcome", "no value was chosen");
 
     await page.keyboard.press("End");
-    await act(page, "acceptor-1", "Heal: the link");
+    await act(page, "acceptor-1", "Heal: a partition blocks messages between proposer-0 and acceptor-0");
     await shows(page, "#outcome", "A was chosen");
 
     await reopen(page, /until/);
@@ -121,7 +121,7 @@ export const ofActions = (exported) => ({
     assert.ok(await phone.getByText("Split the network").isDisabled(), "the other side is empty");
 
     for (const text of ["acceptor-1", "acceptor-2", "Split the network"]) await tap(text);
-    await shows(phone, "#changes", "between acceptor-0, proposer-0 and ");
+    await shows(phone, "#changes", "between [acceptor-0, proposer-0] and ");
     await shows(phone, "#outcome", "no value was chosen");
     await phone.close();
   },

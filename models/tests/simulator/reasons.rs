@@ -116,7 +116,8 @@ fn without_the_blamed_fault_an_operation_fares_better() {
         ("multi-paxos", &[OPEN_LOOP]),
         ("raft", &[]),
         ("saga", &[]),
-        ("calls", &[]),
+        // A service samples its work in the order of arrival, so a delay would change more than itself.
+        ("calls", &["work=20ms"]),
         ("raft", &[OPEN_LOOP, "client.attempts=3"]),
     ] {
         // Paxos has decided long before the others have a leader.

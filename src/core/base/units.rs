@@ -42,7 +42,7 @@ impl TimeUnit {
 }
 
 /// Formats a setting exactly, for a sentence: `200 ms`, `80 s`, `1 h 30 min`.
-pub(crate) fn in_words(span: Duration) -> String {
+pub fn in_words(span: Duration) -> String {
     let mut parts = Vec::new();
     let mut rest = span;
     for unit in [DAY, HOUR, MINUTE] {

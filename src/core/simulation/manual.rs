@@ -47,11 +47,8 @@ impl Engine {
     }
 
     pub(super) fn make_request(&mut self, fault: &Fault, node: NodeId, request: &str) {
-        let Some(index) = self
-            .manual_requests(node)
-            .iter()
-            .position(|known| [request, renamed_request(request)].contains(known))
-        else {
+        let names = [request, renamed_request(request)];
+        let Some(index) = self.manual_requests(node).iter().position(|known| names.contains(known)) else {
             return;
         };
         self.record(What::Fault { fault, lost_writes: 0, lost_state: false });

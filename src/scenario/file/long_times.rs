@@ -1,25 +1,14 @@
 //! Times and durations for people, who do not count days in seconds.
 
 use netsplit::time::{Duration, Time, format_span, seconds};
-
-const UNITS: [(&str, u64); 3] = [("d", 86_400), ("h", 3_600), ("min", 60)];
+use netsplit::units::in_words;
 
 /// Formats a duration exactly, from an hour on with several units: `2d1h30min`. Scenarios and flags accept the result.
 pub fn format_long(duration: Duration) -> String {
     if duration < seconds(3_600) {
         return format_span(duration);
     }
-
-    let mut text = String::new();
-    let mut rest = duration;
-    for (symbol, length) in UNITS {
-        let count = rest.as_secs() / length;
-        if count > 0 {
-            text += &format!("{count}{symbol}");
-            rest -= seconds(count * length);
-        }
-    }
-    if rest.is_zero() { text } else { text + &format_span(rest) }
+    in_words(duration).replace(' ', "")
 }
 
 /// Formats a time of a run like its [`Display`](std::fmt::Display), and from an hour on like [`format_long`].

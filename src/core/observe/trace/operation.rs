@@ -72,8 +72,26 @@ impl<'t> Operation<'t> {
         }
     }
 
+    /// Returns its own messages. If a message names its operation and the reaction does not, that is only an ACK of the transport.
     pub fn messages(&self) -> impl Iterator<Item = Message<'t>> {
-        self.own.keys().filter_map(|row| self.trace.message(*row).filter(|message| message.sent == *row))
+        let is_named = |it: &Message<'_>| self.trace.operations.contains_key(&it.sent);
+        let sent = self.own.keys().filter_map(|row| self.trace.message(*row).filter(|it| it.sent == *row));
+        sent.filter(move |it| {
+            // A delayed ACK comes from a timer.
+            let event = self.trace.rows[it.sent].event;
+            let handled = self.trace.fate(event).or_else(|| self.trace.fate(self.trace.cause(event)?));
+            let handled = handled.filter(is_named);
+            is_named(it) || handled.is_none_or(|handled| handled.address.from != it.address.to)
+        })
+    }
+
+    /// Returns the timers that have led to its end, except those by which clients begin other operations.
+    pub fn timers(&self) -> impl Iterator<Item = usize> {
+        self.path.iter().rev().copied().filter(|&event| {
+            let Row { kind, node, .. } = self.trace.rows[event];
+            let invokes = self.trace.is_client(node) && self.trace.invocation(event).is_some();
+            kind == Kind::Fired && (event == self.rows.end || !invokes)
+        })
     }
 
     /// Returns the messages that have led to its end, the latest first.

@@ -62,10 +62,16 @@ impl Operation<'_> {
         let is_late = |row: usize| self.timeout(row).and_then(|_| self.delay(row));
         let is_stuck = |row: &&usize| self.timeout(**row).is_some_and(|at| self.is_halted(at));
 
+        // The message of another operation often ends this one by chance, but nothing passes a paused node.
+        let is_paused =
+            |node| self.trace.fault_on([node; 2], &[FaultKind::Pause], self.rows.clone()).is_some();
+        let mut needed =
+            self.critical().filter(|it| self.own.contains_key(&it.sent) || is_paused(it.address.to));
+
         let repeated = self.critical().find_map(|message| self.lost_original(message));
         repeated
             .or_else(|| self.messages().filter(has_client).find_map(|it| halts(it).or(is_late(it.sent))))
-            .or_else(|| self.critical().find_map(|it| self.delay(it.sent).or(self.sync_before(it))))
+            .or_else(|| needed.find_map(|it| self.delay(it.sent).or(self.sync_before(it))))
             .or_else(|| self.own.keys().find_map(|row| self.queue(*row)))
             .or_else(|| self.direct().filter(is_stuck).find_map(|row| self.sync(*row)))
             .or_else(|| self.messages().find_map(halts))
@@ -75,12 +81,14 @@ impl Operation<'_> {
         self.own.iter().filter(|(_, is_indirect)| !**is_indirect).map(|(row, _)| row)
     }
 
-    /// Describes the loss of an equal message, if the end of the operation has waited long for this repetition.
+    /// Describes the loss of an equal message, if the operation has waited long for a timer that led to this repetition.
     fn lost_original(&self, repeated: Message<'_>) -> Option<String> {
         let content = |it: &Message<'_>| (it.address.from, it.address.to, self.trace.rows[it.sent].text);
         let mut earlier = (self.rows.start..repeated.sent).filter_map(|row| self.trace.message(row));
         let original = earlier.find(|it| content(it) == content(&repeated)).filter(|it| it.lost.is_some())?;
 
+        // Labels can make different messages look equal.
+        self.timers().find(|timer| (original.sent..repeated.sent).contains(timer))?;
         self.if_long(self.trace.rows[original.sent].time, Some(self.trace.rows[repeated.sent].time))?;
         self.loss(original, repeated.sent)
     }
@@ -108,13 +116,9 @@ impl Operation<'_> {
                 is_routed && (is_alike || it.text == first.text)
             })
         };
-        let timers = self.path.iter().rev().copied().filter(|row| trace.rows[*row].kind == Kind::Fired);
-        timers.filter(|timer| trace.rows[*timer].time > due).find(|&timer| {
-            let node = trace.rows[timer].node;
-            let is_next =
-                timer != self.rows.end && trace.is_client(node) && trace.invocation(timer).is_some();
-            let mut awaited = chain.iter().filter(|it| it.address.from == node);
-            !is_next && awaited.any(|it| !self.has_succeeded || repeats(timer, it))
+        self.timers().filter(|timer| trace.rows[*timer].time > due).find(|&timer| {
+            let mut awaited = chain.iter().filter(|it| it.address.from == trace.rows[timer].node);
+            awaited.any(|it| !self.has_succeeded || repeats(timer, it))
         })
     }
 

@@ -139,14 +139,15 @@ impl Trace {
         })
     }
 
-    /// Returns `between a, b and c`. A side with all other nodes is "the rest", if it has more than two.
+    /// Returns `between [a, b] and c`. A side with all other nodes is "the rest", if it has more than two.
     fn describe_links(&self, Links { from, to, one_way }: &Links) -> String {
         let side = |own: &[NodeId], other: &[NodeId]| match own.len() {
             count if count == self.nodes.len() => "all nodes".to_string(),
             count if count + other.len() == self.nodes.len() && count > other.len().max(2) => {
                 "the rest".to_string()
             }
-            _ => Vec::from_iter(own.iter().map(NodeId::to_string)).join(", "),
+            1 => own[0].to_string(),
+            _ => format!("[{}]", Vec::from_iter(own.iter().map(NodeId::to_string)).join(", ")),
         };
         let [one, other] = [side(from, to), side(to, from)];
         match one_way {

@@ -182,15 +182,18 @@ impl Reader<'_> {
             (Kind::Field, _) => self.declared_state(index).map(|text| note(Topic::Status, text)),
             (Kind::Invoked, _) => {
                 // Neither the timer that paces a client nor its new status says more than the operation.
-                for topic in [Topic::Status, Topic::Timer] {
-                    self.sequence.events.pop_if(|last| last.0 == when && last.1.is_note(row.node, topic));
+                let is_described = self.described.contains(&row.node);
+                let events = &mut self.sequence.events;
+                if is_described {
+                    events.pop_if(|last| last.0 == when && last.1.is_note(row.node, Topic::Status));
                 }
+                events.pop_if(|last| last.0 == when && last.1.is_note(row.node, Topic::Timer));
                 let period = Period {
                     condition: Condition::Operation(row.node),
                     end: row.end.filter(|end| *end < self.end),
                 };
                 self.sequence.periods.insert(index, period);
-                Some(match self.described.contains(&row.node) {
+                Some(match is_described {
                     true => Event::Mark(row.node, Mark::Invoked, index),
                     false => note(Topic::Operation, with_value("invoke", text)),
                 })

@@ -53,7 +53,7 @@ export function doing({ run, step, now }, node) {
   }
   const own = operations.ofNode[node];
   const last = own.index[upTo(own.begin, now) - 1];
-  if (last === undefined) return null;
+  if (last === undefined || showsValues(run, node)) return null;
   const isOpen = operations.end[last] > now || operations.outcome[last] === OUTCOME.open;
   const name = labelOf(run.recording, operations, last);
   const isNew = (isOpen ? operations.begin : operations.end)[last] >= begun;
@@ -89,6 +89,14 @@ export function linesOfValues({ run, shown }, zoom) {
   return Math.min(mostValues({ zoom }), Math.max(0, ...shown.lanes.map((node) => states.watched[node].length)));
 }
 
+/**
+ * Returns whether the head of a node has its state. A client has its last operation instead, but not a server that makes calls.
+ * @param {View["run"]} run
+ * @param {number} node
+ */
+const showsValues = ({ recording, operations, states }, node) =>
+  states.watched[node].length > 0 && !(recording.nodes[node].client && operations.ofNode[node].index.length);
+
 /** The number of characters that fit into a line beside the timeline. */
 const ONE_LINE = 26;
 
@@ -113,7 +121,7 @@ const SMALL_LINE = 14.5;
 function detailsOf(view, node, room) {
   const what = doing(view, node);
   const lines = [];
-  const values = view.run.operations.ofNode[node].index.length ? [] : valuesOf(view, node);
+  const values = showsValues(view.run, node) ? valuesOf(view, node) : [];
   if (what) {
     const classes = `doing${what.hue < 0 ? " down" : ""}${what.isNew ? " new" : ""}`;
     const style = what.hue > 0 && !what.isNew && `color:var(--hue-${what.hue})`;

@@ -103,13 +103,20 @@ export function leaves(path, text, depth = 2) {
 const CONTEXT = 16;
 
 /**
- * Leaves out what two long values have in common at their beginning and end.
+ * Leaves out what two long values have in common: the items of a collection, or else their beginning and end.
  * @param {string} was
  * @param {string} now
  */
 export function withoutCommon(was, now) {
   const shorter = Math.min(was.length, now.length);
   if (Math.max(was.length, now.length) < 60) return { was, now };
+
+  const [old, young] = [was, now].map((it) => taken(it)?.items.map((item) => item.filter(Boolean).join(": ")) ?? []);
+  const gone = old.filter((item) => !young.includes(item));
+  const added = young.filter((item) => !old.includes(item));
+  const isComplete = [old, young].every((items) => new Set(items).size === items.length) && gone.length < old.length;
+  if (isComplete && /^[[{]/.test(now) && gone.length + added.length) return { was: gone.join(", "), now: added.join(", ") };
+
   let start = 0;
   let end = 0;
   while (start < shorter && was[start] === now[start]) start++;

@@ -53,7 +53,8 @@ export function kindsOf(recording, messages) {
   for (let message = 0; message < messages.count; message++) {
     const text = messages.text[message];
     if (ofText[text] < 0) {
-      const name = recording.labelled[text] ?? nameOf(texts[text]);
+      // Unless a label hides it, the kind of a message is its first word.
+      const name = recording.labelled[text] ?? /^[\w:]+/.exec(texts[text])?.[0] ?? texts[text].slice(0, 12);
       const place = places.get(name) ?? all.length;
       if (place === all.length) all.push({ name, shape: "message", count: 0, isNoise: false });
       places.set(name, place);
@@ -65,14 +66,6 @@ export function kindsOf(recording, messages) {
   }
   markNoise(recording, messages, ofMessage, all);
   return { all, ofMessage };
-}
-
-/**
- * Returns the first word of a message, which is its kind.
- * @param {string} text
- */
-function nameOf(text) {
-  return /^[\w:]+/.exec(text)?.[0] ?? text.slice(0, 12);
 }
 
 /**

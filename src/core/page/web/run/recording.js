@@ -127,7 +127,7 @@ export function decode(given) {
   };
 
   const { time, kind, of, answer, step, first, cause, waited } = recording;
-  for (let row = 0, now = 0; row < count; row++) time[row] = now += json.time[row];
+  for (let row = 0; row < count; row++) time[row] = (time[row - 1] ?? 0) + json.time[row];
   json.steps.forEach((length, index) => {
     const row = first[index];
     first[index + 1] = row + length;
