@@ -77,12 +77,12 @@ export const ofActions = (exported) => ({
     await shows(page, "#outcome", "no value was chosen");
 
     await page.keyboard.press("End");
-    await act(page, "acceptor-1", "Heal: a partition blocks messages between proposer-0 and acceptor-0");
+    await act(page, "acceptor-1", "Heal: a partition blocks messages between proposer-0 and acceptor-1");
     await shows(page, "#outcome", "A was chosen");
 
     await reopen(page, /until/);
     await shows(page, "#outcome", "A was chosen");
-    await page.getByRole("button", { name: "the link between proposer-0 and acceptor-0" }).click();
+    await page.getByRole("button", { name: "messages between proposer-0 and acceptor-0" }).click();
     await shows(page, "#outcome", "chosen in ballot 1");
     await page.getByRole("button", { name: "Undo" }).click();
     await shows(page, "#outcome", /chosen in ballot [2-9]/);
