@@ -162,6 +162,13 @@ fn of_two_faults_the_harmless_one_is_not_blamed() {
 }
 
 #[test]
+fn a_lost_ack_of_the_transport_is_no_reason() {
+    let run = run(&model("calls", &["duration=4s"]), 0, "loss 20% on {n0} | {n1 n2 n3} at 2s until 3s");
+    let reasons = reasons(&run).concat();
+    assert!(reasons.contains("drops") && !reasons.contains("Ack"), "{reasons}");
+}
+
+#[test]
 fn a_wait_that_outlasts_the_operation_has_its_whole_length() {
     let run = run(&model("abd", &["clients=1"]), 1, "pause n0 at 0s until 1.2s");
     assert!(reasons(&run)[0].contains("where it waits 1.1"), "{:#?}", reasons(&run));

@@ -60,6 +60,11 @@ impl Time {
     }
 }
 
+/// Formats a duration with the digits of [`Time::brief`].
+pub(crate) fn format_brief(duration: Duration) -> String {
+    format_span((Time::ZERO + duration).brief() - Time::ZERO)
+}
+
 impl Add<Duration> for Time {
     type Output = Time;
     /// # Panics

@@ -123,13 +123,14 @@ fn describe(space: &StateSpace<'_>, state: &[u32], action: StepKind) -> (PathRow
         | StepKind::Duplicate(number) => {
             let Envelope { from, to, fingerprint, .. } = catalogue.envelopes[number];
             let (message, sender, receiver) = (catalogue.message(number), name(from), name(to));
-            let sent = format!("{message:?} from {sender} to {receiver}");
+            let text = space.label.and_then(|label| label(message)).unwrap_or_else(|| format!("{message:?}"));
+            let sent = format!("{text} from {sender} to {receiver}");
             let (text, act) = match action {
                 StepKind::Duplicate(_) => (format!("{sent} is duplicated"), PathEvent::Duplicate),
                 StepKind::Cut(_) => (format!("{sent} is cut by the partition"), PathEvent::Lose(fingerprint)),
                 StepKind::Drop(_) => (format!("{sent} is lost"), PathEvent::Lose(fingerprint)),
                 _ => {
-                    let text = format!("{receiver} receives {message:?} from {sender}");
+                    let text = format!("{receiver} receives {text} from {sender}");
                     (text, PathEvent::Deliver(fingerprint))
                 }
             };

@@ -15,6 +15,7 @@ use crate::base::fingerprint::fingerprint;
 use crate::base::node::NodeId;
 use crate::judging::property::Property;
 use crate::network::links::Links;
+use crate::observe::trace::Label;
 use crate::protocol::mail::{AnyMail, Letter};
 use crate::world::{Event, World};
 
@@ -69,6 +70,7 @@ pub(super) struct StateSpace<'s> {
     pub(super) properties: &'s [Property<'s>],
     pub(super) memories: Memories<'s>,
     pub(super) rules: Rules,
+    pub(super) label: Option<Label>,
     /// The number of nodes.
     pub(super) nodes: usize,
     /// All possible partitions.
@@ -113,6 +115,7 @@ impl<'s> StateSpace<'s> {
             properties,
             memories: Memories::new(properties),
             rules,
+            label: None,
             nodes,
             cut: partitions.iter().map(|links| matrix(&|from, to| links.contains(from, to))).collect(),
             always_cut: matrix(&|from, to| !world.connected(from, to)),

@@ -333,7 +333,6 @@ const MODULES: &[&str] = &[
     include_str!("web/controls/cuts.js"),
     include_str!("web/controls/actions.js"),
     include_str!("web/controls/menu.js"),
-    include_str!("web/run/votes.js"),
     include_str!("web/controls/logs.js"),
     include_str!("web/controls/moment.js"),
     include_str!("web/diagram/overview.js"),

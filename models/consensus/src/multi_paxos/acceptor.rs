@@ -63,6 +63,10 @@ impl Acceptor {
         }
     }
 
+    pub(super) fn votes(&self) -> &Map<Slot, Vote> {
+        &self.votes
+    }
+
     /// Returns its votes for slots from `first` on.
     pub(super) fn votes_from(&self, first: Slot) -> Map<Slot, Vote> {
         self.votes.range(first..).map(|(&slot, &vote)| (slot, vote)).collect()

@@ -3,6 +3,7 @@
 mod batches;
 mod election;
 mod status;
+mod text;
 
 use super::acceptor::Acceptor;
 use super::learner::Learner;
@@ -63,7 +64,7 @@ struct Leadership {
 }
 
 /// A replica of the log.
-#[derive(Clone, Debug, Hash)]
+#[derive(Clone, Hash)]
 pub struct Replica {
     replicas: Vec<NodeId>,
     quorums: Quorums,

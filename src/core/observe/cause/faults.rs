@@ -37,12 +37,9 @@ impl Lines<'_> {
     /// Adds a row for each edited message that has no line, because it arrives after the violation.
     pub(crate) fn add_messages_in_flight(&self, moment: &Moment<'_>, diagram: &mut Diagram) {
         for (line, begun) in self.trace.rows_of(Kind::Sent).take_while(|(line, _)| *line < self.len) {
-            let address = self
-                .trace
-                .message(line)
-                .filter(|it| it.end.is_none_or(|end| end >= self.len))
-                .map(|it| it.address);
-            let Some(edit) = moment.edits.iter().find(|edit| Some(edit.address) == address) else { continue };
+            let in_flight = self.trace.message(line).filter(|it| it.end.is_none_or(|end| end >= self.len));
+            let Some(message) = in_flight else { continue };
+            let Some(edit) = moment.edits.iter().find(|it| it.address == message.address) else { continue };
             let sent = begun.time;
             let row =
                 Row::new(sent, Shape::Fault, format!("{}, and has not arrived by the end", edit.describe()));

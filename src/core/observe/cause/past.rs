@@ -72,9 +72,10 @@ impl Lines<'_> {
         let faults = self.faults(moment, &of(&[Weight::Fault]), self.len);
         let rows = rows + faults.len().saturating_sub(MAX_UNLISTED);
         let first = [faults, of(&[Weight::First])].concat();
-        let (notes, lost) = (of(&[Weight::Note]), of(&[Weight::Fourth]));
+        let notes = of(&[Weight::Note]);
         let latest = of(&[Weight::Second, Weight::Third]);
-        let (topical, lost) = (self.topical(moment), self.distinct(lost.into_iter()));
+        let topical = self.topical(moment);
+        let lost = self.distinct(of(&[Weight::Fourth]).into_iter());
         let mut needed = [&first[..], &notes, &latest].concat();
         needed.extend(topical.iter().filter(|place| !first.contains(place) && !latest.contains(place)));
 

@@ -141,7 +141,8 @@ impl Trace {
     fn add_fields(&mut self, node: NodeId, state: &str, is_whole: bool) {
         let States { fields, lengths, latest, .. } = &mut self.nodes[node.index()].states;
         let texts = &mut self.texts;
-        let (mut changed, mut shown) = (Vec::new(), Set::new());
+        let mut changed = Vec::new();
+        let mut shown = Set::new();
         let mut visit = |name: &str, value: &str| {
             // The name of the last field can be cut off, too.
             if !is_whole && name.is_empty() && !shown.is_empty() {
@@ -150,8 +151,12 @@ impl Trace {
             let name = texts.number(name);
             let before = fields.get(&name).copied();
             let value = texts.number_near(before, &shortened(value, LONGEST_FIELD));
-            changed.extend((before != Some(value)).then_some((name, value)));
-            shown.extend((!is_whole).then_some(name));
+            if before != Some(value) {
+                changed.push((name, value));
+            }
+            if !is_whole {
+                shown.insert(name);
+            }
         };
 
         if is_whole {

@@ -23,7 +23,7 @@ use crate::base::index::Index;
 use crate::base::names::{Listed, Prefixes};
 use crate::base::node::{Names, NodeId};
 use crate::base::sorted::{Map, Set};
-use crate::base::time::Time;
+use crate::base::time::{Duration, Time};
 use crate::faults::fault::{Fault, InForce};
 use crate::network::Address;
 use crate::protocol::client::RequestId;
@@ -74,6 +74,7 @@ pub(crate) struct Trace {
     /// Servers that begin with timers, as for an election, may ignore requests until this first success.
     ready: Time,
     naming: OnceLock<Names>,
+    late: OnceLock<Duration>,
     prefixes: Prefixes,
     /// A buffer for formatting.
     formatted: String,

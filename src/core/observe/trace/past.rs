@@ -23,12 +23,14 @@ impl Trace {
         self.effects(row).find(|row| self.rows[*row].kind == Kind::Invoked)
     }
 
-    /// Returns the delay beyond which a message is late.
+    /// Returns the delay beyond which a message is late. The first call fixes it.
     pub(crate) fn late(&self) -> Duration {
         let delay = |(_, row): (usize, &Row)| Some(row.time.since(self.rows[row.of?].time));
-        let mut delays = Vec::from_iter(self.rows_of(Kind::Delivered).filter_map(delay));
-        delays.cold_sort();
-        delays.get(delays.len() / 2).map_or(Duration::ZERO, |median| *median * LATE)
+        *self.late.get_or_init(|| {
+            let mut delays = Vec::from_iter(self.rows_of(Kind::Delivered).filter_map(delay));
+            delays.cold_sort();
+            delays.get(delays.len() / 2).map_or(Duration::ZERO, |median| *median * LATE)
+        })
     }
 
     /// Returns the row that has sent the message of an event, set its timer, or begun its sync.

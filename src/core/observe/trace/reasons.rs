@@ -6,7 +6,7 @@
 use super::operation::Operation;
 use super::{Kind, Message, Row, Trace};
 use crate::base::node::NodeId;
-use crate::base::time::{Time, format_span};
+use crate::base::time::{Time, format_brief};
 use crate::faults::fault::FaultKind;
 use std::iter::successors;
 use std::ops::Range;
@@ -221,7 +221,7 @@ impl Operation<'_> {
         if until.min(end).since(from.max(start)) * PARTS <= end - start {
             return None;
         }
-        let length = format_span((Time::ZERO + until.since(from)).brief() - Time::ZERO);
+        let length = format_brief(until.since(from));
         Some(if to.is_some() { length } else { format!("over {length}") })
     }
 }

@@ -2,7 +2,7 @@
 
 use super::{Kind, Trace};
 use crate::base::node::NodeId;
-use crate::base::time::{Duration, Time, format_span};
+use crate::base::time::{Duration, Time, format_brief, format_span};
 use crate::faults::fault::{DiskFault, DnsFault, Fault, LinkFault};
 use crate::network::links::Links;
 use crate::observe::record::DropReason;
@@ -90,9 +90,8 @@ impl Trace {
 
     /// Says what a fault or a repair does.
     pub(crate) fn describe_fault(&self, fault: &Fault) -> String {
-        let links =
-            self.naming().scope(|| fault.links().map(|links| self.describe_links(links))).unwrap_or_default();
-        let span = |by: &Duration| format_span((Time::ZERO + *by).brief() - Time::ZERO);
+        let links = fault.links().map(|links| self.describe_links(links)).unwrap_or_default();
+        let span = |by: &Duration| format_brief(*by);
         self.naming().scope(|| match fault {
             Fault::Partition(_) => format!("a partition blocks messages {links}"),
             Fault::HealPartition(_) => format!("the partition heals for messages {links}"),
@@ -141,13 +140,14 @@ impl Trace {
 
     /// Returns `between [a, b] and c`. A side with all other nodes is "the rest", if it has more than two.
     fn describe_links(&self, Links { from, to, one_way }: &Links) -> String {
+        let name = |node: &NodeId| self.naming().show(node);
         let side = |own: &[NodeId], other: &[NodeId]| match own.len() {
             count if count == self.nodes.len() => "all nodes".to_string(),
             count if count + other.len() == self.nodes.len() && count > other.len().max(2) => {
                 "the rest".to_string()
             }
-            1 => own[0].to_string(),
-            _ => format!("[{}]", Vec::from_iter(own.iter().map(NodeId::to_string)).join(", ")),
+            1 => name(&own[0]),
+            _ => format!("[{}]", Vec::from_iter(own.iter().map(name)).join(", ")),
         };
         let [one, other] = [side(from, to), side(to, from)];
         match one_way {

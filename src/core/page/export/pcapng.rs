@@ -38,7 +38,8 @@ pub(super) fn write(trace: &Trace) -> Vec<u8> {
 
     for &row in &trace.events {
         let Some(fate) = trace.fate(row) else { continue };
-        let (packet, time) = (packet(&fate), trace.rows[row].time.as_nanoseconds());
+        let packet = packet(&fate);
+        let time = trace.rows[row].time.as_nanoseconds();
         let length = (packet.len() as u32).to_le_bytes();
         let mut body = vec![0; 4];
         body.extend(((time >> 32) as u32).to_le_bytes());

@@ -35,7 +35,8 @@ pub(super) fn write(trace: &Trace) -> String {
             format!("{}:{time}", json.0)
         });
         let clock: Vec<String> = clock.collect();
-        let (event, name) = (trace.sentence(place, usize::MAX).replace('\n', " "), &trace.nodes[node].name);
+        let event = trace.sentence(place, usize::MAX).replace('\n', " ");
+        let name = &trace.nodes[node].name;
         let _ = writeln!(out, "{} {event}\n{name} {{{}}}", row.time, clock.join(","));
     }
     out

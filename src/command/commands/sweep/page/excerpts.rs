@@ -125,9 +125,10 @@ pub(super) fn record(runner: &Runner, excerpts: &[&Excerpt], points: &[Point]) -
         sim.detach_all();
         observed = observer.take().map(|observer| sim.observe(observer));
     });
-    let Some((run, observed)) = run.ok().zip(observed).filter(|_| !interrupt::is_nearly_cancelled()) else {
+    if interrupt::is_nearly_cancelled() {
         return Vec::new();
-    };
+    }
+    let Some((run, observed)) = run.ok().zip(observed) else { return Vec::new() };
 
     let recorded = |index: usize| {
         let mut recording = run.sim.observer(observed).get(index, run.sim.now())?;

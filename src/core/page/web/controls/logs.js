@@ -2,7 +2,6 @@
 
 import { element } from "../view/dom.js";
 import { valueAt } from "../run/states.js";
-import { votesOf } from "../run/votes.js";
 /** @import { View } from "../view/view.js" */
 
 /** The most entries that fit beside each other. */
@@ -26,10 +25,8 @@ const PAXOS = { first: 0, entry: "slot", entries: "slots", term: "ballot", commi
  * @param {View} view
  */
 export function logsAt(view) {
-  // The earlier votes are missing, so logs would look empty.
-  if (view.run.json.excerpt) return null;
   const ofRaft = view.shown.lanes.flatMap((node) => logOf(view, node));
-  const [logs, words] = ofRaft.length ? [ofRaft, RAFT] : [logsOfVotes(view), PAXOS];
+  const [logs, words] = ofRaft.length ? [ofRaft, RAFT] : [view.shown.lanes.flatMap((node) => votesOf(view, node)), PAXOS];
   if (logs.length < 2) return null;
   const { nodes } = view.run.recording;
   const end = Math.max(...logs.map(({ entries }) => entries.length));
@@ -74,12 +71,8 @@ export function logsAt(view) {
  * @param {number} node
  * @returns {Log[]} one log, or none
  */
-function logOf({ run, step }, node) {
-  const { recording, states } = run;
-  const now = (/** @type {string} */ name) => {
-    const field = states.fields[node].find((it) => it.name === name);
-    return field ? valueAt(recording, field, step).now : "";
-  };
+function logOf(view, node) {
+  const now = (/** @type {string} */ name) => fieldOf(view, node, name);
   const [, list] = /^\[([^…]*)\]$/.exec(now("log.entries")) ?? [];
   const [, last] = /^\d+\.\.=(\d+) of term \d+$/.exec(now("log.snapshot")) ?? [];
   if (list === undefined || last === undefined) return [];
@@ -93,21 +86,27 @@ function logOf({ run, step }, node) {
 }
 
 /**
- * Returns the logs of Multi-Paxos, or none if nobody has voted yet. Votes for the same command agree, whatever their ballots.
+ * Reads the votes of a replica of Multi-Paxos from its state. Votes for the same command agree, whatever their ballots.
  * @param {View} view
- * @returns {Log[]}
+ * @param {number} node
+ * @returns {Log[]} one log, or none
  */
-function logsOfVotes({ run, shown, step }) {
-  const { votes, chosen } = votesOf(run);
-  const { nodes } = run.recording;
-  if (!votes.length || votes[0].step > step) return [];
-  /** @type {Entry[][]} */
-  const logs = nodes.map(() => []);
-  for (const { step: cast, node, slot, ballot, command } of votes) {
-    if (cast > step) break;
-    const choice = chosen.get(slot);
-    const isCommitted = choice !== undefined && choice.step <= step && choice.command === command;
-    logs[node][slot] = { what: command, term: ballot, identity: command, isCommitted };
+function votesOf(view, node) {
+  /** @type {Entry[]} */
+  const entries = [];
+  const votes = fieldOf(view, node, "last_votes").matchAll(/slot (\d+) (\S+) (chosen )?in ballot (\d+)/g);
+  for (const [, slot, what, chosen, term] of votes) {
+    entries[Number(slot)] = { what, term, identity: what, isCommitted: Boolean(chosen) };
   }
-  return shown.lanes.filter((node) => !nodes[node].client).map((node) => ({ node, entries: logs[node] }));
+  return entries.length ? [{ node, entries }] : [];
+}
+
+/**
+ * @param {View} view
+ * @param {number} node
+ * @param {string} name
+ */
+function fieldOf({ run, step }, node, name) {
+  const field = run.states.fields[node].find((it) => it.name === name);
+  return field ? valueAt(run.recording, field, step).now : "";
 }

@@ -25,6 +25,9 @@ export const ROW = Object.freeze({
   unknown: 18,
 });
 
+/** @type {Set<number>} the kinds of events whose `of` is their cause */
+const CAUSED = new Set([ROW.delivered, ROW.dropped, ROW.fired, ROW.synced]);
+
 /**
  * The measures of a run, as the command states them. Durations are in nanoseconds.
  * @typedef {object} Measures
@@ -132,9 +135,9 @@ export function decode(given) {
     const row = first[index];
     first[index + 1] = row + length;
     step.fill(index, row, row + length);
-    if (of[row] < 0 || kind[row] === ROW.sent) return;
-    if (kind[row] !== ROW.waits) cause[index] = step[of[row]];
-    else if (answer[of[row]] >= 0) waited.set(answer[of[row]], row);
+    if (of[row] < 0) return;
+    if (CAUSED.has(kind[row])) cause[index] = step[of[row]];
+    if (kind[row] === ROW.waits && answer[of[row]] >= 0) waited.set(answer[of[row]], row);
   });
   return recording;
 }
