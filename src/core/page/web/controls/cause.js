@@ -31,7 +31,7 @@ export function createCause(parent, change) {
     parent.style.setProperty("--clock", String(rows[0]?.clock.length ?? 0));
     fill(
       parent,
-      element("h2", {}, check && element("span", {}, "Violated:"), element("span", {}, what)),
+      element("h2", {}, element("span", {}, "Violated:"), element("span", {}, what)),
       check && element("p", {}, check),
       ids.length > 0 && element("p", {}, ids.map(([id, name]) => `${id} is ${name}`).join(", ")),
       element("div", { class: "names" }, ...names),
