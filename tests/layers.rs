@@ -208,6 +208,8 @@ fn each_file_says_what_it_is() {
 fn each_test_of_this_directory_is_in_its_manifest() {
     let directory = root().join("tests");
     let manifest = fs::read_to_string(directory.join("Cargo.toml")).expect("a readable file");
+    let of_models = fs::read_to_string(root().join("models/Cargo.toml")).expect("a readable file");
+    let manifest = manifest + &of_models.replace("../tests/", "");
     for entry in fs::read_dir(&directory).expect("a readable directory") {
         let name = entry.expect("a readable directory").file_name().display().to_string();
         let path = if name.ends_with(".rs") { name } else { format!("{name}/main.rs") };

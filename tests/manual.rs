@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 /// The page with which a newcomer begins, for each of the three uses.
-const FIRST_PAGES: [&str; 3] = ["test", "replay", "figures"];
+const FIRST_PAGES: [&str; 4] = ["stories", "test", "replay", "figures"];
 
 fn read(path: impl AsRef<Path>) -> String {
     let path = root().join(path);

@@ -43,11 +43,9 @@ fn the_readme_shows_these_programs_and_what_they_print() {
         let blocks = readme.split(&begin).skip(1).map(|rest| rest.split("```").next().unwrap_or(""));
         blocks.map(str::to_string).collect::<Vec<_>>()
     };
-    let programs = blocks("rust");
-    assert_eq!(programs.len(), 1);
-    for program in programs {
-        assert!(source.contains(&program), "tests/readme.rs does not have this program:\n{program}");
-    }
+    let [story, program] = &blocks("rust")[..] else { panic!("expected two programs") };
+    assert!(story.split("\n\n").all(|part| include_str!("scenarios/paxos.rs").contains(part)), "{story}");
+    assert!(source.contains(program), "tests/readme.rs does not have this program:\n{program}");
     let panic = std::panic::catch_unwind(a_request_is_counted_once).expect_err("it fails");
     let printed = panic
         .downcast_ref::<String>()

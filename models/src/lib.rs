@@ -17,7 +17,12 @@
 //! known bugs of all families.
 #![cfg(feature = "built-in")]
 
+pub mod prelude;
 pub mod zoo;
+
+#[cfg(doctest)]
+#[doc = include_str!("../../docs/stories.md")]
+mod stories {}
 
 pub use netsplit_models_causality::{broadcast, chandy_lamport, clocks};
 pub use netsplit_models_commit::{

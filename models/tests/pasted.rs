@@ -196,24 +196,21 @@ use super::{counter as scenario, *};
 #[test]
 #[should_panic(expected = "is violated")]
 fn an_answer_is_remembered_seed_4() {
-    use netsplit::fault::Fault;
-    use netsplit::network::Network;
     use netsplit::prelude::*;
     // Needs the crate `netsplit`, with its default features.
     netsplit::check(|seed| {
-        let mut sim = counter(seed);
+        let sim = counter(seed);
         assert_eq!(sim.world().name(NodeId::new(0)), "server", "the nodes have changed");
-        *sim.network_mut() = Network::default();
-        sim.set_delay(milliseconds(10));
-        sim.schedule(milliseconds(220), Fault::Crash(NodeId::new(0)));
-        sim.schedule(milliseconds(300), Fault::Restart(NodeId::new(0)));
-        sim.schedule(milliseconds(330), Fault::Crash(NodeId::new(0)));
         sim
     })
-    .seeds(4..5)
-    .duration(seconds(1))
-    .shrink_runs(0)
-    .search_states(0)
+    .case(
+        "duration 1s; \
+         check an answer is not forgotten; \
+         seed 4; \
+         delay of all 10ms; \
+         crash n0 at 0.22s until 0.3s; \
+         crash n0 at 0.33s",
+    )
     .allow_inconclusive()
     .allow_unanswered()
     .always("an answer is not forgotten", remembers)
@@ -224,23 +221,21 @@ fn an_answer_is_remembered_seed_4() {
 #[test]
 #[should_panic(expected = "is violated")]
 fn all_is_counted_seed_0() {
-    use netsplit::fault::Edit;
-    use netsplit::network::Network;
     use netsplit::prelude::*;
     // Needs the crate `netsplit`, with its default features.
     netsplit::check(|seed| {
-        let mut sim = lossy_counter(seed);
+        let sim = lossy_counter(seed);
         assert_eq!(sim.world().name(NodeId::new(1)), "user-0", "the nodes have changed");
-        *sim.network_mut() = Network::default();
-        sim.set_delay(milliseconds(10));
-        sim.edit(Edit::drop("n1>n0#2").of_kind("Increment"));
         sim
     })
-    .seeds(0..1)
-    .duration(seconds(1))
+    .case(
+        "duration 1s; \
+         check the count is three; \
+         seed 0; \
+         delay of all 10ms; \
+         drop n1>n0#2 (Increment)",
+    )
     .within(seconds(5))
-    .shrink_runs(0)
-    .search_states(0)
     .allow_inconclusive()
     .allow_unanswered()
     .eventually_after_heal("the count is three", counts_to_three)
@@ -251,22 +246,17 @@ fn all_is_counted_seed_0() {
 #[test]
 #[should_panic(expected = "is violated")]
 fn reads_are_linearizable_seed_0() {
-    use netsplit::network::Network;
-    use netsplit::prelude::*;
     // Needs the crate `netsplit`, with the feature `checker`.
-    netsplit::check(|seed| {
-        let mut sim = hasty_store(seed);
-        *sim.network_mut() = Network::default();
-        sim.set_delay(milliseconds(10));
-        sim.only_operations(NodeId::new(3), &[(439, seconds(9))]);
-        sim.only_operations(NodeId::new(4), &[(3, nanoseconds(0))]);
-        sim.only_operations(NodeId::new(5), &[]);
-        sim
-    })
-    .seeds(0..1)
-    .duration(seconds(10))
-    .shrink_runs(0)
-    .search_states(0)
+    netsplit::check(hasty_store)
+    .case(
+        "duration 10s; \
+         check the history is linearizable; \
+         seed 0; \
+         delay of all 10ms; \
+         operations of n3: 439 at 9s; \
+         operations of n4: 3 at 0s; \
+         operations of n5: ",
+    )
     .allow_inconclusive()
     .allow_unanswered()
     .linearizable(netsplit::checker::specifications::Store)
@@ -277,19 +267,14 @@ fn reads_are_linearizable_seed_0() {
 #[test]
 #[should_panic(expected = "is violated")]
 fn tickets_count_seed_0() {
-    use netsplit::network::Network;
-    use netsplit::prelude::*;
     // Needs the crate `netsplit`, with the feature `checker`.
-    netsplit::check(|seed| {
-        let mut sim = tickets_beside_raft(seed);
-        *sim.network_mut() = Network::default();
-        sim.set_delay(milliseconds(6));
-        sim
-    })
-    .seeds(0..1)
-    .duration(seconds(10))
-    .shrink_runs(0)
-    .search_states(0)
+    netsplit::check(tickets_beside_raft)
+    .case(
+        "duration 10s; \
+         check the history is linearizable; \
+         seed 0; \
+         delay of all 6ms",
+    )
     .allow_inconclusive()
     .allow_unanswered()
     .linearizable(Tickets)
@@ -300,19 +285,14 @@ fn tickets_count_seed_0() {
 #[test]
 #[should_panic(expected = "is violated")]
 fn calls_are_linearizable_seed_0() {
-    use netsplit::network::Network;
-    use netsplit::prelude::*;
     // Needs the crate `netsplit`, with the feature `checker`.
-    netsplit::check(|seed| {
-        let mut sim = inventive_map(seed);
-        *sim.network_mut() = Network::default();
-        sim.set_delay(milliseconds(5));
-        sim
-    })
-    .seeds(0..1)
-    .duration(seconds(10))
-    .shrink_runs(0)
-    .search_states(0)
+    netsplit::check(inventive_map)
+    .case(
+        "duration 10s; \
+         check the calls are linearizable; \
+         seed 0; \
+         delay of all 5ms",
+    )
     .allow_inconclusive()
     .allow_unanswered()
     .linearizable_map::<String, Draw>()
@@ -323,19 +303,14 @@ fn calls_are_linearizable_seed_0() {
 #[test]
 #[should_panic(expected = "is violated")]
 fn a_namesake_fails_after_healing_seed_0() {
-    use netsplit::network::Network;
-    use netsplit::prelude::*;
     // Needs the crate `netsplit`, with its default features.
-    netsplit::check(|seed| {
-        let mut sim = counter(seed);
-        *sim.network_mut() = Network::default();
-        sim.set_delay(milliseconds(10));
-        sim
-    })
-    .seeds(0..1)
-    .duration(milliseconds(1))
-    .shrink_runs(0)
-    .search_states(0)
+    netsplit::check(counter)
+    .case(
+        "duration 1ms; \
+         check all is well; \
+         seed 0; \
+         delay of all 10ms",
+    )
     .allow_inconclusive()
     .allow_unanswered()
     .always("all is well", is_below_two)
@@ -347,20 +322,15 @@ fn a_namesake_fails_after_healing_seed_0() {
 #[test]
 #[should_panic(expected = "not yet implemented: as in the check")]
 fn what_has_no_name_is_left_to_be_written_seed_4() {
-    use netsplit::network::Network;
-    use netsplit::prelude::*;
     // Needs the crate `netsplit`, with its default features.
     // `scenario` is the closure that the check is given.
-    netsplit::check(|seed| {
-        let mut sim = scenario(seed);
-        *sim.network_mut() = Network::default();
-        sim.set_delay(milliseconds(10));
-        sim
-    })
-    .seeds(4..5)
-    .duration(seconds(1))
-    .shrink_runs(0)
-    .search_states(0)
+    netsplit::check(scenario)
+    .case(
+        "duration 1s; \
+         check nobody counts to three; \
+         seed 4; \
+         delay of all 10ms",
+    )
     .allow_inconclusive()
     .allow_unanswered()
     .always("nobody counts to three", |_| -> bool { todo!("as in the check") })

@@ -7,11 +7,8 @@
 #[test]
 #[should_panic(expected = "is violated")]
 fn lock_no_fencing_seed_7() {
-    use netsplit::fault::Fault;
-    use netsplit::network::Network;
-    use netsplit::prelude::*;
-    // Needs the crates `netsplit`, `netsplit-command` and `netsplit-models`. Add those that you lack from a clone of
-    // netsplit, with `cargo add --dev --path DIR` for CLONE, CLONE/src/command and CLONE/models.
+    // Needs the crates `netsplit-command` and `netsplit-models`. Add those that you lack from a clone of
+    // netsplit, with `cargo add --dev --path DIR` for CLONE/src/command and CLONE/models.
     let scenario = r##"# A known bug, see `netsplit zoo`. `--set mistake=none` runs the correct model under the same faults.
 model = "lock"
 description = "A lock without fencing tokens"
@@ -35,24 +32,22 @@ sync_latency = { uniform = ["1ms", "10ms"] }
 kinds = ["partitions", "slow_links", "crashes", "pauses", "clock_drifts", "clock_jumps"]
 until = "8s"
 "##;
-    netsplit_command::expect(&netsplit_models::lock::parameters::LockService, scenario, 7, "nothing is written under an older token than before", |sim| {
-        *sim.network_mut() = Network::default();
-        sim.set_delay(milliseconds(10));
-        sim.schedule(milliseconds(100), Fault::Pause(NodeId::new(2)));
-        sim.schedule(seconds(2), Fault::Resume(NodeId::new(2)));
-        seconds(2) // The time of the last fault, from which liveness checks count.
-    });
+    netsplit_command::Scenario::of_toml(netsplit_models::lock::parameters::LockService, scenario)
+    .case(
+        "check nothing is written under an older token than before; \
+         seed 7; \
+         delay of all 10ms; \
+         pause n2 at 0.1s until 2s",
+    )
+    .run();
 }
 
 /// request 2 is applied again, at 0.671s.
 #[test]
 #[should_panic(expected = "is violated")]
 fn log_applies_retries_seed_7() {
-    use netsplit::fault::Edit;
-    use netsplit::network::Network;
-    use netsplit::prelude::*;
-    // Needs the crates `netsplit`, `netsplit-command` and `netsplit-models`. Add those that you lack from a clone of
-    // netsplit, with `cargo add --dev --path DIR` for CLONE, CLONE/src/command and CLONE/models.
+    // Needs the crates `netsplit-command` and `netsplit-models`. Add those that you lack from a clone of
+    // netsplit, with `cargo add --dev --path DIR` for CLONE/src/command and CLONE/models.
     let scenario = r##"# A known bug, see `netsplit zoo`. `--set mistake=none` runs the correct model under the same faults.
 model = "multi-paxos"
 description = "A replicated log that applies a retried request twice"
@@ -81,27 +76,25 @@ loss_probability = 0.01
 kinds = ["partitions", "majorities_ring", "slow_links", "crashes", "crashes@leader", "pauses", "clock_drifts"]
 until = "8s"
 "##;
-    netsplit_command::expect(&netsplit_models::multi_paxos::parameters::MultiPaxos, scenario, 7, "no request is applied twice", |sim| {
-        *sim.network_mut() = Network::default();
-        sim.set_delay(milliseconds(10));
-        sim.leave_out(NodeId::new(3));
-        sim.leave_out(NodeId::new(5));
-        sim.edit(Edit::drop("n0>n4#1").of_kind("Done"));
-        sim.only_operations(NodeId::new(4), &[(1, nanoseconds(0))]);
-        nanoseconds(0) // The time of the last fault, from which liveness checks count.
-    });
+    netsplit_command::Scenario::of_toml(netsplit_models::multi_paxos::parameters::MultiPaxos, scenario)
+    .case(
+        "check no request is applied twice; \
+         seed 7; \
+         delay of all 10ms; \
+         drop n0>n4#1 (Done); \
+         without n3; \
+         without n5; \
+         operations of n4: 1 at 0s",
+    )
+    .run();
 }
 
 /// client-2 read x as 6 at 3.06s, but x = 9 had overwritten that by 2.64s.
 #[test]
 #[should_panic(expected = "is violated")]
 fn store_clock_skew_seed_0() {
-    use netsplit::fault::Fault;
-    use netsplit::network::Network;
-    use netsplit::prelude::*;
-    use netsplit::simulation::clock::Offset;
-    // Needs the crates `netsplit`, `netsplit-command` and `netsplit-models`. Add those that you lack from a clone of
-    // netsplit, with `cargo add --dev --path DIR` for CLONE, CLONE/src/command and CLONE/models.
+    // Needs the crates `netsplit-command` and `netsplit-models`. Add those that you lack from a clone of
+    // netsplit, with `cargo add --dev --path DIR` for CLONE/src/command and CLONE/models.
     let scenario = r##"# A known bug, see `netsplit zoo`. `--set numbers=quorum` runs the correct model under the same faults.
 model = "abd"
 description = "A store that numbers its writes by clocks that differ"
@@ -133,29 +126,26 @@ sync_latency = { uniform = ["1ms", "10ms"] }
 kinds = ["partitions", "majorities_ring", "slow_links", "crashes", "pauses", "clock_drifts", "clock_jumps"]
 until = "8s"
 "##;
-    netsplit_command::expect(&netsplit_models::store::abd::Abd, scenario, 0, "no read is stale", |sim| {
-        *sim.network_mut() = Network::default();
-        sim.set_delay(milliseconds(10));
-        sim.schedule(milliseconds(30), Fault::Crash(NodeId::new(2)));
-        sim.schedule(milliseconds(40), Fault::Restart(NodeId::new(2)));
-        sim.schedule(milliseconds(2600), Fault::JumpClock { node: NodeId::new(0), by: Offset::behind(nanoseconds(195467938)) });
-        sim.schedule(seconds(3), Fault::SetClock(NodeId::new(0)));
-        sim.only_operations(NodeId::new(3), &[]);
-        sim.only_operations(NodeId::new(4), &[]);
-        sim.only_operations(NodeId::new(5), &[(1, nanoseconds(0)), (2, milliseconds(2500)), (3, milliseconds(2600)), (4, seconds(3))]);
-        seconds(3) // The time of the last fault, from which liveness checks count.
-    });
+    netsplit_command::Scenario::of_toml(netsplit_models::store::abd::Abd, scenario)
+    .case(
+        "check no read is stale; \
+         seed 0; \
+         delay of all 10ms; \
+         crash n2 at 0.03s until 0.04s; \
+         clock n0 -195.467938ms at 2.6s until 3s; \
+         operations of n3: ; \
+         operations of n4: ; \
+         operations of n5: 1 at 0s, 2 at 2.5s, 3 at 2.6s, 4 at 3s",
+    )
+    .run();
 }
 
 /// T6: Commit at coordinator, Abort at participant-2, at 0.96s.
 #[test]
 #[should_panic(expected = "is violated")]
 fn commit_aborts_alone_seed_0() {
-    use netsplit::fault::Fault;
-    use netsplit::network::links::Links;
-    use netsplit::prelude::*;
-    // Needs the crates `netsplit`, `netsplit-command` and `netsplit-models`. Add those that you lack from a clone of
-    // netsplit, with `cargo add --dev --path DIR` for CLONE, CLONE/src/command and CLONE/models.
+    // Needs the crates `netsplit-command` and `netsplit-models`. Add those that you lack from a clone of
+    // netsplit, with `cargo add --dev --path DIR` for CLONE/src/command and CLONE/models.
     let scenario = r##"# A known bug, see `netsplit zoo`. `--set mistake=none` runs the correct model under the same faults.
 model = "two-phase-commit"
 description = "Two-phase commit: participants abort on their own after they have voted yes"
@@ -181,23 +171,23 @@ sync_latency = { uniform = ["1ms", "10ms"] }
 kinds = ["partitions", "bridges", "slow_links", "crashes", "pauses", "clock_drifts"]
 until = "8s"
 "##;
-    netsplit_command::expect(&netsplit_models::two_phase_commit::parameters::TwoPhaseCommit, scenario, 0, "no transaction commits at one node and aborts at another", |sim| {
-        sim.network_mut().lose_nothing();
-        sim.schedule(milliseconds(800), Fault::Partition(Links { from: vec![NodeId::new(0)], to: vec![NodeId::new(3)], one_way: true }));
-        sim.only_operations(NodeId::new(4), &[(1, nanoseconds(0)), (2, milliseconds(100)), (3, milliseconds(300)), (4, milliseconds(500)), (5, milliseconds(600)), (6, milliseconds(730))]);
-        milliseconds(800) // The time of the last fault, from which liveness checks count.
-    });
+    netsplit_command::Scenario::of_toml(netsplit_models::two_phase_commit::parameters::TwoPhaseCommit, scenario)
+    .case(
+        "check no transaction commits at one node and aborts at another; \
+         seed 0; \
+         lose nothing; \
+         partition {n0} > {n3} at 0.8s; \
+         operations of n4: 1 at 0s, 2 at 0.1s, 3 at 0.3s, 4 at 0.5s, 5 at 0.6s, 6 at 0.73s",
+    )
+    .run();
 }
 
 /// item m2 is outstanding; waited from 16s to 141s (`within` sets the limit).
 #[test]
 #[should_panic(expected = "is violated")]
 fn queue_acknowledges_first_seed_0() {
-    use netsplit::fault::Fault;
-    use netsplit::network::Network;
-    use netsplit::prelude::*;
-    // Needs the crates `netsplit`, `netsplit-command` and `netsplit-models`. Add those that you lack from a clone of
-    // netsplit, with `cargo add --dev --path DIR` for CLONE, CLONE/src/command and CLONE/models.
+    // Needs the crates `netsplit-command` and `netsplit-models`. Add those that you lack from a clone of
+    // netsplit, with `cargo add --dev --path DIR` for CLONE/src/command and CLONE/models.
     let scenario = r##"# A known bug, see `netsplit zoo`. `--set mistake=none` runs the correct model under the same faults.
 model = "queue"
 description = "At-least-once delivery, but consumers acknowledge before processing"
@@ -225,12 +215,13 @@ sync_latency = { uniform = ["1ms", "10ms"] }
 kinds = ["partitions", "flapping", "slow_links", "crashes", "pauses", "clock_drifts"]
 until = "8s"
 "##;
-    netsplit_command::expect(&netsplit_models::queue::parameters::Queue, scenario, 0, "every confirmed message is processed, unless it may be lost", |sim| {
-        *sim.network_mut() = Network::default();
-        sim.set_delay(milliseconds(10));
-        sim.schedule(milliseconds(140), Fault::Crash(NodeId::new(2)));
-        sim.schedule(milliseconds(200), Fault::Restart(NodeId::new(2)));
-        sim.only_operations(NodeId::new(3), &[(1, nanoseconds(0)), (2, milliseconds(100))]);
-        milliseconds(200) // The time of the last fault, from which liveness checks count.
-    });
+    netsplit_command::Scenario::of_toml(netsplit_models::queue::parameters::Queue, scenario)
+    .case(
+        "check every confirmed message is processed, unless it may be lost; \
+         seed 0; \
+         delay of all 10ms; \
+         crash n2 at 0.14s until 0.2s; \
+         operations of n3: 1 at 0s, 2 at 0.1s",
+    )
+    .run();
 }

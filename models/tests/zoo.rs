@@ -132,6 +132,7 @@ fn the_first_25_lines_of_a_report_have_the_decisive_events() {
 }
 
 /// Runs a scenario of the zoo with this case. Returns the message of the violation, if `check` is violated.
+#[allow(deprecated, reason = "the released function must keep working")]
 fn violation(scenario: &str, check: &str, case: &Case) -> Option<String> {
     let judge = || {
         netsplit_command::expect(&Paxos, scenario, case.seed, check, |sim| {

@@ -3,7 +3,7 @@
 use crate::consent::Consent;
 use crate::resolve::{self, Named, resolve};
 use crate::results::failure::watch_seed;
-use crate::settings::{SHORT_KEYS, Settings, contradiction, flags, warn_of_overridden};
+use crate::settings::{Settings, contradiction, flags, warn_of_overridden};
 use crate::system::progress::preparing;
 use crate::system::terminal::{program, quoted};
 use anyhow::{Context, Result, bail, ensure};
@@ -13,6 +13,7 @@ use netsplit_scenario::failure::file::Saved;
 use netsplit_scenario::file::overrides::Setting;
 use netsplit_scenario::file::{Scenario, read_text};
 use netsplit_scenario::runner::{Observe, Runner};
+use netsplit_scenario::short_forms::SHORT_KEYS;
 use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
 use std::thread;

@@ -24,7 +24,9 @@ mod varied;
 
 pub use commands::exercises::{Listed, contents, exercise, exercise_page};
 pub use commands::explore::{Looked, look_for};
-pub use netsplit_scenario::{KnownBug, Models, expect, model, parameters, scenarios};
+#[allow(deprecated)]
+pub use netsplit_scenario::expect;
+pub use netsplit_scenario::{KnownBug, Models, model, parameters, scenarios, test::Scenario};
 pub use results::change::Portable;
 pub use results::document::document;
 #[cfg(not(target_family = "wasm"))]

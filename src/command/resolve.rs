@@ -2,20 +2,16 @@
 
 use crate::consent::Consent;
 use crate::results::failure::replay_line;
-use crate::results::lessons::{Lesson, is_same};
-use crate::settings::SHORT_KEYS;
+use crate::results::lessons::Lesson;
 use crate::system::terminal::{is_new, say_aside, warn_once};
 use anyhow::{Result, anyhow};
 use netsplit_scenario::Models;
 use netsplit_scenario::did_you_mean::{closest, unknown_for};
 use netsplit_scenario::failure::file::is_failure;
-use netsplit_scenario::file::nodes::PROGRAMS;
 use netsplit_scenario::file::overrides::Setting;
 use netsplit_scenario::file::{Scenario, shipped};
+use netsplit_scenario::short_forms::{is_same, of_model, with_short_keys};
 use std::path::{Path, PathBuf};
-
-/// The length of the run of a model without a scenario.
-const DURATION: &str = "10s";
 
 /// The meaning of a name.
 pub(crate) enum Named {
@@ -96,44 +92,6 @@ pub(crate) fn read(
     let note = meaning.map(|meaning| format!("note: {typed} stands for {meaning}"));
     note.iter().filter(|note| is_new(note)).for_each(|note| say_aside(note));
     Ok(scenario)
-}
-
-/// Reads a scenario. If its settings have [short keys](SHORT_KEYS) that are no parameters or variables, reads it again with the long ones.
-fn with_short_keys(
-    models: &Models,
-    settings: &[Setting],
-    read: &dyn Fn(&[Setting]) -> Result<Scenario>,
-) -> Result<Scenario> {
-    let scenario = read(settings)?;
-    let long_key = |setting: &Setting| {
-        let is_variable = scenario.variable_names().any(|name| name == setting.key());
-        SHORT_KEYS.iter().find(|(short, _)| *short == setting.key() && !is_variable).map(|(_, long)| *long)
-    };
-    if settings.iter().all(|setting| long_key(setting).is_none()) {
-        return Ok(scenario);
-    }
-
-    let parameters = models.of(&scenario)?.parameters(None)?;
-    let spell_out = |setting: &Setting| match long_key(setting) {
-        Some(long) if parameters.iter().all(|parameter| parameter.name != setting.key()) => {
-            setting.with_key(long)
-        }
-        _ => setting.clone(),
-    };
-    read(&Vec::from_iter(settings.iter().map(spell_out)))
-}
-
-/// Returns the scenario of a model with its defaults and `settings`.
-fn of_model(model: &str, settings: &[Setting]) -> Result<Scenario> {
-    // Its settings name the nodes, whose files are in the working directory.
-    if model == PROGRAMS && !settings.is_empty() {
-        let text = Scenario::text_with(model, format!("duration = \"{DURATION}\"\n"), settings)?;
-        return Scenario::of_text(Path::new(&format!("{model}.toml")), model.to_string(), text);
-    }
-
-    let text = format!("model = \"{model}\"\nduration = \"{DURATION}\"\n");
-    let text = Scenario::text_with(model, text, settings)?;
-    Scenario::of_text(&Path::new(shipped::DIRECTORY).join(format!("{model}.toml")), model.to_string(), text)
 }
 
 /// Reads a scenario or a compose file.

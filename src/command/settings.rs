@@ -51,10 +51,6 @@ impl From<Flags> for Settings {
     }
 }
 
-/// The keys for which `--set` and `--vary` also take the name of their flag, unless the model has such a parameter.
-pub(crate) const SHORT_KEYS: [(&str, &str); 2] =
-    [("loss", "network.loss_probability"), ("delay", "network.delay")];
-
 /// Returns the problem if a setting would undo an earlier one. A table can be refined by later keys.
 pub(crate) fn contradiction(settings: &[String]) -> Option<String> {
     let names = Content::names();

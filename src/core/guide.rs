@@ -53,6 +53,9 @@ pages! {
     services "services",
     shrinking "shrinking",
     start "start",
+    // Its examples need the models, whose crate tests them.
+    #[cfg(not(doctest))]
+    stories "stories",
     sweep "sweep",
     syscalls "syscalls",
     test "test",

@@ -115,6 +115,9 @@ pub use simulation::Simulation;
 #[cfg(feature = "data")]
 #[doc(hidden)]
 pub use base::recorded_times;
+#[cfg(feature = "formulas")]
+#[doc(hidden)]
+pub use base::variables;
 #[cfg(feature = "proptest")]
 #[doc(hidden)]
 pub use check::strategies;
@@ -150,7 +153,7 @@ pub mod prelude {
     #[doc(no_inline)]
     pub use crate::{
         process::{Context, Process, Status},
-        simulation::time::{microseconds, milliseconds, nanoseconds, seconds},
+        simulation::time::{microseconds, milliseconds, minutes, nanoseconds, seconds},
         simulation::{NodeId, Simulation, World},
     };
 }

@@ -121,6 +121,10 @@ pub trait AnyModel: Send + Sync {
     fn runs_programs(&self) -> bool {
         false
     }
+    /// Returns whether some seed must exercise each of its checks, as under `netsplit::check`.
+    fn needs_evidence(&self) -> bool {
+        false
+    }
     /// Returns whether reports call its nodes only by their names, and never `n0`.
     fn hides_ids(&self) -> bool {
         false
@@ -377,7 +381,7 @@ impl<M: Model> AnyModel for M {
 }
 
 /// Applies `topology.nearest` to the simulations of `make`.
-fn with_nearest_servers(scenario: &Scenario, make: MakeSimulation) -> Result<MakeSimulation> {
+pub(crate) fn with_nearest_servers(scenario: &Scenario, make: MakeSimulation) -> Result<MakeSimulation> {
     if !scenario.uses_nearest_servers() {
         return Ok(make);
     }

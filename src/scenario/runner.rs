@@ -61,6 +61,7 @@ pub struct Observe {
 
 impl Observe {
     pub const METRICS: Observe = Observe { story: false, heard: false, recording: None, drain: false };
+    pub const MEASURES: Observe = Observe { drain: true, ..Observe::METRICS };
     pub const STORY: Observe = Observe { story: true, heard: false, recording: None, drain: false };
     pub const PAGE: Observe = Observe { recording: Some(Recording::default), drain: true, ..Observe::STORY };
     /// For a page with many whole runs.
@@ -257,8 +258,10 @@ impl Runner {
                 || self.scenario.is_from_compose && check == assertions::CHECK
                 || self.cannot_wait(check, tally)
         };
-        let is_required =
-            |check: &str| content.checks.is_some() || !content.nodes.is_empty() && !is_guessed(check);
+        let is_own = |check: &str| self.model.needs_evidence() && !self.experiment.is_optional(check);
+        let is_required = |check: &str| {
+            content.checks.is_some() || is_own(check) || !content.nodes.is_empty() && !is_guessed(check)
+        };
 
         let mut allowed = content.allow.clone();
         if content.checks.as_ref().is_some_and(Vec::is_empty) {
@@ -555,9 +558,27 @@ pub fn optional_promises(model: &dyn AnyModel) -> Vec<Promise<'static>> {
 /// Properties and promises.
 type Checks = (Vec<Property<'static>>, Vec<Promise<'static>>);
 
+/// Returns the checks of a model, and those of the parts in its simulation.
+fn all_checks(model: &dyn AnyModel, scenario: &Scenario) -> Result<Checks> {
+    let mut properties = model.properties(Some(scenario));
+    let mut promises = model.promises(Some(scenario));
+
+    // Setting up the runner reports a parameter that is out of range.
+    if !model.runs_programs()
+        && let Ok(sim) = model.simulation(Some(scenario))?(scenario.content.seed)
+    {
+        let own = names(&properties, &promises);
+        let is_new = |name: &str| own.iter().all(|(other, _)| other != name);
+        let of_parts = sim.checks();
+        properties.extend(of_parts.properties.into_iter().filter(|it| is_new(&it.name)));
+        promises.extend(of_parts.promises.into_iter().filter(|it| is_new(it.name())));
+    }
+    Ok((properties, promises))
+}
+
 /// Returns the checks of the scenario: those that it names, or all of the model. The second ones are the others of the model.
 fn chosen(model: &dyn AnyModel, scenario: &Scenario) -> Result<(Checks, Checks)> {
-    let (properties, mut promises) = (model.properties(Some(scenario)), model.promises(Some(scenario)));
+    let (properties, mut promises) = all_checks(model, scenario)?;
     let Some(asked) = &scenario.content.checks else {
         // A system that is meant to be overloaded need not catch up.
         let is_liveness = |it: &Property<'_>| it.phase().is_some() || it.when == When::EventuallyAfterHeal;

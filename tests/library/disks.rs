@@ -128,5 +128,5 @@ fn a_nemesis_draws_disk_faults_and_a_failure_shrinks_to_one() {
     let violation = sweep.report().violation.expect("some disk is full");
     let small = sweep.shrink(violation.seed).expect("it fails again");
     assert_eq!(small.shrunk.case.faults.len(), 1);
-    assert!(small.to_string().contains("fault: DiskFault::Full }"), "{small}");
+    assert!(small.test.contains("disk n0 full at 0s"), "{small}");
 }

@@ -139,7 +139,7 @@ fn no_search_strategy_reorders_an_ordered_link() {
 
 #[test]
 fn the_nemesis_reaches_clients_and_its_fault_shrinks_to_one_message() {
-    for (nemesis, edit) in [(nemesis::losses(), "Edit::drop"), (nemesis::duplicates(), "Edit::duplicate")] {
+    for (nemesis, edit) in [(nemesis::losses(), "; drop n"), (nemesis::duplicates(), "; duplicate n")] {
         let failure = std::panic::catch_unwind(|| {
             netsplit::check(|seed| line(seed, 50))
                 .faults(nemesis.until(milliseconds(50)))

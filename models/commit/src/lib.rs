@@ -2,6 +2,7 @@
 
 pub mod counting;
 pub mod paxos_commit;
+pub mod prelude;
 pub mod saga;
 pub mod snapshot;
 pub mod three_phase_commit;

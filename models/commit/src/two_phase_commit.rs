@@ -62,6 +62,7 @@ mod outcome;
 pub mod parameters;
 mod participant;
 mod status;
+mod steps;
 
 pub(crate) use checks::nobody_is_in_doubt;
 pub use checks::{Outcomes, agree, atomic, justified, ledger, some_transaction_ended, somebody_is_in_doubt};
@@ -71,6 +72,7 @@ pub(crate) use locks::{Keys, Locking};
 pub use mistake::Mistake;
 pub use parameters::{Cluster, Parameters, StartAt, TwoPhaseCommit, add_cluster};
 pub use participant::{IN_DOUBT, InquiryDue, Participant, TIME_IN_DOUBT};
+pub use steps::CommitSteps;
 
 use netsplit::client::RequestId;
 use serde::{Deserialize, Serialize};

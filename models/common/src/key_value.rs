@@ -2,6 +2,10 @@
 //!
 //! All stores can run the same scenario: their replicas have the role `replica`, and their clients the role `client`.
 
+mod steps;
+
+pub use steps::StoreSteps;
+
 use netsplit::client::{
     Client, ClientOptions, KeyValueOperation, KeyValueOptions, KeyValueResponse, KeyValueWorkload, Protocol,
     RequestId,

@@ -10,13 +10,15 @@
 pub mod diskless;
 #[cfg(feature = "models")]
 pub mod hotstuff;
-#[cfg(feature = "models")]
+#[cfg(feature = "stories")]
 pub mod multi_paxos;
-#[cfg(feature = "models")]
+#[cfg(feature = "stories")]
 mod outcome;
-#[cfg(feature = "models")]
+#[cfg(feature = "stories")]
 pub mod paxos;
 mod preconditions;
+#[cfg(feature = "stories")]
+pub mod prelude;
 pub mod raft;
 #[cfg(feature = "models")]
 pub mod reconfiguration;
@@ -29,23 +31,25 @@ use netsplit_models_common::{
 use std::time::Duration;
 
 /// These models with their scenarios, for the command.
-#[cfg(feature = "models")]
+#[cfg(feature = "stories")]
 #[inline] // The caller compiles the reading of parameters, and need not optimize it.
 pub fn models() -> netsplit_scenario::Models {
-    netsplit_scenario::Models::default()
+    let models = netsplit_scenario::Models::default()
         .topic("Paxos and consensus")
         .with(paxos::Paxos)
         .with(multi_paxos::MultiPaxos)
-        .with(raft::Raft)
+        .with(raft::Raft);
+    #[cfg(feature = "models")]
+    let models = models
         .with(reconfiguration::Reconfiguration)
         .with(diskless::Diskless)
         .with(viewstamped::Viewstamped)
-        .with(hotstuff::HotStuff)
-        .with_scenarios(SCENARIOS)
+        .with(hotstuff::HotStuff);
+    models.with_scenarios(SCENARIOS)
 }
 
 /// The files of `scenarios/`.
-#[cfg(feature = "models")]
+#[cfg(feature = "stories")]
 const SCENARIOS: &[(&str, &str)] = netsplit_scenario::scenarios![
     "aws_rtt_2019.csv",
     "diskless_nemesis.toml",

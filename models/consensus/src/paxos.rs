@@ -15,7 +15,7 @@
 //! Assumed: messages may be lost, delayed, duplicated and reordered, not forged; nodes crash and restart
 //! with what they have on stable storage: an acceptor its promise and votes, a proposer its last round. Each is
 //! durable *before* a message depends on it. Liveness needs a random backoff: two proposers can outbid each
-//! other for ever, as `examples/paxos_duel.rs` shows. With it, a proposer that reaches a majority decides, also
+//! other for ever, as the scenario `paxos_duel` shows. With it, a proposer that reaches a majority decides, also
 //! while other nodes are down or cut off.
 //!
 //! Here each proposer proposes itself, as in a leader election. It tries higher and higher ballots until one
@@ -27,6 +27,7 @@ mod outcome;
 pub mod parameters;
 mod quorums;
 mod status;
+mod steps;
 mod text;
 mod votes;
 
@@ -34,6 +35,7 @@ pub use consensus::Consensus;
 pub use mistake::Mistake;
 pub use parameters::{Parameters, Paxos};
 pub(crate) use quorums::{QuorumParameters, Quorums};
+pub use steps::PaxosSteps;
 pub use votes::Votes;
 
 use netsplit::node::Nodes;
@@ -321,6 +323,10 @@ impl Process for Proposer {
     type Timer = Timer;
 
     fn on_start(&mut self, ctx: &mut Context<Self>) {
+        // A script has made it propose already.
+        if self.operation.is_some() {
+            return;
+        }
         match self.begin.is_zero() {
             true => self.prepare(ctx),
             false => ctx.set_timer(Timer::Begin, self.begin),

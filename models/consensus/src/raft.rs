@@ -52,7 +52,7 @@ mod connections;
 mod election;
 mod log;
 mod membership;
-#[cfg(feature = "models")]
+#[cfg(feature = "stories")]
 mod model;
 pub mod parameters;
 #[doc(hidden)]

@@ -13,6 +13,8 @@ pub mod kafka;
 pub mod kafka_transactions;
 #[cfg(feature = "models")]
 pub mod mqtt;
+#[cfg(feature = "stories")]
+pub mod prelude;
 #[cfg(feature = "models")]
 pub mod pubsub;
 pub mod queue;
@@ -28,12 +30,12 @@ use netsplit_models_common::{
 use netsplit_models_consensus::raft;
 
 /// These models with their scenarios, for the command.
-#[cfg(feature = "models")]
+#[cfg(feature = "stories")]
 #[inline] // The caller compiles the reading of parameters, and need not optimize it.
 pub fn models() -> netsplit_scenario::Models {
-    netsplit_scenario::Models::default()
-        .topic("Queues, logs and streams")
-        .with(queue::Queue)
+    let models = netsplit_scenario::Models::default().topic("Queues, logs and streams").with(queue::Queue);
+    #[cfg(feature = "models")]
+    let models = models
         .with(rabbitmq::RabbitMq)
         .with(kafka::Kafka)
         .with(kafka_transactions::KafkaTransactions)
@@ -41,12 +43,12 @@ pub fn models() -> netsplit_scenario::Models {
         .with(pubsub::Nats)
         .with(pubsub::JetStream)
         .with(pubsub::ZeroMq)
-        .with(streams::Streams)
-        .with_scenarios(SCENARIOS)
+        .with(streams::Streams);
+    models.with_scenarios(SCENARIOS)
 }
 
 /// The files of `scenarios/`.
-#[cfg(feature = "models")]
+#[cfg(feature = "stories")]
 const SCENARIOS: &[(&str, &str)] = netsplit_scenario::scenarios![
     "jetstream_nemesis.toml",
     "kafka_acks.toml",

@@ -75,15 +75,16 @@ mod checks;
 mod consumer;
 mod guarantees;
 mod handle;
-#[cfg(feature = "models")]
+#[cfg(feature = "stories")]
 mod model;
-#[cfg(feature = "models")]
+#[cfg(feature = "stories")]
 mod outcome;
 pub mod parameters;
 #[doc(hidden)]
 pub mod part;
 mod producer;
 mod status;
+mod steps;
 mod subscription;
 mod window;
 
@@ -98,6 +99,7 @@ pub use parameters::{Cluster, Mistake, Parameters, Queue, add_cluster};
 #[doc(inline)]
 pub use part::Full;
 pub use producer::{Producer, ProducerOptions, ProducerTimer};
+pub use steps::QueueSteps;
 pub use subscription::{Delivery, Subscription};
 pub use window::{Known, Window};
 

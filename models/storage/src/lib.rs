@@ -4,6 +4,7 @@ pub mod cache;
 pub mod chord;
 pub mod crdt;
 pub mod editing;
+pub mod prelude;
 pub mod replication;
 pub mod scuttlebutt;
 pub mod sharding;

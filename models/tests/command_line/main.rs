@@ -5,6 +5,7 @@ mod clients;
 mod command;
 mod course;
 mod default_figures;
+mod events;
 mod explore;
 mod exports;
 mod failures;
@@ -39,6 +40,7 @@ mod refusals;
 mod released;
 mod replay;
 mod roles;
+mod same_in_rust;
 mod shipped;
 mod space_time;
 #[path = "../support/mod.rs"]

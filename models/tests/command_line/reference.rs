@@ -49,10 +49,14 @@ fn commands() {
 #[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn models() {
     let mut text = "# Models\n\nThe built-in models with their parameters, defaults, nodes and checks, as\n\
-                    `netsplit list MODEL` prints them.\n"
+                    `netsplit list MODEL` prints them. The tables have the messages, timers and records\n\
+                    that occur in the scenarios of a model, for [scripts](stories.md) and\n\
+                    [faults at events](faults.md#at-an-event).\n"
         .to_string();
+    let tables = crate::events::tables();
     for name in netsplit_models::all().iter().map(|model| model.name()).chain(["programs", "maelstrom"]) {
         text += &format!("\n## {name}\n\n```text\n{}```\n", printed(&["list", name]));
+        text.extend(tables.get(name).cloned());
     }
     assert_current("models", &text);
 }

@@ -1,4 +1,5 @@
 //! Tests that wait for a value and call a node.
+#![allow(deprecated, reason = "the released function must keep working")]
 
 use netsplit::client::{KeyValueOperation as Operation, KeyValueResponse as Response, RequestId};
 use netsplit::prelude::*;

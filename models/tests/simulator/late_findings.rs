@@ -65,6 +65,7 @@ fn loses_entries<M: Model>(model: &M, parameters: &str, mistake: &str, case: &st
             M::NAME
         );
         let judge = || {
+            #[allow(deprecated, reason = "the released function must keep working")]
             netsplit_command::expect(model, &scenario, 1, "what is committed stays committed", |sim| {
                 case.apply(sim).expect("a case of this scenario");
                 Duration::ZERO

@@ -97,8 +97,8 @@ fn a_timer_is_offered_while_it_runs_and_fires_only_once() {
     assert_eq!(timers(40_001), json!([]), "the decision cancels it");
 
     let (_, finished) = with_lines("queue_message", &[], "fire n2 (Next) at 5ms");
-    let fired = Vec::from_iter(events(&finished).into_iter().filter(|event| event.contains("timer Next")));
-    assert_eq!(fired, ["producer-0 has the timer Next at 0.005s"]);
+    let fired = Vec::from_iter(events(&finished).into_iter().filter(|event| event.contains("fires Next")));
+    assert_eq!(fired, ["producer-0 fires Next at 0.005s"]);
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use crate::Exit;
 use crate::results::failure::replay_line;
-use crate::results::lessons::{Lesson, is_same};
+use crate::results::lessons::Lesson;
 use crate::system::terminal::{say, say_wrapped};
 use anyhow::{Result, bail};
 use netsplit::page::Parameter;
@@ -11,6 +11,7 @@ use netsplit_scenario::failure::file::{FailureFile, SavedViolation, is_failure};
 use netsplit_scenario::file::{Scenario, shipped};
 use netsplit_scenario::models::{AnyModel, Models};
 use netsplit_scenario::runner::{names, optional_promises};
+use netsplit_scenario::short_forms::is_same;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 

@@ -1,6 +1,7 @@
 //! Finds lessons by name and by scenario.
 
 use netsplit_scenario::Models;
+use netsplit_scenario::short_forms::is_same;
 
 /// A page of `reports/`.
 pub(crate) struct Lesson {
@@ -56,14 +57,4 @@ impl Lesson {
         let commands = self.text.lines().filter(|line| starts.iter().any(|start| line.starts_with(start)));
         commands.flat_map(|line| line.split([' ', '`'])).any(|word| word == scenario)
     }
-}
-
-/// Compares a name with one that was typed, which may be abbreviated, and differ in case or in hyphens against underscores.
-pub(crate) fn is_same(name: &str, typed: &str) -> bool {
-    let typed = match &*typed.to_ascii_lowercase() {
-        "2pc" => "two-phase-commit",
-        "3pc" => "three-phase-commit",
-        _ => typed,
-    };
-    name.replace('-', "_").eq_ignore_ascii_case(&typed.replace('-', "_"))
 }

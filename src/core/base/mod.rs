@@ -7,6 +7,8 @@ pub(crate) mod components;
 pub(crate) mod csv;
 pub mod distribution;
 pub mod fingerprint;
+#[cfg(feature = "formulas")]
+pub(crate) mod formula;
 pub(crate) mod index;
 pub(crate) mod names;
 pub mod node;
@@ -20,6 +22,9 @@ pub mod sorted;
 pub mod table;
 pub mod time;
 pub mod units;
+#[cfg(feature = "formulas")]
+pub mod variables;
+pub(crate) mod warning;
 
 use std::fmt;
 
@@ -40,4 +45,3 @@ impl fmt::Display for InvalidValue {
 }
 
 impl std::error::Error for InvalidValue {}
-pub(crate) mod warning;

@@ -101,6 +101,11 @@ pub const fn seconds(count: u64) -> Duration {
     Duration::from_secs(count)
 }
 
+/// Returns a duration of `count` minutes.
+pub const fn minutes(count: u64) -> Duration {
+    Duration::from_mins(count)
+}
+
 /// Creates a [`Duration`] of `count` milliseconds.
 pub const fn milliseconds(count: u64) -> Duration {
     Duration::from_millis(count)

@@ -112,6 +112,8 @@ pub struct Run {
 
 /// The name of the check that fails if a handler panics.
 pub const NO_PANIC: &str = "nothing panics";
+/// The name of the check that fails if a step or an assertion of a script does.
+pub(super) const SCRIPT_PASSES: &str = "the script passes";
 /// The name of the check that fails if the start-up does not end. See [`Engine::set_ready_when`].
 pub const BECOMES_READY: &str = "all nodes become ready";
 /// The name of the check that fails if a thread of a program makes no more syscalls.
@@ -162,7 +164,7 @@ impl<'a> Experiment<'a> {
     }
 
     /// Returns whether the check called `name` may stay inconclusive.
-    pub(super) fn is_optional(&self, name: &str) -> bool {
+    pub fn is_optional(&self, name: &str) -> bool {
         self.properties.iter().any(|it| it.is_optional && it.name == name)
             || self.promises.iter().any(|it| it.is_optional && it.name == name)
     }

@@ -61,6 +61,10 @@ fn beginning_from(from: Time, plan: &FaultPlan) -> FaultPlan {
 }
 
 impl FaultSchedule {
+    pub(super) fn is_empty(&self) -> bool {
+        self.plan.is_empty() && self.aimed.is_empty() && self.nemesis.is_none()
+    }
+
     /// Returns the nemesis of a seed, for the nodes of `world`.
     pub(super) fn nemesis_in(&self, world: &World, seed: u64) -> Option<Nemesis> {
         Some(self.nemesis.as_ref()?.with_clients(
@@ -138,6 +142,9 @@ impl FaultSchedule {
 
         let mut plan = self.plan.clone();
         plan.extend(&sim.sample_failures(seed));
+        if sim.stage.is_some() {
+            sim.postpone(&std::mem::take(&mut drawn.before_start));
+        }
         if is_starting {
             sim.postpone(&std::mem::take(&mut plan));
             if !strikes_start_up {

@@ -33,6 +33,7 @@ pub mod report;
 mod reproduce;
 mod run;
 pub mod scene;
+mod script;
 #[doc(hidden)]
 #[allow(missing_debug_implementations, reason = "internal")]
 pub mod search;
@@ -62,6 +63,10 @@ pub use released::{Report, Small, Violation, Way};
 #[doc(hidden)]
 pub use released::{opening, spread};
 pub use scene::Scene;
+pub use script::Script;
+pub use sweep::script::Played;
+#[doc(hidden)]
+pub use {script::Steps, sweep::expected::MustRun, sweep::source::Source};
 
 use crate::base::caught::caught;
 use crate::base::node::NodeId;
@@ -108,6 +113,11 @@ pub struct Sweep<'a> {
     time_limit: Option<Duration>,
     /// See [`sample_checks`](Self::sample_checks).
     check_interval: usize,
+    has_script: bool,
+    case: Option<Box<sweep::replay::Reported>>,
+    /// See [`expect_violation`](Self::expect_violation).
+    expected: Option<(String, MustRun)>,
+    source: Option<Box<dyn Source + 'a>>,
 }
 
 impl fmt::Debug for Sweep<'_> {
@@ -129,7 +139,7 @@ pub type Check<'a> = Sweep<'a>;
 const SEARCH_STATES: usize = 10_000;
 
 const UNCHECKED_SET_UP: &str = "the set-up runs the simulation, and no check sees those events, though their time counts toward \
-     `duration`; schedule its faults with `schedule` or `schedule_when` instead, and wait with `set_ready_when`";
+     `duration`; move its steps into a `script`, or wait with `set_ready_when`";
 
 /// Creates a sweep of a scenario. `scenario` creates the simulation for a seed.
 ///
@@ -205,6 +215,10 @@ impl<'a> Sweep<'a> {
             has_seeds: false,
             time_limit: None,
             check_interval: 1,
+            has_script: false,
+            case: None,
+            expected: None,
+            source: None,
         };
         finders
             .into_iter()

@@ -13,6 +13,8 @@ use std::collections::VecDeque;
 
 /// The number of lines that are kept, unless the whole run is.
 const LINES: usize = 24;
+/// The number of earlier faults that are kept, too.
+const FAULTS: usize = 8;
 /// The distance of two lanes in characters.
 const SPACING: usize = 14;
 /// The width of a lane without the space after it.
@@ -28,6 +30,8 @@ pub struct Story {
     label: Option<Label>,
     /// Each has the number of its event, or of the one before it.
     lines: VecDeque<(u64, Time, Kept)>,
+    /// The last faults and repairs before these lines.
+    faults: VecDeque<(u64, Time, Kept)>,
     /// Whether all lines are kept, and not only the last ones.
     is_whole: bool,
     /// The number of [events](What::is_event) so far.
@@ -62,8 +66,7 @@ impl Observer for Story {
             _ => return,
         };
         if self.lines.len() == LINES && !self.is_whole {
-            self.lines.pop_front();
-            self.forgotten += 1;
+            self.forget_line();
         }
         self.lines.push_back((self.events, record.time, line));
     }
@@ -79,9 +82,19 @@ impl Story {
         Story { is_whole: true, ..Story::default() }
     }
 
-    /// Returns the drawing.
+    fn forget_line(&mut self) {
+        self.forgotten += 1;
+        if let Some(fault @ (.., Kept::Fault(..))) = self.lines.pop_front() {
+            if self.faults.len() == FAULTS {
+                self.faults.pop_front();
+            }
+            self.faults.push_back(fault);
+        }
+    }
+
+    /// Returns the drawing, in which messages have their addresses.
     pub fn draw(&self) -> String {
-        let trace = self.trace();
+        let trace = self.trace(self.lines.iter());
         let lines = Lines::new(&trace);
         let lanes = lines.lanes(lines.shown(), &Set::new());
         let heading =
@@ -110,28 +123,29 @@ impl Story {
         lines.join("\n")
     }
 
-    /// Draws its lines as a report does, without their changes.
+    /// Draws its faults and lines as a report does, without their changes.
     pub(crate) fn diagram(&self) -> Diagram {
-        let trace = self.trace();
+        let all = self.faults.iter().chain(&self.lines);
+        let trace = self.trace(all.clone());
         let lines = Lines::new(&trace);
         let mut diagram = lines.draw(&lines.shown().collect(), &Set::new(), &|_, _| Vec::new());
 
         // The trace lacks some events, and so counts too few.
-        let kept = self.lines.iter().filter(|(.., line)| !matches!(line, Kept::Sent(_)));
+        let kept = all.filter(|(.., line)| !matches!(line, Kept::Sent(_)));
         for (shown, (number, ..)) in diagram.rows.iter_mut().flat_map(|row| &mut row.events).zip(kept) {
             *shown = *number;
         }
         diagram
     }
 
-    fn trace(&self) -> Trace {
+    fn trace<'l>(&self, lines: impl Iterator<Item = &'l (u64, Time, Kept)>) -> Trace {
         let mut trace = Trace::whole(Names::current());
         trace.label = self.label;
         for (node, name) in &self.names {
             trace
                 .observe(Record { time: Time::ZERO, what: What::Added { node: *node, name, client: false } });
         }
-        for (_, time, line) in &self.lines {
+        for (_, time, line) in lines {
             line.add_to(&mut trace, *time);
         }
         trace

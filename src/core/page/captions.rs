@@ -29,7 +29,7 @@ impl Recording {
         self.trace.naming().scope(|| match (self.trace.rows[row].kind, &self.trace.nodes_of(row)[..]) {
             (Kind::Delivered, [from, to]) => format!("{to} receives {text} from {from}"),
             (Kind::Dropped, [from, to]) => format!("{to} misses {text} from {from}"),
-            (Kind::Fired, [node]) => format!("{node} has the timer {text}"),
+            (Kind::Fired, [node]) => format!("{node} fires {text}"),
             _ => text.to_string(),
         })
     }

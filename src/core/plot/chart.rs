@@ -6,9 +6,9 @@ use super::empty::Missing;
 use super::measure::Measure;
 use super::spot::Datum;
 use super::values::Unit;
-use super::variables::Variables;
 use crate::base::time::Time;
 use crate::base::units::TimeUnit;
+use crate::base::variables::Variables;
 use crate::observe::metrics::Band;
 
 /// The width of a line.

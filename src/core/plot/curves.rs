@@ -4,11 +4,11 @@ use super::axis::Axis;
 use super::chart::{Chart, Mark, Point, Quantity, Scope, Series};
 use super::colour::{BLACK, GREY, darker};
 use super::description::Plot;
-use super::formula::{Amount, FormulaError};
 use super::reference::{Reference, Source};
 use super::reference_table::axes_of;
 use super::values::Unit;
-use super::variables::names_in;
+use crate::base::formula::{Amount, FormulaError};
+use crate::base::variables::names_in;
 
 /// The number of straight pieces of a formula's curve.
 const PIECES: u32 = 400;

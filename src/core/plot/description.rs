@@ -2,10 +2,10 @@
 
 use super::drawing::PlotError;
 use super::fonts::is_file;
-use super::formula::{Amount, FormulaError, evaluate};
 use super::measure::Measure;
 use super::reference::{Reference, Source};
 use super::values::{Kind, Names, Parse, Scale, Size, Unit};
+use crate::base::formula::{Amount, FormulaError, evaluate};
 use std::str::FromStr;
 
 /// Declares each key once: as a field, a method that sets it, and a name to read it by.

@@ -19,7 +19,6 @@ mod description;
 mod drawing;
 mod empty;
 mod fonts;
-mod formula;
 mod frame;
 mod free_space;
 mod grouping;
@@ -42,9 +41,10 @@ mod svg;
 pub mod sweep;
 mod text;
 mod values;
-mod variables;
 mod windows;
 
+#[doc(hidden)]
+pub use crate::base::variables::{Amount, FormulaError, Values, Variables, names_in};
 pub use description::Plot;
 pub use drawing::{Drawing, PlotError};
 pub use measure::Measure;
@@ -55,7 +55,3 @@ pub use released::*;
 pub use spacetime::{SpaceTime, Undrawable};
 pub use sweep::model::{Settings, Sweep};
 pub use values::{Kind, Names, Scale, Size, Unit};
-#[doc(hidden)]
-pub use {
-    formula::Amount, formula::FormulaError, variables::Values, variables::Variables, variables::names_in,
-};

@@ -1,8 +1,8 @@
 //! Reference curves: a formula, or the points of a CSV file.
 
-use super::formula::{Amount, evaluate};
 use super::reference_table::Table;
 use super::values::Parse;
+use crate::base::formula::{Amount, evaluate};
 
 /// A dashed curve to compare with, in the units of the axes.
 #[derive(Clone, Debug, PartialEq)]

@@ -92,6 +92,12 @@ impl Engine {
         lasting: Option<Duration>,
         resolve: Resolve,
     ) {
+        if self.stage.is_some() && !self.stepped {
+            self.expect_faults_for(after + lasting.unwrap_or_default());
+            let after = after + Duration::from_nanos(1);
+            return self.after_script(move |sim| sim.aim(target, after, lasting, resolve));
+        }
+
         let at = self.now + after;
         let until = lasting.map(|span| at + span);
         let number = self.aimed.len();
@@ -104,6 +110,10 @@ impl Engine {
 
     pub(crate) fn add_target(&mut self, name: &str, find: Finder) {
         self.finders.push((name.to_string(), find));
+    }
+
+    pub(crate) fn target_names(&self) -> impl Iterator<Item = &str> {
+        self.finders.iter().map(|(name, _)| name.as_str())
     }
 
     /// Returns the target with this name, from `targets` or from those that were [added](Self::add_target).

@@ -56,6 +56,7 @@ const PATIENCE: Duration = seconds(1);
 impl<M: Value> Simulation<M> {
     /// Adds a client for [`call`](Self::call).
     #[doc(hidden)]
+    #[deprecated(note = "use `Script::request`, or `Simulation::run_client`")]
     pub fn add_caller<P: Protocol<Message = M>>(&mut self, name: &str, protocol: P) -> Handle<Caller<P>> {
         self.add_single(name, true, Caller { protocol, answer: None })
     }

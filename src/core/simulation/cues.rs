@@ -2,6 +2,7 @@
 
 use super::Engine;
 use super::ambushes::Ambushes;
+use super::pattern::{MAX_NAMES, Pattern, names_of};
 use crate::base::names::quoted;
 use crate::base::node::NodeId;
 use crate::base::sorted::Set;
@@ -10,14 +11,11 @@ use crate::base::warning::warn_once;
 use crate::faults::event::{EventText, Verb};
 use crate::faults::fault::{Change, Edit, Fault};
 use crate::network::Address;
-use crate::observe::record::{Observer, Record, kind_of};
+use crate::observe::record::{Observer, Record};
 use crate::protocol::mail::Letter;
 use crate::world::World;
 use std::panic::Location;
 use std::sync::Arc;
-
-/// The max number of names in an error.
-const MAX_NAMES: usize = 12;
 
 type FindFaults = dyn Fn(&World) -> Vec<Fault> + Send + Sync;
 
@@ -34,17 +32,14 @@ pub enum Reaction {
 #[derive(Clone)]
 pub struct Cue {
     text: String,
-    nodes: Set<NodeId>,
-    verb: Verb,
-    name: Option<String>,
-    peers: Option<Set<NodeId>>,
+    pattern: Pattern,
     ordinal: usize,
     delay: Duration,
     reaction: Reaction,
     /// Its faults happen only from this time on.
     armed_from: Time,
     count: usize,
-    /// The names that occurred in the place of `name`.
+    /// The names that occurred in the place of the pattern's.
     other_names: Set<String>,
     /// The time of the reaction, once the event has occurred.
     due: Option<Time>,
@@ -60,7 +55,7 @@ impl Cue {
     /// # Errors
     /// If the text is malformed, names an unknown node, or does not fit the reaction.
     pub fn new(text: &str, reaction: Reaction, world: &World) -> Result<Cue, String> {
-        let EventText { node, verb, name, ordinal, peer, offset } = EventText::parse(text)?;
+        let event @ EventText { verb, ordinal, offset, .. } = EventText::parse(text)?;
         let delay = u64::try_from(offset).map_err(|_| "a fault cannot come earlier than its event")?;
         let is_edit = matches!(reaction, Reaction::Edit(_));
         if is_edit && (verb, delay) != (Verb::Sends, 0) {
@@ -74,10 +69,7 @@ impl Cue {
 
         Ok(Cue {
             text: text.trim().to_string(),
-            nodes: find(world, node)?,
-            verb,
-            name: name.map(str::to_string),
-            peers: peer.map(|peer| find(world, peer)).transpose()?,
+            pattern: Pattern::new(&event, world)?,
             ordinal,
             // Not at the same instant: replayed from a plan, a fault would come before its event.
             delay: Duration::from_nanos(if is_edit { 0 } else { delay.max(1) }),
@@ -114,35 +106,15 @@ impl Cue {
         matches!(self.reaction, Reaction::Faults { .. }) && self.armed_from == Time::ZERO
     }
 
-    fn watches(&self, node: NodeId, verb: Verb, peer: NodeId) -> bool {
-        self.due.is_none()
-            && self.verb == verb
-            && self.nodes.contains(&node)
-            && self.peers.as_ref().is_none_or(|peers| peers.contains(&peer))
-    }
-
     /// Counts an event that is known by these names. Returns whether it is the awaited one.
     fn count(&mut self, names: &[String]) -> bool {
-        if self.name.as_ref().is_none_or(|name| names.contains(name)) {
+        if self.pattern.has_name(names) {
             self.count += 1;
         } else if self.other_names.len() < MAX_NAMES {
             self.other_names.extend(names.iter().filter(|name| !name.is_empty()).cloned());
         }
         self.count == self.ordinal
     }
-}
-
-/// Returns the nodes of a role, or the node with this name.
-fn find(world: &World, name: &str) -> Result<Set<NodeId>, String> {
-    let nodes: Set<NodeId> = world.role(name).chain(world.find(name)).collect();
-    if nodes.is_empty() {
-        let roles: Set<&str> = world.ids().map(|node| world.role_of(node)).collect();
-        return Err(format!(
-            "no node or role is named `{name}`; the roles are {}",
-            quoted(roles.into_iter().take(MAX_NAMES))
-        ));
-    }
-    Ok(nodes)
 }
 
 /// The cues of a simulation.
@@ -242,6 +214,26 @@ impl Engine {
         self.add_cue(Cue { armed_from: Time::MAX, ..cue.clone() });
     }
 
+    /// Adds a last cue without a consequence, for a script that waits for its event.
+    #[track_caller]
+    pub(crate) fn push_awaited(&mut self, event: &str) -> Result<(), String> {
+        let nothing = Reaction::Faults { find: Arc::new(|_| Vec::new()), lasting: None };
+        let cue = Cue::new(event, nothing, &self.world)?;
+        self.declare_cue(&Cue { caller: Some(Location::caller()), ..cue });
+        Ok(())
+    }
+
+    pub(crate) fn has_awaited_occurred(&self) -> bool {
+        self.cues.all.last().is_some_and(|cue| cue.due.is_some())
+    }
+
+    /// Removes that cue, and returns when it is [due](Cue::due).
+    pub(crate) fn pop_awaited(&mut self) -> Result<Time, String> {
+        let cue = self.cues.all.pop().expect("a cue is awaited");
+        self.cues.waiting -= usize::from(cue.due.is_none());
+        cue.due()
+    }
+
     fn add_cue(&mut self, cue: Cue) {
         self.cues.all.push(cue);
         self.cues.waiting += 1;
@@ -318,8 +310,7 @@ impl Engine {
     pub(super) fn cue_message(&mut self, verb: Verb, address: Address, letter: Letter) {
         let Address { from, to, .. } = address;
         let (node, peer) = if verb == Verb::Sends { (from, to) } else { (to, from) };
-        let message = self.mail.message(letter);
-        let kinds = [kind_of(message), kind_of(message.unlabelled())];
+        let kinds = names_of(self.mail.message(letter));
 
         if let Some(change) = self.cue(node, verb, peer, &kinds) {
             let replaced = self.edits.insert(address, Edit { address, kind: None, change });
@@ -338,7 +329,9 @@ impl Engine {
         let mut change = None;
         for index in 0..self.cues.all.len() {
             let cue = &mut self.cues.all[index];
-            if !cue.watches(node, verb, peer) || !cue.count(names) {
+            // The faults of a scenario file begin where a script ends.
+            let is_waiting = cue.due.is_none() && (cue.caller.is_some() || self.stage.is_none());
+            if !is_waiting || !cue.pattern.watches(node, verb, peer) || !cue.count(names) {
                 continue;
             }
 
@@ -353,7 +346,8 @@ impl Engine {
                 }
                 Reaction::Edit(own) => change = Some(own),
                 Reaction::Faults { find, lasting } if due >= cue.armed_from => {
-                    let (target, delay) = (describe(&cue.text), cue.delay);
+                    let target = describe(&cue.text);
+                    let delay = cue.delay;
                     self.aim(target, delay, lasting, Box::new(move |world| find(world)));
                     self.cues.expect_fault(due + lasting.unwrap_or_default());
                 }

@@ -13,6 +13,7 @@ use super::order::Order;
 use super::parts::{CheckedPart, Finder};
 use super::pending::{AimedFaults, Pending, Trigger};
 use super::scheduler::Scheduler;
+use super::stage::Stage;
 use super::start_up::StartUp;
 use super::transmission::Filter;
 use crate::base::distribution::Distribution;
@@ -99,6 +100,7 @@ pub struct Engine {
     /// The last time at which a fault began or ended, or zero.
     pub(crate) last_fault_change: Time,
     pub(super) start_up: StartUp,
+    pub(crate) stage: Option<Box<Stage>>,
     pub(super) parts: Vec<CheckedPart>,
     /// The processing times of roles, for nodes that are added later.
     pub(super) processing: Map<String, Distribution>,
@@ -183,6 +185,7 @@ impl Engine {
             operations: None,
             last_fault_change: Time::ZERO,
             start_up: StartUp::default(),
+            stage: None,
             parts: Vec::new(),
             processing: Map::new(),
             kind_delays: KindDelays::default(),
@@ -507,11 +510,11 @@ impl Drop for Engine {
         }
         if std::thread::panicking() && !crate::base::caught::is_catching() {
             eprintln!(
-                "netsplit: the simulation with seed {} was at {} (engine {})\n{}",
+                "netsplit: the simulation with seed {} was at {} (engine {}); its last faults and events:\n{}",
                 self.seed(),
                 self.now,
                 crate::ENGINE,
-                self.story()
+                self.last_events()
             );
         }
     }

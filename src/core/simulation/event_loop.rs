@@ -32,6 +32,9 @@ impl Engine {
             }
             pending
         };
+        if self.stage.is_some() && self.intercept(pending) {
+            return true;
+        }
         self.dispatch(pending);
         self.events_now += 1;
         if self.events_now > MOST_NOW {

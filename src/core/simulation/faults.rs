@@ -397,6 +397,9 @@ impl Engine {
     /// Removes everything that a crash cancels: the node's timers, its sync, and its deferred events.
     pub(super) fn cancel_events(&mut self, node: NodeId) {
         self.record_fact(node, &Stopped);
+        if let Some(stage) = &mut self.stage {
+            stage.unstarted.retain(|other| *other != node);
+        }
         self.operations.iter_mut().for_each(|operations| operations.abandon(node));
         let timers = self.world.alarms(node).into_iter().filter_map(Option::take);
         let awaited = [self.backlogs.awaited(node).take(), self.backlogs.of(node).sync.take()];

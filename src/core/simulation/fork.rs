@@ -53,6 +53,7 @@ impl Engine {
             operations: self.operations.clone(),
             last_fault_change: self.last_fault_change,
             start_up: self.start_up.clone(),
+            stage: None,
             parts: self.parts.clone(),
             processing: self.processing.clone(),
             kind_delays: self.kind_delays.clone(),

@@ -56,7 +56,8 @@ mod observers;
 pub(crate) mod operations;
 mod order;
 mod parts;
-mod pending;
+pub(crate) mod pattern;
+pub(crate) mod pending;
 #[doc(hidden)]
 #[allow(missing_debug_implementations, reason = "internal")]
 pub mod programs;
@@ -65,6 +66,7 @@ mod rehearsal;
 mod scheduler;
 #[cfg(feature = "explorer")]
 mod search_start;
+pub(crate) mod stage;
 mod start_up;
 mod transmission;
 
@@ -87,7 +89,6 @@ pub(crate) use search_start::SearchStart;
 use crate::protocol::mail::Mail;
 use crate::protocol::process::{AnyMessage, Context, Process, Value};
 use crate::world::initial_processes;
-use std::any::Any;
 use std::fmt;
 use std::marker::PhantomData;
 use std::ops::{Deref, DerefMut};
@@ -212,11 +213,7 @@ impl<M: Value> Simulation<M> {
     /// Panics if there is no such node.
     #[track_caller]
     pub fn send(&mut self, from: impl Into<NodeId>, to: impl Into<NodeId>, message: M) {
-        let letter = match (&mut *self.mail as &mut dyn Any).downcast_mut::<Mail<M>>() {
-            Some(mail) => mail.put(message),
-            None => self.mail.put_any(AnyMessage::new(message)),
-        };
-        self.send_letter(from.into(), to.into(), letter);
+        self.send_value(from.into(), to.into(), message);
     }
 
     /// Returns the messages that a client has received, oldest first.

@@ -1,8 +1,9 @@
 //! Attaching observers to a simulation and reading them.
 
 use super::Engine;
-use crate::base::node::NodeId;
+use crate::base::node::{Names, NodeId};
 use crate::base::time::Time;
+use crate::observe::diagram::Line;
 use crate::observe::digest::Digest;
 use crate::observe::record::{Observer, Record, What};
 use crate::observe::story::Story;
@@ -115,8 +116,18 @@ impl Engine {
 
     /// Returns a drawing of the last messages, or an empty string if observers were detached.
     pub fn story(&self) -> String {
-        let first = self.observers.first().map(|first| &**first as &dyn Any);
-        first.and_then(<dyn Any>::downcast_ref::<Story>).map(Story::draw).unwrap_or_default()
+        self.built_in_story().map(Story::draw).unwrap_or_default()
+    }
+
+    /// Draws the last faults and events as a report does.
+    pub(super) fn last_events(&self) -> String {
+        let Some(story) = self.built_in_story() else { return String::new() };
+        let diagram = Names::of(&self.world).scope(|| story.diagram());
+        Vec::from_iter(diagram.lines(None).iter().map(Line::joined)).join("\n")
+    }
+
+    fn built_in_story(&self) -> Option<&Story> {
+        (&**self.observers.first()? as &dyn Any).downcast_ref()
     }
 
     /// Attaches a [`Digest`]. Attach it before the run.

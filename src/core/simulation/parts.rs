@@ -120,7 +120,8 @@ impl Engine {
     }
 
     /// Returns the checks of all parts.
-    pub(crate) fn checks(&self) -> Checks {
+    #[doc(hidden)]
+    pub fn checks(&self) -> Checks {
         let unprefixed: Vec<Checks> = self.parts.iter().map(|part| (part.checks)()).collect();
         let is_shared = |check: &str| unprefixed.iter().filter(|checks| checks.has(check)).count() > 1;
 

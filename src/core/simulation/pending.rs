@@ -11,13 +11,13 @@ use std::time::Duration;
 
 /// A message in flight.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Message {
-    pub(super) address: Address,
+pub(crate) struct Message {
+    pub(crate) address: Address,
     pub(super) letter: Letter,
     /// Whether this is the copy of a duplicated message.
-    pub(super) is_copy: bool,
+    pub(crate) is_copy: bool,
     /// Whether the message has arrived and waits for its node to be ready.
-    pub(super) has_arrived: bool,
+    pub(crate) has_arrived: bool,
 }
 
 /// A scheduled event.

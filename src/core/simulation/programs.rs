@@ -162,7 +162,8 @@ impl Engine {
     }
 
     /// Returns the checks of the parts, followed by the default checks of programs and of async nodes.
-    pub(crate) fn checks_with_defaults(&self) -> Checks {
+    #[doc(hidden)]
+    pub fn checks_with_defaults(&self) -> Checks {
         let mut checks = self.checks();
         let mut defaults = (self.programs().checks)(self.world());
         defaults.extend(self.world().has_async_nodes().then(Property::clients_finish));

@@ -1,6 +1,7 @@
 //! The start-up of a system: the time until it is ready, for which faults wait.
 
 use super::Engine;
+use crate::base::node::NodeId;
 use crate::base::time::Time;
 use crate::faults::fault::FaultPlan;
 use crate::judging::property::{Answer, Property};
@@ -18,6 +19,10 @@ pub(super) struct StartUp {
     postponed: FaultPlan,
     extension: Duration,
     is_spared: bool,
+    /// See [`Engine::start_after_script`].
+    pub(super) after_script: Vec<NodeId>,
+    /// The min time from its end to the end of all faults.
+    min_faulty: Duration,
 }
 
 impl Engine {
@@ -60,15 +65,28 @@ impl Engine {
         self.start_up.conditions.iter().find_map(|it| it.ask(&mut it.start(), &self.world).err())
     }
 
-    /// Ends the start-up if the system is ready. Returns whether it has ended.
+    /// Returns whether the system is ready. This ends the start-up, unless a script comes first.
     pub(crate) fn become_ready(&mut self) -> bool {
-        if self.world.ready.is_none() && self.why_not_ready().is_none() {
-            // Not at this instant: replayed from a plan, a fault would come before the event that made the system ready.
-            self.world.ready = Some(self.now.after(1));
-            self.schedule_plan(&self.postponed());
-            self.schedule_ambushes();
+        if self.world.ready.is_some() {
+            return true;
         }
-        self.world.ready.is_some()
+        let is_ready = self.why_not_ready().is_none();
+        if is_ready && self.stage.is_none() {
+            self.end_start_up();
+        }
+        is_ready
+    }
+
+    pub(super) fn end_start_up(&mut self) {
+        // Not at this instant: replayed from a plan, a fault would come before the event that made the system ready.
+        self.world.ready = Some(self.now.after(1));
+        self.schedule_plan(&self.postponed());
+        self.schedule_ambushes();
+    }
+
+    /// Lets the time for faults last at least so long after the start-up.
+    pub(crate) fn expect_faults_for(&mut self, duration: Duration) {
+        self.start_up.min_faulty = self.start_up.min_faulty.max(duration);
     }
 
     /// Schedules faults whose times count from the end of the start-up, which must still last.
@@ -85,6 +103,7 @@ impl Engine {
     /// Returns when the start-up and all faults are over, if those that do not wait are repaired at `healed`.
     pub(crate) fn quiet_from(&self, healed: Time) -> Time {
         let last = self.postponed().iter().last().map(|planned| planned.at);
-        self.world.ready.map_or(Time::MAX, |ready| healed.max(last.unwrap_or(ready)))
+        let Some(ready) = self.world.ready else { return Time::MAX };
+        healed.max(last.unwrap_or(ready)).max(ready + self.start_up.min_faulty)
     }
 }

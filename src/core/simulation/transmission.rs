@@ -11,8 +11,10 @@ use crate::faults::fault::{Change, FaultKind, LinkFault};
 use crate::network::{Address, Block, Fate, Probability, drawn};
 use crate::observe::record::{DropReason, Record, What, kind_of};
 use crate::observe::trace::HitByFault;
-use crate::protocol::mail::Letter;
+use crate::protocol::mail::{Letter, Mail};
+use crate::protocol::process::{AnyMessage, Value};
 use crate::world::Event;
+use std::any::Any;
 use std::fmt::Debug;
 use std::sync::Arc;
 
@@ -23,6 +25,15 @@ impl Engine {
     // ---- Sending ----
 
     /// Sends a message of the scenario.
+    #[track_caller]
+    pub(crate) fn send_value<M: Value>(&mut self, from: NodeId, to: NodeId, message: M) {
+        let letter = match (&mut *self.mail as &mut dyn Any).downcast_mut::<Mail<M>>() {
+            Some(mail) => mail.put(message),
+            None => self.mail.put_any(AnyMessage::new(message)),
+        };
+        self.send_letter(from, to, letter);
+    }
+
     #[track_caller]
     pub(super) fn send_letter(&mut self, from: NodeId, to: NodeId, letter: Letter) {
         self.assert_exists(from);
@@ -126,12 +137,17 @@ impl Engine {
             return self.drop_message(message, reason);
         };
         if let Some(copy_after) = copy_after {
-            self.record(What::Duplicated { address });
-            let letter = self.mail.copy(letter);
-            self.schedule_arrival(Message { letter, is_copy: true, ..message }, copy_after);
+            let copy = self.duplicate(message);
+            self.schedule_arrival(copy, copy_after);
             self.check_pending();
         }
         self.schedule_arrival(message, after);
+    }
+
+    /// Returns the copy of a message.
+    pub(crate) fn duplicate(&mut self, message: Message) -> Message {
+        self.record(What::Duplicated { address: message.address });
+        Message { letter: self.mail.copy(message.letter), is_copy: true, ..message }
     }
 
     /// Notes it if a fault or an edit has changed when a message arrives.
@@ -284,7 +300,7 @@ impl Engine {
     }
 
     /// Drops a message, on any part of its path.
-    pub(super) fn drop_message(&mut self, message: Message, reason: DropReason) {
+    pub(crate) fn drop_message(&mut self, message: Message, reason: DropReason) {
         let Message { address, letter, is_copy: copy, .. } = message;
         if !self.observers.is_empty() {
             let what = What::Dropped { address, copy, message: self.mail.message(letter), reason };

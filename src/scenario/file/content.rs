@@ -43,7 +43,10 @@ pub const SECTIONS: [(&str, &[Key]); 27] = [
     ("[nodes.NAME]", NodeEntry::KEYS),
     ("[nodes.NAME.ready]", ReadyEntry::KEYS),
     ("[[files]]", FileEntry::KEYS),
+    #[cfg(feature = "plot")]
     ("[[plots]]", netsplit::plot::Plot::KEYS),
+    #[cfg(not(feature = "plot"))]
+    ("[[plots]]", &[]),
     ("[figures]", FiguresEntry::KEYS),
     ("[point]", PointEntry::KEYS),
     ("[[steps]]", StepEntry::KEYS),

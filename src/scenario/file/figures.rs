@@ -1,18 +1,11 @@
-//! The `plots` of a scenario, and its section `figures`: the operations that figures show, and the limits that they draw.
+//! The section `figures`: the operations that figures show, and the limits that they draw.
 
+use super::Scenario;
 use super::keys::{section, some_span};
-use super::{Content, Scenario, format_long, inputs};
 use crate::did_you_mean::unknown;
-use anyhow::{Context, Result, bail};
+use anyhow::Result;
 use netsplit::metrics::{Limit, Metrics};
-use netsplit::plot::sweep::Key;
-use netsplit::plot::sweep::default_window;
-use netsplit::plot::{Drawing, Plot, PlotError};
-use std::path::Path;
 use std::time::Duration;
-
-/// The max number of windows in a figure over time. Each takes about 200 bytes.
-const MAX_WINDOWS: u128 = 1_000_000;
 
 section! {
     #[derive(Default)]
@@ -32,149 +25,7 @@ section! {
     }
 }
 
-/// The figures that a scenario or `--plot` asks for.
-#[derive(Clone, Default)]
-pub struct Plots {
-    /// Each description, after the line or the flag that has it.
-    pub listed: Vec<(String, Plot)>,
-    /// The looks of figures that are not listed.
-    pub style: Plot,
-    /// Whether a flag has listed the figures, so that a sweep adds none.
-    pub is_chosen: bool,
-    /// The numbers and durations of the scenario.
-    variables: Vec<String>,
-}
-
-impl Plots {
-    /// Returns whether a sweep over `keys` may draw a figure over time.
-    pub fn may_be_over_time(&self, keys: &[Key]) -> bool {
-        self.listed.is_empty() || self.listed.iter().any(|(_, plot)| plot.is_over_time(keys))
-    }
-
-    /// Replaces the listed figures by those `given`. Descriptions without data apply to all figures instead.
-    pub fn choose(&mut self, given: Vec<(String, Plot)>) {
-        let (styles, figures): (Vec<_>, Vec<_>) = given.into_iter().partition(|(_, plot)| plot.is_style());
-        let style = styles.into_iter().fold(Plot::default(), |earlier, (_, style)| style.or(&earlier));
-        self.style = style.clone().or(&self.style);
-        self.listed.iter_mut().for_each(|(_, plot)| *plot = style.clone().or(plot));
-        if !figures.is_empty() {
-            self.is_chosen = true;
-            self.listed = figures.into_iter().map(|(place, plot)| (place, plot.or(&self.style))).collect();
-        }
-    }
-
-    /// Reads the files of the reference curves that are not read yet.
-    pub fn read_files(&mut self, read: &dyn Fn(&str) -> Result<String>) -> Result<()> {
-        let read = |named: &str| read(named).map_err(|error| format!("{error:#}"));
-        self.style.read_files(read)?;
-        self.listed.iter_mut().try_for_each(|(place, plot)| plot.read_files(read).context(place.clone()))
-    }
-
-    /// Makes the paths of fonts relative to the `directory` of the scenario.
-    pub(super) fn locate_fonts(&mut self, directory: &Path) -> Result<()> {
-        let plots = self.listed.iter_mut().map(|(_, plot)| plot).chain([&mut self.style]);
-        for file in plots.filter_map(Plot::font_file) {
-            let path = directory.join(&*file);
-            inputs::admit(&path)?;
-            *file = path.display().to_string();
-        }
-        Ok(())
-    }
-
-    /// Removes the descriptions that would read a file. Returns whether there were any.
-    pub(crate) fn remove_readers_of_files(&mut self) -> bool {
-        let reads_file =
-            |plot: &mut Plot| plot.font_file().is_some() || plot.read_files(|_| Err(String::new())).is_err();
-        let removed = self.listed.extract_if(.., |(_, plot)| reads_file(plot)).count();
-        if reads_file(&mut self.style) {
-            self.style = Plot::default();
-            return true;
-        }
-        removed > 0
-    }
-
-    /// Checks that the figures can show a sweep over `keys`, and returns their names. Without keys, it is a single run, and the
-    /// names are those of all figures, or their places if only a sweep can tell.
-    pub fn check(&self, keys: Option<&[Key]>) -> Result<Vec<String>> {
-        let mut names: Vec<String> = Vec::new();
-        for (index, (place, plot)) in self.listed.iter().enumerate() {
-            let name = match (plot.check(keys.unwrap_or_default()), keys) {
-                (Err(PlotError::UnknownName { name, known }), _) => {
-                    bail!("{place}: {}", unknown("plot", &name, &known))
-                }
-                (Err(PlotError::NotApplicable { name, needs }), Some(_)) => {
-                    bail!("{place}: the plot \"{name}\" needs {needs}; add --vary KEY=A,B,C")
-                }
-                (Err(PlotError::NotApplicable { name, .. }), None) => name.to_string(),
-                (Err(PlotError::Unfit(_)), None) => place.clone(),
-                (name, _) => name.context(place.clone())?,
-            };
-            let is_drawn = keys.is_some() || plot.shows_a_run();
-            let is_taken = |(other, earlier): (&String, &(String, Plot))| {
-                other.eq_ignore_ascii_case(&name) && earlier.1 != *plot
-            };
-            if is_drawn
-                && (names.iter().zip(&self.listed[..index]).any(is_taken)
-                    || ["sweep", "reads"].contains(&&*name.to_lowercase()))
-            {
-                bail!("{place}: other files have the name \"{name}\"; give this figure another `name`");
-            }
-            if is_drawn && (name.is_empty() || !name.chars().all(|c| c.is_alphanumeric() || "-_".contains(c)))
-            {
-                bail!("{place}: name is \"{name}\": expected letters, digits, - and _, without an extension");
-            }
-            if is_drawn {
-                self.check_references(plot, keys.unwrap_or_default()).context(place.clone())?;
-            }
-            names.push(name);
-        }
-        keys.into_iter().try_for_each(|keys| self.check_references(&self.style, keys))?;
-        Ok(names)
-    }
-
-    fn check_references(&self, plot: &Plot, keys: &[Key]) -> Result<()> {
-        let names = keys.iter().map(|key| &key.name).chain(&self.variables);
-        let known = Vec::from_iter(names.map(String::as_str).chain(["x"]));
-        match plot.unknown_variable(&known) {
-            Some(name) => bail!("reference: {}", unknown("variable", &name, &known)),
-            None => Ok(()),
-        }
-    }
-}
-
-/// Reads an entry of `plots`: a table, or the same keys in the notation of `--plot`.
-fn plot(entry: &toml::Value) -> Result<Plot> {
-    let text = |value: &toml::Value| value.as_str().map_or_else(|| value.to_string(), String::from);
-    let Some(table) = entry.as_table() else { return Ok(text(entry).parse()?) };
-    let (mut plot, known) = (Plot::default(), Vec::from_iter(Plot::KEYS.iter().map(|(key, _)| *key)));
-    for (key, value) in table {
-        if !known.contains(&key.as_str()) {
-            bail!(unknown("key", key, &known));
-        }
-        let texts = value.as_array().map_or(vec![text(value)], |items| items.iter().map(text).collect());
-        plot.set(key, &Vec::from_iter(texts.iter().map(String::as_str)))?;
-    }
-    Ok(plot)
-}
-
 impl Scenario {
-    /// Returns the title of its figures.
-    pub fn title(&self) -> &str {
-        if self.content.description.is_empty() { &self.name } else { &self.content.description }
-    }
-
-    pub(super) fn read_plots(&mut self) -> Result<()> {
-        let read = |entry: &toml::Spanned<toml::Value>| {
-            let place = self.text.place(&self.file, entry.span().start);
-            Ok((place.clone(), plot(entry.get_ref()).context(place)?))
-        };
-        let given = self.content.plots.iter().map(read).collect::<Result<_>>()?;
-        self.plots.choose(given);
-        self.plots.is_chosen = self.text.find(&["plots"]).is_some_and(|plots| self.text.is_set(plots.start));
-        self.plots.variables = self.content.variables.keys().cloned().collect();
-        Ok(())
-    }
-
     /// Checks the ranges of the limits.
     pub(super) fn check_limits(&self) -> Result<()> {
         let FiguresEntry { availability_limit, throughput_limit, .. } = self.content.figures;
@@ -191,50 +42,9 @@ impl Scenario {
         Ok(())
     }
 
-    /// Returns the width of a window in figures over time. Fails if they would have too many.
-    pub fn window(&self) -> Result<Duration> {
-        let Content { availability_window: window, duration, .. } = self.content;
-        let window = window.unwrap_or(default_window(duration));
-        let windows = duration.as_nanos() / window.as_nanos();
-        if windows <= MAX_WINDOWS {
-            return Ok(window);
-        }
-
-        let [window, duration] = [window, duration].map(format_long);
-        let problem = format!(
-            "availability_window is {window}, which gives {windows} windows in {duration}: expected at most {MAX_WINDOWS}"
-        );
-        Err(self.setting_error(&["availability_window"], &problem))
-    }
-
     /// Returns the types of operation that figures show, or none for all.
     pub fn shown_types(&self) -> &[String] {
         &self.content.figures.operations
-    }
-
-    /// Draws the plots of the scenario that show a single run.
-    pub fn figures(&self, metrics: &Metrics) -> Vec<Result<Drawing>> {
-        let (content, entry) = (&self.content, &self.content.figures);
-        let limits = [
-            entry.latency_limit.map(Limit::Latency),
-            entry.availability_limit.map(Limit::Availability),
-            entry.throughput_limit.map(Limit::Throughput),
-            entry.gauge_limit.map(Limit::Gauge),
-        ];
-        let shown =
-            if entry.operations.is_empty() { metrics.clone() } else { metrics.of_types(&entry.operations) };
-        let shown = limits.into_iter().flatten().fold(shown, Metrics::with_limit);
-        let draw = |(place, plot): &(String, Plot)| {
-            plot.draw_with(
-                &shown,
-                self.title(),
-                content.duration.max(metrics.end() - netsplit::time::Time::ZERO),
-                self.window()?,
-                &self.variables(),
-            )
-            .context(place.clone())
-        };
-        self.plots.listed.iter().filter(|(_, plot)| plot.shows_a_run()).map(draw).collect()
     }
 
     /// Returns a warning for each selected type of operation that a run has not invoked.
@@ -244,5 +54,19 @@ impl Scenario {
         absent
             .map(|name| format!("figures.operations: {}", unknown("operation type", name, &known)))
             .collect()
+    }
+
+    /// Returns the metrics as figures show them.
+    pub(super) fn shown(&self, metrics: &Metrics) -> Metrics {
+        let entry = &self.content.figures;
+        let limits = [
+            entry.latency_limit.map(Limit::Latency),
+            entry.availability_limit.map(Limit::Availability),
+            entry.throughput_limit.map(Limit::Throughput),
+            entry.gauge_limit.map(Limit::Gauge),
+        ];
+        let shown =
+            if entry.operations.is_empty() { metrics.clone() } else { metrics.of_types(&entry.operations) };
+        limits.into_iter().flatten().fold(shown, Metrics::with_limit)
     }
 }

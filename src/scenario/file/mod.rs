@@ -18,6 +18,8 @@ mod long_times;
 mod nemesis;
 pub mod nodes;
 pub mod overrides;
+#[cfg(feature = "plot")]
+mod plots;
 pub mod readiness;
 mod recorded_failures;
 mod requests;
@@ -36,8 +38,9 @@ pub mod volumes;
 
 pub use content::{Content, SECTIONS};
 pub(crate) use fault_line::FaultLine;
-pub use figures::Plots;
 pub use long_times::{format_long, format_time};
+#[cfg(feature = "plot")]
+pub use plots::Plots;
 pub use text_files::{LARGEST_SCENARIO, read_scenario, read_text, read_text_up_to};
 
 use crate::did_you_mean::{unknown, unknown_for};
@@ -77,6 +80,7 @@ pub struct Scenario {
     pub name: String,
     pub content: Content,
     pub setup: Setup,
+    #[cfg(feature = "plot")]
     pub plots: Plots,
     pub matrix: Option<Matrix>,
     /// The times of the section `requests` before the end of the run, in order.
@@ -152,7 +156,9 @@ impl Scenario {
         };
         let matrix = |named: &str| read(named, "the round-trip times");
         let mut scenario = Scenario::parse_with_tables(file, name, text, matrix, &read, Some(directory))?;
+        #[cfg(feature = "plot")]
         scenario.plots.read_files(&|named| Ok(read(named, "the reference curve")?.text))?;
+        #[cfg(feature = "plot")]
         scenario.plots.locate_fonts(directory)?;
         scenario.read_secrets(&[]);
         Ok(Scenario { inputs: inputs.into_inner(), ..scenario })
@@ -223,6 +229,7 @@ impl Scenario {
             name,
             content,
             setup: Setup::default(),
+            #[cfg(feature = "plot")]
             plots: Plots::default(),
             matrix: None,
             requests: Vec::new(),
@@ -249,6 +256,7 @@ impl Scenario {
         }
         scenario.setup = scenario.read_setup()?;
         scenario.check_limits()?;
+        #[cfg(feature = "plot")]
         scenario.read_plots()?;
         let Content { availability_window, deadline, warm_up, duration, .. } = scenario.content;
         if !warm_up.is_zero() && warm_up >= duration {
@@ -407,12 +415,12 @@ impl Scenario {
 
     /// Returns whether nothing but its parameters and its [`Setup`] shapes a run.
     pub(crate) fn is_undisturbed(&self) -> bool {
-        let Content { faults, failures, nemesis, requests, network, .. } = &self.content;
-        faults.is_empty()
-            && failures.is_empty()
-            && nemesis.is_none()
-            && requests.is_none()
-            && network.delay_of.is_empty()
+        !self.has_faults() && self.content.requests.is_none() && self.content.network.delay_of.is_empty()
+    }
+
+    pub(crate) fn has_faults(&self) -> bool {
+        let Content { faults, failures, nemesis, .. } = &self.content;
+        !faults.is_empty() || !failures.is_empty() || nemesis.is_some()
     }
 
     pub(crate) fn uses_nearest_servers(&self) -> bool {

@@ -5,20 +5,22 @@
 use crate::did_you_mean::unknown;
 use anyhow::{Result, bail};
 use std::path::{Path, PathBuf};
-use std::sync::OnceLock;
+use std::sync::{Mutex, MutexGuard, PoisonError};
 
 /// The default directory of scenarios. Paths below it name the scenarios inside the command, too.
 pub const DIRECTORY: &str = "models/scenarios";
 
-static SCENARIOS: OnceLock<Vec<(String, &str)>> = OnceLock::new();
+static SCENARIOS: Mutex<Vec<(String, &str)>> = Mutex::new(Vec::new());
 
-/// Makes these scenarios known to all commands.
-pub fn provide(scenarios: Vec<(String, &'static str)>) {
-    SCENARIOS.get_or_init(|| scenarios);
+/// Makes these scenarios known, too. The tests of one program may use several families of models.
+pub fn provide(mut scenarios: Vec<(String, &'static str)>) {
+    let mut all = all();
+    scenarios.retain(|(name, _)| all.iter().all(|(known, _)| known != name));
+    all.extend(scenarios);
 }
 
-fn all() -> &'static [(String, &'static str)] {
-    SCENARIOS.get().map_or(&[], Vec::as_slice)
+fn all() -> MutexGuard<'static, Vec<(String, &'static str)>> {
+    SCENARIOS.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Returns the file that `path` names. For `NAME`, this is also `NAME.toml`, here or in `models/scenarios`.
@@ -36,7 +38,8 @@ pub fn resolve(path: &Path) -> Result<PathBuf> {
         // The error of reading it names the path.
         None if path.exists() || path.extension().is_some() => Ok(path.to_path_buf()),
         None => {
-            let known: Vec<&str> = all().iter().filter_map(|(name, _)| name.strip_suffix(".toml")).collect();
+            let all = all();
+            let known: Vec<&str> = all.iter().filter_map(|(name, _)| name.strip_suffix(".toml")).collect();
             bail!(
                 "{}\n`netsplit list --all` shows all",
                 unknown("scenario", &path.display().to_string(), &known)
@@ -72,7 +75,8 @@ pub fn text(path: &Path) -> Option<&'static str> {
 
 /// Returns the names of the scenarios inside the command in alphabetical order, without those of known bugs.
 pub fn names() -> Vec<PathBuf> {
-    let names = all().iter().filter_map(|(file, _)| file.strip_suffix(".toml"));
+    let all = all();
+    let names = all.iter().filter_map(|(file, _)| file.strip_suffix(".toml"));
     let mut names: Vec<PathBuf> = names.filter(|name| !name.contains('/')).map(PathBuf::from).collect();
     names.sort();
     names

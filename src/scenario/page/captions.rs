@@ -51,6 +51,8 @@ pub fn captions(scenario: &Scenario, recording: &Recording) -> Result<Vec<Captio
 
 /// Compares whole words, so that `Accept` is not the beginning of `Accepted`.
 fn begins_with(event: &str, words: &str) -> bool {
+    // The earlier spelling of the verb.
+    let words = &words.replacen(" has the timer", " fires", 1);
     event.strip_prefix(words).is_some_and(|rest| !rest.starts_with(char::is_alphanumeric))
 }
 

@@ -57,6 +57,21 @@ impl Participant {
         &self.ledger
     }
 
+    /// Returns whether it has voted to commit a transaction, and does not know the decision.
+    pub fn is_in_doubt(&self, transaction: TransactionId) -> bool {
+        self.ledger.is_in_doubt(transaction)
+    }
+
+    /// Returns whether it has committed a transaction.
+    pub fn has_committed(&self, transaction: TransactionId) -> bool {
+        self.ledger.decision(transaction) == Some(Decision::Commit)
+    }
+
+    /// Returns whether it has aborted a transaction.
+    pub fn has_aborted(&self, transaction: TransactionId) -> bool {
+        self.ledger.decision(transaction) == Some(Decision::Abort)
+    }
+
     /// Enabled always. Sends a promise to the coordinator, which begins the transaction there. A refusal is not sent:
     /// the other nodes do not know the transaction, or will ask.
     fn on_begin(&mut self, transaction: TransactionId, ctx: &mut Context<Self>) {

@@ -72,6 +72,7 @@ impl MoreParameters<Paxos> for QuorumParameters {
 
         sim.add_quorum(&acceptors, quorums.larger());
         sim.add_quorum(&proposers, 1);
+        sim.start_after_script(&proposers);
         Ok(sim)
     }
 }

@@ -50,7 +50,6 @@ pub(crate) fn run(shared: &Shared, driver: &Driver<'_>, seeds: &Range<u64>) -> R
         watcher.tick(&mut results, doing);
     };
 
-    let observe = Observe { drain: true, ..Observe::METRICS };
     let run = |row: usize, trial: &Trial<'_>| {
         let reporting = Reporting {
             is_wanted: &|check| shared.lock().rows[row].lacks_seed_for(check),
@@ -59,7 +58,7 @@ pub(crate) fn run(shared: &Shared, driver: &Driver<'_>, seeds: &Range<u64>) -> R
             }),
             ..Reporting::AT_END
         };
-        runners[row].run_with(trial, &observe, reporting, &|_| {})
+        runners[row].run_with(trial, &Observe::MEASURES, reporting, &|_| {})
     };
     let mut add = |row: usize, event: Event<Finished>| {
         bar.inc(matches!(event, Event::Ran { .. }).into());

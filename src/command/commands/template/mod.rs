@@ -2,13 +2,14 @@
 
 use crate::Exit;
 use crate::resolve::{Named, resolve};
-use crate::results::lessons::{Lesson, is_same};
+use crate::results::lessons::Lesson;
 use crate::system::terminal::{say, say_aside};
 use anyhow::{Context, Result};
 use netsplit::page::Parameter;
 use netsplit_scenario::failure::file::FailureFile;
 use netsplit_scenario::file::{TEMPLATE, read_text, shipped};
 use netsplit_scenario::models::{AnyModel, Models};
+use netsplit_scenario::short_forms::is_same;
 use std::path::Path;
 
 /// The max number of parameters in the template of a model.

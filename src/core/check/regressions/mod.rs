@@ -16,7 +16,7 @@ pub(super) use earlier::EARLIER;
 pub(super) use neighbours::Bounds;
 pub(super) use triggers::with_triggers;
 
-use super::experiment::{Experiment, NO_PANIC, NO_SPIN, PANICS, Run, Stop, Trial};
+use super::experiment::{Experiment, NO_PANIC, NO_SPIN, PANICS, Run, SCRIPT_PASSES, Stop, Trial};
 use super::shrink::{Case, Failure, Spell};
 use super::tally::Tally;
 use crate::base::time::Time;
@@ -137,7 +137,8 @@ impl Kept {
         if let Some(check) = first_violated(run.checks.iter().filter(counts)) {
             return Ok(Some(Again { case: self.recorded(), check: check.clone() }));
         }
-        let is_panic = self.property == NO_PANIC || self.property.ends_with(PANICS);
+        let is_panic =
+            [NO_PANIC, SCRIPT_PASSES].contains(&&*self.property) || self.property.ends_with(PANICS);
         let is_always = match run.checks.iter().find(|check| is_kept(&check.name)) {
             Some(check) => check.must_hold(When::Always),
             None if is_panic => true,

@@ -8,7 +8,7 @@ use crate::base::time::Time;
 use crate::check::experiment::{PANICS, Stop, Trial};
 use crate::check::regressions::with_triggers;
 use crate::check::run::{Purpose, Runner, Started};
-use crate::check::shrink::{Case, Failure, commands, span, test};
+use crate::check::shrink::{Case, Failure, call_of_case, span, test};
 use crate::check::{Allowed, Sweep, harness};
 use crate::judging::judge::Judge;
 use crate::judging::property::liveness::{Kind, Liveness};
@@ -34,29 +34,23 @@ impl Sweep<'_> {
         let features = if promises.is_empty() { "its default features" } else { "the feature `checker`" };
         let mut lines = vec![format!("// Needs the crate `netsplit`, with {features}.")];
 
-        let calls = commands(case);
         let scenario = function(self.scenario_name).unwrap_or_else(|| {
             lines.push("// `scenario` is the closure that the check is given.".to_string());
             "scenario"
         });
-        match &calls[..] {
-            [] => lines.push(format!("netsplit::check({scenario})")),
-            calls => {
+        match self.guard(case) {
+            None => lines.push(format!("netsplit::check({scenario})")),
+            Some(guard) => {
                 lines.push("netsplit::check(|seed| {".to_string());
-                lines.push(format!("    let mut sim = {scenario}(seed);"));
-                lines.extend(self.guard(case));
-                lines.extend(calls.iter().map(|call| format!("    {call}")));
+                lines.push(format!("    let sim = {scenario}(seed);"));
+                lines.push(guard);
                 lines.extend(["    sim".to_string(), "})".to_string()]);
             }
         }
 
         // The first phase lasts as long as the plan of the sweep, which the test does not have.
-        let duration = self.first_phase();
-        lines.push(format!(".seeds({}..{})", case.seed, case.seed.saturating_add(1)));
-        lines.push(format!(".duration({})", span(duration)));
+        lines.extend(call_of_case(case, &failure.property, Some(self.first_phase())));
         lines.extend(self.within.map(|within| format!(".within({})", span(within))));
-        lines.push(".shrink_runs(0)".to_string());
-        lines.push(".search_states(0)".to_string());
 
         // Once the bug is fixed, the few operations of a shrunk case may get no answer, and exercise no check.
         lines.push(".allow_inconclusive()".to_string());

@@ -98,8 +98,9 @@ impl<'r> Reproduction<'r> {
 
         let sim = caught(|| (experiment.scenario)(case.seed)).ok()?;
         let programs = sim.programs();
-        // A node that has run in the set-up cannot be left out.
-        let kept = &if sim.stepped { sim.world().ids().collect() } else { sim.kept_in_shrinking.clone() };
+        // A node that has run in the set-up or in a script cannot be left out.
+        let has_run = sim.stepped || sim.stage.is_some();
+        let kept = &if has_run { sim.world().ids().collect() } else { sim.kept_in_shrinking.clone() };
         let removed = removed_for_good(case, kept);
 
         // A fault that moves into the start-up may cause another failure. The first run, of the whole case, shows when that ends.

@@ -6,7 +6,7 @@ use crate::base::caught::caught;
 use crate::base::sorted::Set;
 use crate::base::time::{Time, format_span};
 use crate::check::experiment::{
-    BECOMES_READY, End, Experiment, NO_PANIC, NO_SPIN, OnEvent, PANICS, Reporting, Stop, Trial,
+    BECOMES_READY, End, Experiment, NO_PANIC, NO_SPIN, OnEvent, PANICS, Reporting, SCRIPT_PASSES, Stop, Trial,
 };
 use crate::judging::inconclusive::{Inconclusive, Lack};
 use crate::judging::judge::{CUT, Checked, Judge, NAMES_LIMIT};
@@ -178,6 +178,8 @@ impl Ending<'_> {
         let is_late = now >= planned_repair + self.sim.start_up_limit();
         if world.ready_at().is_none()
             && is_late
+            && !self.is_stopped
+            && self.panic.is_none()
             && world.is_whole()
             && let Some(why) = self.sim.why_not_ready()
         {
@@ -193,7 +195,9 @@ impl Ending<'_> {
             // To tell a property that panics from a handler, evaluate all properties again.
             let panics = |property: &&Property<'_>| caught(|| property.holds(world)).is_err();
             let property = self.experiment.properties.iter().find(panics);
-            let name = property.map_or(NO_PANIC.to_string(), |property| property.name.clone() + PANICS);
+            let is_of_script = self.sim.stage.as_ref().is_some_and(|stage| stage.is_acting);
+            let built_in = if is_of_script { SCRIPT_PASSES } else { NO_PANIC };
+            let name = property.map_or(built_in.to_string(), |property| property.name.clone() + PANICS);
             checks.push(Checked::violated(&name, When::Always.word(), panic, now));
         }
         checks

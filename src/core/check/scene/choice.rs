@@ -4,7 +4,7 @@ use crate::base::node::NodeId;
 use crate::base::sort::ColdSort;
 use crate::base::sorted::{Map, Set};
 use crate::base::time::{Time, nanoseconds};
-use crate::check::experiment::{Experiment, NO_PANIC};
+use crate::check::experiment::{Experiment, NO_PANIC, SCRIPT_PASSES};
 use crate::check::run::observe_promises;
 use crate::check::shrink::Case;
 use crate::faults::fault::Fault;
@@ -67,6 +67,10 @@ impl Ending<'_> {
         let parts = self.folded();
         let mut involved = property.map(|property| needed(property, memory, world)).unwrap_or_default();
         involved.extend(blamed.iter().copied());
+        if violated.name == SCRIPT_PASSES {
+            // An assertion may have read any node.
+            involved.extend(world.ids().filter(|node| !world.is_workload(*node)));
+        }
         let Focus { shown, lines, ends } = Focus::at_responses(trace, len, &moments, &parts)
             .unwrap_or_else(|| Focus::at_end(trace, len, &involved, violated.must_hold(When::Always)));
         let run = Lines { trace, len, parts: parts.clone(), kept: lines.clone() };

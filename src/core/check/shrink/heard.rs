@@ -9,6 +9,7 @@ use crate::network::{Address, Fate};
 use crate::observe::record::{DropReason, Observer, Record, What, is_minor, kind_of};
 use crate::protocol::value::AnyValue;
 use crate::simulation::Engine;
+use crate::simulation::stage::ScriptEnded;
 use std::time::Duration;
 
 /// An observer that records messages and operations. Attach it before the first step. It misses the fate of
@@ -23,6 +24,8 @@ pub struct Listener {
     doubled: LargeSet<Address>,
     slowed: LargeSet<Address>,
     operations: Map<NodeId, Vec<(u64, Time)>>,
+    /// The number of operations that a script has asked of each client. Workloads do not count them.
+    scripted: Map<NodeId, u64>,
     numbers: Map<NodeId, Vec<Time>>,
     clients: Vec<NodeId>,
     nodes: Vec<NodeId>,
@@ -90,6 +93,7 @@ impl Observer for Listener {
                 self.numbers.entry(node).or_default().resize(count as usize, record.time);
             }
             What::Invoked { client, operation, value } if !is_minor(value) => {
+                let operation = operation.saturating_sub(self.scripted.get(&client).copied().unwrap_or(0));
                 self.operations.entry(client).or_default().push((operation, record.time));
             }
             _ => {}
@@ -98,6 +102,14 @@ impl Observer for Listener {
 
     fn observe_fact(&mut self, _: Time, node: NodeId, fact: &dyn AnyValue) {
         self.threads.extend(fact.downcast_ref::<ThreadFault>().map(|fault| (node, *fault)));
+
+        // A case begins where a script ends.
+        if let Some(ScriptEnded { starting }) = fact.downcast_ref() {
+            self.messages.clear();
+            let operations = std::mem::take(&mut self.operations);
+            let count = |node: &NodeId| Some((*node, operations.get(node)?.len() as u64));
+            self.scripted = starting.iter().filter_map(count).collect();
+        }
     }
 }
 

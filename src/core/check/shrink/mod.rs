@@ -17,6 +17,7 @@
 mod candidates;
 mod describe;
 mod heard;
+mod line;
 mod minimize;
 mod outcome;
 mod retime;
@@ -25,10 +26,14 @@ mod subject;
 mod text;
 
 pub use heard::{Heard, Listener, Message};
+pub(crate) use line::as_item;
+#[doc(hidden)]
+pub use line::call_of_case;
 pub(crate) use minimize::shrink;
 pub use outcome::{Options, Progress, Shrinking, Shrunk, Size};
 #[doc(hidden)]
 pub use rust::span;
+#[allow(deprecated)]
 #[doc(hidden)]
 pub use rust::{commands, test};
 pub(crate) use subject::{Budget, Mode, Ran, Subject};
@@ -258,6 +263,17 @@ impl Case {
             return Err(format!("`{spell}`: the set-up has run until {}", sim.now()));
         }
 
+        // No case changes the part of a run that a script tells.
+        if sim.stage.is_some() {
+            let case = self.clone();
+            sim.after_script(move |sim| case.schedule(sim));
+        } else {
+            self.schedule(sim);
+        }
+        Ok(())
+    }
+
+    fn schedule(&self, sim: &mut Engine) {
         match self.base {
             Base::Drawn => {}
             Base::Lossless => sim.network_mut().lose_nothing(),
@@ -269,7 +285,7 @@ impl Case {
         for &node in &self.absent {
             sim.leave_out(node);
         }
-        sim.schedule_plan(&self.plan());
+        sim.schedule_plan(&self.plan().moved(|at| at.max(sim.now())));
         sim.set_replayed(self.faults.iter().map(|spell| (spell.at, spell.until, spell.fault.normalized())));
         self.edits.iter().for_each(|edit| sim.edit_unless_edited(edit.clone()));
         for (&client, operations) in &self.operations {
@@ -285,7 +301,6 @@ impl Case {
                 Drawn::Operation(client, operation) => sim.redraw_operation(client, operation, seed),
             }
         }
-        Ok(())
     }
 
     /// Checks that the case fits a world.

@@ -9,6 +9,7 @@ use crate::network::links::Links;
 use std::time::Duration;
 
 /// Returns the calls that apply a case, one per line.
+#[deprecated(note = "use `Sweep::case`")]
 pub fn commands(case: &Case) -> Vec<String> {
     let mut lines = Vec::new();
     match case.base {

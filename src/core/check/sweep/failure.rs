@@ -8,7 +8,7 @@ use crate::check::driver::TimeLimit;
 use crate::check::faults::FaultSchedule;
 use crate::check::finding::{Finding, Trace};
 use crate::check::report::{Document, ProgressLog, terminal};
-use crate::check::shrink::{Case, Progress, Shrinking};
+use crate::check::shrink::{Case, Progress, Shrinking, Shrunk, call_of_case};
 use crate::check::variables::{KEEP, is_set};
 use crate::check::{Sweep, harness};
 use crate::judging::property::When;
@@ -31,12 +31,19 @@ impl Sweep<'_> {
         }
 
         let mut report = finding.numbered().document(false).after("netsplit: ");
-        let test = finding.shrunk.as_ref().map(|shrunk| self.as_test(&shrunk.case, &shrunk.failure));
-        if let Some((shrunk, test)) = finding.shrunk.as_ref().zip(test.as_ref()) {
-            if !shrunk.is_minimal {
-                report.prose("  raise `shrink_runs` to continue");
+        if finding.shrunk.as_ref().is_some_and(|shrunk| !shrunk.is_minimal) && !self.has_fixed_end() {
+            report.prose("  raise `shrink_runs` to continue");
+        }
+        let mut test = String::new();
+        if let Some(Shrunk { case, failure, .. }) = &finding.shrunk {
+            // The source of a script or a scenario is unknown.
+            if self.has_script || self.has_fixed_end() {
+                test = call_of_case(case, &failure.property, None).join("\n");
+                report.prose("\n  for a test of only this run, add before the last call:\n");
+            } else {
+                test = self.as_test(case, failure);
+                report.prose("\n  as a test, to be pasted beside it:\n");
             }
-            report.prose("\n  as a test, to be pasted beside it:\n");
             report.code(test.trim_end());
         }
 
@@ -74,7 +81,9 @@ impl Sweep<'_> {
     /// Shrinks a finding, and prints its progress.
     fn shrink_aloud(&self, finding: &mut Finding, place: &Place, time: Option<TimeLimit>) {
         finding.repeat(&self.experiment, 2, &|| false);
-        if self.shrinking.runs == 0 || finding.nondeterminism.is_some() {
+        // Without faults after it, a script is its own explanation.
+        let is_told = self.has_script && finding.case.faults.is_empty();
+        if self.shrinking.runs == 0 || is_told || finding.nondeterminism.is_some() {
             return;
         }
 
@@ -140,7 +149,8 @@ impl Sweep<'_> {
 
     pub(super) fn reported(&self, case: &Case, check: Option<&str>, place: &Place) -> Reported {
         let FaultSchedule { nemesis, plan, .. } = &self.experiment.faults;
-        let replaces_faults = (nemesis.is_some() || !plan.is_empty()) && case.redrawn_from().is_none();
+        let replaces_faults =
+            (nemesis.is_some() || !plan.is_empty()) && case.redrawn_from().is_none() && !self.has_fixed_end();
         Reported {
             case: case.clone(),
             sweep: place.number,

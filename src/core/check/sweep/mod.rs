@@ -1,6 +1,7 @@
 //! Runs a [`Sweep`] as a Rust test.
 
 mod escapes;
+pub(super) mod expected;
 mod failure;
 mod hangs;
 mod keep;
@@ -11,7 +12,9 @@ mod place;
 #[cfg(feature = "checker")]
 mod promises;
 pub(super) mod replay;
+pub(super) mod script;
 mod seeds;
+pub(super) mod source;
 mod summary;
 mod warnings;
 
@@ -26,6 +29,7 @@ pub(super) use hangs::hang_reporter;
 use place::Place;
 use replay::{Replay, Requested};
 pub(super) use seeds::Swept;
+use std::panic::Location;
 pub(super) use summary::describe_stuck;
 
 impl Sweep<'_> {
@@ -41,19 +45,45 @@ impl Sweep<'_> {
     /// not a function of its seed, or if a process [aborts](crate::process::Context::abort) a run.
     #[track_caller]
     pub fn run(mut self) {
-        let place = Place::of(std::panic::Location::caller());
-        if let Some(requested) = Requested::of_environment() {
-            return self.run_once(requested, &place);
-        }
-        once::warn_of_unused_variables();
+        let Some(requested) = Requested::of_environment() else {
+            match self.case.take() {
+                Some(case) => self.run_given(&case, &Place::of(Location::caller())),
+                None => _ = self.run_all(),
+            }
+            return;
+        };
 
+        // An expected violation must not fail the replay of another failure.
+        if self.take_expected().is_some() {
+            self.experiment.properties.clear();
+            self.experiment.promises.clear();
+        }
+        self.run_once(requested, &Place::of(Location::caller()));
+    }
+
+    /// Runs all seeds. Returns the one that shows the result best.
+    #[track_caller]
+    fn run_all(&mut self) -> u64 {
+        let place = Place::of(Location::caller());
+        once::warn_of_unused_variables();
+        if let Some(check) = self.take_expected() {
+            return self.find_expected(&check, &place);
+        }
+
+        let first = self.seeds.start;
+        self.assert_passes(&place);
+        first
+    }
+
+    #[track_caller]
+    fn assert_passes(&mut self, place: &Place) {
         let mut driver = self.driver();
         let part = Part::of_environment();
         let extent = if part == Part::WHOLE { Extent::Whole } else { Extent::Sample };
-        self.seeds = part.share(self.seeds);
+        self.seeds = part.share(self.seeds.clone());
         driver.skips_exhaustive = part.number > 1;
         if part.number == 1 {
-            self.run_regressions(&place);
+            self.run_regressions(place);
         }
         if part != Part::WHOLE && self.seeds.is_empty() {
             return;
@@ -61,7 +91,7 @@ impl Sweep<'_> {
 
         let Swept { tally, finding, remarks, stuck } = self.sweep(&driver);
         if let Some(finding) = finding {
-            self.fail(finding, &place, driver.time);
+            self.fail(finding, place, driver.time);
         }
         if let Some(seed) = stuck {
             let mut report = Document::from(format!("netsplit: undecided: {}", describe_stuck(seed)));
@@ -118,6 +148,10 @@ impl Sweep<'_> {
     }
 
     pub(crate) fn verdicts<'t>(&self, tally: &'t Tally, extent: Extent) -> Verdicts<'t> {
+        if let Some(source) = &self.source {
+            return source.verdicts(tally, extent);
+        }
+
         let mut allowed = self.allowed.clone();
         // The faults of a single run, such as a printed test or a case of proptest, may well cost all answers.
         let has_faults = || {
@@ -127,6 +161,7 @@ impl Sweep<'_> {
         if replay::is_generated()
             || tally.seeds == 1 && !tally.requests.is_empty() && has_faults()
             || self.may_lose_requests(tally)
+            || self.has_script
         {
             allowed.push(Allowed::Unanswered);
         }

@@ -12,15 +12,12 @@ use std::fs;
 use std::path::PathBuf;
 
 impl Sweep<'_> {
-    /// Writes the page of a failure and returns its path. Returns `None` if it cannot be written. A shrunk failure has a `test`.
-    pub(super) fn write_page(
-        &self,
-        finding: &Finding,
-        test: Option<String>,
-        place: &Place,
-    ) -> Option<PathBuf> {
-        let shrunk = test
-            .and_then(|test| Some(page::Run { test, ..self.record("Shrunk", &finding.up_to_violation())? }));
+    /// Writes the page of a failure and returns its path. Returns `None` if it cannot be written. `test` is that of the shrunk run.
+    pub(super) fn write_page(&self, finding: &Finding, test: String, place: &Place) -> Option<PathBuf> {
+        let shrunk = finding
+            .shrunk
+            .as_ref()
+            .and_then(|_| Some(page::Run { test, ..self.record("Shrunk", &finding.up_to_violation())? }));
         let whole = self.record("The whole run", &Trial { stop: Stop::AtFirst, ..finding.original() });
         write(finding, shrunk.into_iter().chain(whole).collect(), place, "")
     }

@@ -1,7 +1,7 @@
 //! The command that replays a failure: how it is printed, and read from the environment.
 
 use crate::base::fingerprint::fingerprint;
-use crate::base::time::{Duration, format_span, parse_span};
+use crate::base::time::{Duration, parse_span};
 use crate::check::harness::{self, Generated, Test, Variable, is_test};
 use crate::check::regressions::field;
 use crate::check::report::Document;
@@ -168,17 +168,8 @@ impl fmt::Display for Reported {
         if self.sweep > 1 && !is_generated() {
             write!(f, "sweep {}; ", self.sweep)?;
         }
-        self.duration.iter().try_for_each(|duration| write!(f, "duration {}; ", format_span(*duration)))?;
-        self.check.iter().try_for_each(|check| write!(f, "check {}; ", as_item(check)))?;
-
-        // The text of a timer may have a semicolon of its own.
-        f.write_str(&self.case.to_string().trim_end().replace(';', r"\;").replace('\n', "; "))
+        f.write_str(&self.case.in_one_line(self.check.as_deref(), self.duration))
     }
-}
-
-/// Returns the name of a check as a replay line has it.
-pub(super) fn as_item(check: &str) -> String {
-    check.replace([';', '\n', '\\'], ",").trim().to_string()
 }
 
 /// Returns `false` if the only run is that of a case, which says all that its nemesis would.

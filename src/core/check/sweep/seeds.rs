@@ -36,6 +36,9 @@ impl Sweep<'_> {
     pub(crate) fn sweep(&self, driver: &Driver<'_>) -> Swept {
         self.assert_valid();
         let mut outcome = Outcome::new(&self.experiment);
+        if let Some(source) = &self.source {
+            outcome.tally = source.tally();
+        }
 
         // A test only needs the first failure and one effect of each kind of fault. Runs without observers are faster.
         let counts_all = driver.fail_fast == FailFast::None;
@@ -107,6 +110,10 @@ impl Sweep<'_> {
 
     fn count(&self, trial: &Trial<'_>, counts_faults: bool) -> Result<Counted, Differs> {
         let seed = trial.seed;
+        if let Some((tally, violated, plan)) = self.source.as_ref().and_then(|source| source.count(trial)) {
+            return Ok(Counted::of(seed, tally, violated, &plan));
+        }
+
         let (mut impact, mut digest) = (None, None);
         let mut counted = Tally::of_trial(&self.experiment, trial, &mut |sim| {
             sim.detach_all();

@@ -64,8 +64,11 @@ impl Sweep<'_> {
 
     pub(crate) fn describe_gap(&self, gap: &Gap<'_>) -> String {
         let seeds = &self.seeds;
-        let allow =
-            gap.allowed_by().map(|allowed| format!("call allow_{}()", allowed.name())).unwrap_or_default();
+        let allow = match gap.allowed_by() {
+            Some(allowed) if self.has_fixed_end() => format!("call set(\"allow\", [\"{}\"])", allowed.name()),
+            Some(allowed) => format!("call allow_{}()", allowed.name()),
+            None => String::new(),
+        };
         match gap {
             Gap::Inconclusive { check, unjudged } if !unjudged.lack.may_hide_violation() => {
                 format!("no seed of {seeds:?} checks `{check}`{}", self.missing(check, unjudged, &allow))
@@ -122,6 +125,7 @@ impl Sweep<'_> {
         let (passed, others): (Vec<_>, Vec<_>) =
             tally.checks.iter().partition(|it| it.verdict() == Verdict::Holds);
         let result = match passed.len() {
+            0 if self.has_script => "the script passed".to_string(),
             0 => "nothing panicked".to_string(),
             checks => format!("{} passed", count(checks as u64, "check")),
         };
@@ -153,7 +157,9 @@ impl Sweep<'_> {
         let absent = &tally.absent_types;
         parts
             .extend((!absent.is_empty()).then(|| format!("no node runs {}", quoted(absent.iter().copied()))));
-        if self.search_states == 0 {
+        if self.has_script {
+            parts.push("each run begins with the script".to_string());
+        } else if self.search_states == 0 {
             parts.push("no other search strategy, because of search_states(0)".to_string());
         } else if !cfg!(feature = "explorer") {
             parts.push("no exhaustive search, because the feature `explorer` is off".to_string());

@@ -23,12 +23,16 @@ impl Sweep<'_> {
             return warnings;
         }
 
+        for (key, why) in &tally.keys {
+            warnings.extend(why.as_ref().map(|why| format!("{key} has no effect: {why}")));
+        }
         warnings.extend(self.rare_evidence(tally));
         warnings.extend(self.absent_types(tally));
         warnings.extend(self.missed_faults(tally));
         warnings.extend(self.lost_requests(tally));
         warnings.extend(self.unchecked_escapes(tally));
         if self.experiment.properties.iter().any(|property| property.needs_activity())
+            && !self.has_fixed_end()
             && let Ok(sim) = caught(|| (self.experiment.scenario)(self.seeds.start))
         {
             warnings.extend(self.no_lasting_faults(&sim, tally));

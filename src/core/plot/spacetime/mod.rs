@@ -10,6 +10,7 @@ mod layout;
 mod narration;
 mod paint;
 mod screen;
+mod script;
 mod words;
 
 use super::canvas::Canvas;

@@ -4,19 +4,19 @@ use super::groups::{MAX_GROUPS, STAGES};
 use super::runs::Runs;
 use super::words::{self, is_quantity, plain};
 use crate::base::csv::csv_cell;
+use crate::base::formula::evaluate;
 use crate::base::number::percentage;
 use crate::base::sorted::Set;
 use crate::base::time::parse_span;
+use crate::base::variables::Variables;
 use crate::observe::metrics::TIME_UNTIL_VISIBLE;
 use crate::plot::axis::spans_decades;
 use crate::plot::chart::{Form, Quantity};
 use crate::plot::drawing::PlotError;
-use crate::plot::formula::evaluate;
 use crate::plot::grouping::Grouping;
 use crate::plot::lines::each_named;
 use crate::plot::measure::Measure;
 use crate::plot::values::{Names, Unit};
-use crate::plot::variables::Variables;
 
 /// The number of straight pieces of a curve from theory between two values of a key.
 const STEPS: u32 = 10;

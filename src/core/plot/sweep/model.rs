@@ -3,6 +3,8 @@
 use super::data::{Key, SweepData};
 use super::runs::Runs;
 use crate::base::time::{Duration, Time};
+use crate::check::experiment::{End, Experiment, Trial};
+use crate::check::faults::FaultSchedule;
 use crate::check::seeds::in_parallel;
 use crate::observe::metrics::Metrics;
 use crate::plot::description::Plot;
@@ -163,9 +165,12 @@ impl<T: Clone> Settings<T> {
             &|_| true,
             &|task| {
                 let (seed, index) = (seeds.start + task / count, (task % count) as usize);
-                let metrics =
+                let (metrics, start_up) =
                     self.options.measure(seed, duration, |sim| set_up(self.all[index].1.clone(), sim));
-                settings[index].lock().expect("adding a run does not panic").add(&metrics, None);
+                settings[index]
+                    .lock()
+                    .expect("adding a run does not panic")
+                    .add_longer(&metrics, None, start_up);
             },
         );
         let settings =
@@ -187,7 +192,9 @@ impl<T: Clone> Settings<T> {
         let mut settings = self.empty(duration);
         for ((_, setting), runs) in self.all.iter().zip(&mut settings) {
             for seed in seeds.clone() {
-                runs.add(&self.options.measure(seed, duration, |sim| set_up(setting.clone(), sim)), None);
+                let (metrics, start_up) =
+                    self.options.measure(seed, duration, |sim| set_up(setting.clone(), sim));
+                runs.add_longer(&metrics, None, start_up);
             }
         }
         Sweep::finished(self.keys, settings)
@@ -207,21 +214,36 @@ impl<T: Clone> Settings<T> {
 }
 
 impl Options {
+    /// Returns the metrics of a run, and the duration of its start-up.
     #[track_caller]
     fn measure<M: Value>(
         &self,
         seed: u64,
         duration: Duration,
         set_up: impl FnOnce(&mut Simulation<M>),
-    ) -> Metrics {
+    ) -> (Metrics, Duration) {
         let mut sim = Simulation::new(seed);
         let observed = sim.observe(self.metrics.clone());
         set_up(&mut sim);
         let (now, end) = (sim.now(), Time::ZERO + duration);
         assert!(now <= end, "the set-up has run until {now}, but the sweep ends at {end}");
-        sim.run_for(end - now);
 
+        // The phases are those of a scenario without checks, which is never set up again.
+        let experiment = Experiment {
+            scenario: Box::new(|_| unreachable!("only checks repeat a run")),
+            faults: FaultSchedule::default(),
+            properties: Vec::new(),
+            promises: Vec::new(),
+            end: End::At(end),
+        };
+        let (built_in, _) = experiment.judge(&mut sim, &Trial::of(seed), Time::ZERO);
+        if let Some(breach) = built_in.into_iter().find_map(|check| check.breach) {
+            panic!("{}", breach.how);
+        }
+
+        let start_up = sim.world().ready_at().unwrap_or(Time::ZERO) - Time::ZERO;
         let metrics = sim.drain(observed);
-        if self.types.is_empty() { metrics } else { metrics.of_types(&self.types) }
+        let metrics = if self.types.is_empty() { metrics } else { metrics.of_types(&self.types) };
+        (metrics, start_up)
     }
 }

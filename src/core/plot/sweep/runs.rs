@@ -12,11 +12,11 @@ use crate::base::csv::csv_cell;
 use crate::base::sort::ColdSort;
 use crate::base::sorted::Map;
 use crate::base::time::{Duration, Time, nanoseconds_of};
+use crate::base::variables::Variables;
 use crate::observe::metrics::{Band, Deadlines, Metrics, percentile};
 use crate::plot::bands::kind;
 use crate::plot::grouping::Grouping;
 use crate::plot::measure::Measure;
-use crate::plot::variables::Variables;
 use crate::plot::windows::widened;
 use std::ops::Range;
 

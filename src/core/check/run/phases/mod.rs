@@ -2,6 +2,7 @@
 
 mod copies;
 mod end_checks;
+mod script;
 
 use super::start::Started;
 use crate::base::caught::caught;
@@ -79,7 +80,7 @@ impl<'r, 'j> Runner<'r, 'j> {
             self.ask_at_end()?;
         }
 
-        // Start-up: afterwards the system is ready, and the times of faults count from that moment.
+        // Start-up: afterwards the system is ready and its script has ended. The times of faults count from that moment.
         self.start_up(healed)?;
 
         // Faults: afterwards all planned and random faults have begun. With a fixed end, this is the measured run.
@@ -142,7 +143,7 @@ impl<'r, 'j> Runner<'r, 'j> {
     }
 
     fn start_up(&mut self, healed: Time) -> Result<(), Cut> {
-        if self.sim.become_ready() {
+        if self.sim.become_ready() && self.sim.stage.is_none() {
             return Ok(());
         }
 
@@ -154,6 +155,7 @@ impl<'r, 'j> Runner<'r, 'j> {
                 return Err(Cut);
             }
         }
+        script::run(self, healed)?;
         *self.judge = self.judge.healed_at(self.sim.quiet_from(healed));
         Ok(())
     }

@@ -2,6 +2,7 @@
 //! come from the same run.
 
 mod comparison;
+mod given;
 mod printer;
 mod run;
 mod selection;
@@ -11,7 +12,7 @@ pub(super) use selection::{trace_from, trace_up_to};
 
 use super::page;
 use super::place::Place;
-use super::replay::{self, Replay, Reported, Requested};
+use super::replay::{Replay, Reported, Requested};
 use crate::base::node::Names;
 use crate::base::warning::warn;
 use crate::check::experiment::{Reporting, Run, Stop, Trial};
@@ -19,7 +20,7 @@ use crate::check::finding::{Finding, Trace};
 use crate::check::report::{Document, terminal};
 use crate::check::run::{Naming, healed};
 use crate::check::scene::Ending;
-use crate::check::shrink::{Case, Failure};
+use crate::check::shrink::{Case, Failure, as_item};
 use crate::check::tally::{Allowed, Extent};
 use crate::check::variables::{CASE, KEEP, SEED, SHRINK, is_set, shrinks, value};
 use crate::check::{Sweep, Way};
@@ -50,6 +51,11 @@ impl Sweep<'_> {
                 Err(why) => return warn(&format!("this sweep does not run: {why}")),
             },
         };
+
+        // The replay line of a test with a case lacks the duration of that.
+        if let Some(given) = self.case.take() {
+            self = self.adapted_to(&given);
+        }
 
         let mut check = None;
         let trial = match replay {
@@ -108,7 +114,7 @@ impl Sweep<'_> {
     /// Returns the name of the check that a replay line means.
     fn full_name(&self, item: &str) -> String {
         let mut names = self.experiment.properties.iter().map(|property| &*property.name);
-        names.find(|name| replay::as_item(name) == item).unwrap_or(item).to_string()
+        names.find(|name| as_item(name) == item).unwrap_or(item).to_string()
     }
 
     fn finding(&self, trial: &Trial<'_>, run: &Run, violated: Checked) -> Finding {

@@ -18,7 +18,7 @@ const MOST_ENTRIES = 7;
  */
 
 const RAFT = { first: 1, entry: "entry", entries: "entries", term: "term", committed: "committed" };
-const PAXOS = { first: 0, entry: "slot", entries: "slots", term: "ballot", committed: "chosen" };
+const PAXOS = { first: 0, entry: "slot", entries: "slots", term: "ballot", committed: "known as chosen" };
 
 /**
  * Returns the logs after the last step, or `null` if there are fewer than two. A long log omits its first entries.

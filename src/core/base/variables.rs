@@ -1,12 +1,13 @@
 //! Named formulas, which can use each other. Scenarios define them, and reference curves use them.
 
-use super::formula::{Amount, FormulaError, evaluate};
+use super::formula::evaluate;
+pub use super::formula::{Amount, FormulaError};
 use crate::base::sorted::Map;
 use crate::base::time::parse_span;
 
 /// The formula of each name.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Variables(pub(super) Map<String, String>);
+pub struct Variables(pub(crate) Map<String, String>);
 
 /// The values of [`Variables`].
 #[derive(Clone, Debug, Default)]
@@ -27,7 +28,7 @@ impl Variables {
     }
 
     /// Like [`values`](Self::values), where some names have these values in place of their formulas.
-    pub(super) fn values_with(&self, given: &[(&str, Amount)]) -> Values {
+    pub(crate) fn values_with(&self, given: &[(&str, Amount)]) -> Values {
         let known = given.iter().map(|(name, amount)| (name.to_string(), *amount)).collect();
         let mut values = Values { known, errors: Map::new() };
 

@@ -33,13 +33,14 @@ pub struct Amount {
 
 impl Amount {
     /// Stands in for a name while only the syntax is checked. It agrees with every unit.
-    pub(super) const ANY: Amount = Amount { value: 1.0, power: f64::NAN };
+    #[cfg(feature = "plot")]
+    pub(crate) const ANY: Amount = Amount { value: 1.0, power: f64::NAN };
 
-    pub(super) fn number(value: f64) -> Amount {
+    pub(crate) fn number(value: f64) -> Amount {
         Amount { value, power: 0.0 }
     }
 
-    pub(super) fn seconds(value: f64) -> Amount {
+    pub(crate) fn seconds(value: f64) -> Amount {
         Amount { value, power: 1.0 }
     }
 
@@ -78,7 +79,7 @@ impl fmt::Display for FormulaError {
 type Evaluated = Result<Amount, FormulaError>;
 
 /// Returns the value of a formula. `lookup` returns that of a name.
-pub(super) fn evaluate(formula: &str, lookup: &dyn Fn(&str) -> Option<Amount>) -> Evaluated {
+pub(crate) fn evaluate(formula: &str, lookup: &dyn Fn(&str) -> Option<Amount>) -> Evaluated {
     if formula.len() > LONGEST {
         return Err(FormulaError::Invalid(format!("expected a formula of at most {LONGEST} characters")));
     }

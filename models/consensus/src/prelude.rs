@@ -1,0 +1,16 @@
+//! The imports of a [story](netsplit::guide::stories) about consensus.
+
+// The list of the public API would name these items by their paths here.
+#[cfg(not(api_listing))]
+#[doc(no_inline)]
+pub use crate::{
+    multi_paxos::{self, MultiPaxos},
+    paxos::{self, Acceptor, Paxos, PaxosSteps, Proposer},
+    raft::{self, Raft},
+};
+#[doc(no_inline)]
+pub use netsplit_models_common::key_value::StoreSteps;
+#[doc(no_inline)]
+pub use netsplit_scenario::prelude::*;
+
+netsplit_scenario::define_scenario!(crate::models);

@@ -1,0 +1,12 @@
+//! The imports of a [story](netsplit::guide::stories) about replicated stores.
+
+// The list of the public API would name these items by their paths here.
+#[cfg(not(api_listing))]
+#[doc(no_inline)]
+pub use crate::store::{self, Abd, Dynamo, Replica};
+#[doc(no_inline)]
+pub use netsplit_models_common::key_value::StoreSteps;
+#[doc(no_inline)]
+pub use netsplit_scenario::prelude::*;
+
+netsplit_scenario::define_scenario!(crate::models);

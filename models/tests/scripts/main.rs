@@ -1,0 +1,16 @@
+//! Scenarios and scripts as Rust tests. The stories themselves are in `tests/scenarios`.
+
+mod failures;
+mod own;
+mod steps;
+
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+/// Returns the report of a test, which must fail with all these words.
+#[track_caller]
+fn fails<T>(words: &[&str], test: impl FnOnce() -> T) -> String {
+    let Err(panic) = catch_unwind(AssertUnwindSafe(test)) else { panic!("it passes; expected {words:?}") };
+    let report = *panic.downcast::<String>().unwrap();
+    assert!(words.iter().all(|word| report.contains(word)), "expected {words:?} in:\n{report}");
+    report
+}

@@ -1,0 +1,188 @@
+//! The steps of a script that decide the fate of messages.
+
+use super::nodes::list;
+use super::{Script, or_fail};
+use crate::base::caught::panic_at;
+use crate::base::sort::ColdSort;
+use crate::base::sorted::Set;
+use crate::faults::event::{EventText, Verb};
+use crate::network::Address;
+use crate::observe::record::DropReason;
+use crate::protocol::process::Value;
+use crate::simulation::pattern::{MAX_NAMES, Pattern};
+use crate::simulation::pending::Message;
+use crate::simulation::stage::Hold;
+use std::panic::Location;
+
+impl Script<'_> {
+    /// Sends a message in the name of a node.
+    #[track_caller]
+    pub fn send<M: Value>(&mut self, from: &str, to: &str, message: M) {
+        let from = self.await_turn(from);
+        let to = self.node(to);
+        self.sim().send_value(from, to, message);
+    }
+
+    /// Keeps matching messages in the network from now on, also those in flight: `run.hold("proposer sends Accept")`.
+    /// They arrive on [`deliver`](Self::deliver), on [`release`](Self::release), or after the script.
+    #[track_caller]
+    pub fn hold(&mut self, messages: &str) {
+        assert!(!messages.contains('#'), "\"{messages}\": `hold` holds all matches, and takes no `#`,");
+        let (hold, _) = self.rule(messages);
+        self.sim().stage().holds.push(hold);
+    }
+
+    /// Ends the [`hold`](Self::hold) with this text, and delivers the messages that no other one holds.
+    #[track_caller]
+    pub fn release(&mut self, messages: &str) {
+        let holds = &mut self.sim().stage().holds;
+        let Some(index) = holds.iter().position(|hold| hold.text == messages) else {
+            panic!("\"{messages}\" is not held; {},", list("holds", holds.iter().map(|hold| &*hold.text)));
+        };
+        let hold = holds.remove(index);
+        self.assert_used(&hold);
+
+        let mut released = std::mem::take(&mut self.sim().stage().held);
+        released.retain(|message| !self.sim().try_hold(*message));
+        self.hand_over(&released);
+    }
+
+    /// Waits for a matching message. Then delivers it and all other matches that have been sent, ordered by sender and receiver, and
+    /// waits until they are handled. With `#2`, it delivers only the second match, counting held ones first.
+    #[track_caller]
+    pub fn deliver(&mut self, messages: &str) {
+        let taken = self.take(messages);
+        let world = self.world();
+        let arrives =
+            |it: &Message| world.is_up(it.address.to) && world.connected(it.address.from, it.address.to);
+        assert!(taken.iter().any(arrives), "\"{messages}\": each receiver is down or cut off,");
+        self.hand_over(&taken);
+    }
+
+    /// Loses the messages that [`deliver`](Self::deliver) would deliver.
+    #[track_caller]
+    pub fn drop(&mut self, messages: &str) {
+        for message in self.take(messages) {
+            self.sim().drop_message(message, DropReason::Edit);
+        }
+    }
+
+    /// Like [`deliver`](Self::deliver), and a copy of each message follows. A [`hold`](Self::hold) keeps the copy for later.
+    #[track_caller]
+    pub fn duplicate(&mut self, messages: &str) {
+        let mut taken = self.take(messages);
+        assert!(taken.iter().all(|it| !it.is_copy), "\"{messages}\": a copy cannot be duplicated again,");
+        for message in taken.clone() {
+            let copy = self.sim().duplicate(message);
+            if !self.sim().try_hold(copy) {
+                taken.push(copy);
+            }
+        }
+        self.hand_over(&taken);
+    }
+
+    pub(super) fn end_holds(&mut self) {
+        for hold in std::mem::take(&mut self.sim().stage().holds) {
+            self.assert_used(&hold);
+        }
+    }
+
+    /// Under some seeds, the messages of a hold are still in flight at its end.
+    fn assert_used(&self, hold: &Hold) {
+        let sim = self.stepper.engine();
+        if !sim.pending_messages().any(|it| !it.has_arrived && sim.matches(&hold.pattern, it)) {
+            assert_matched(hold);
+        }
+    }
+
+    /// Returns the rule that holds these messages, and their `#N` if they have one.
+    #[track_caller]
+    fn rule(&self, messages: &str) -> (Hold, Option<usize>) {
+        let resolved = self.resolve_targets(messages);
+        let event = or_fail(messages, EventText::parse(&resolved));
+        assert!(
+            matches!(event.verb, Verb::Sends | Verb::Receives) && event.offset == 0,
+            "\"{messages}\": expected messages such as \"a sends Accept to b\", without `later`,"
+        );
+        let hold = Hold {
+            pattern: or_fail(messages, Pattern::new(&event, self.world())),
+            text: messages.to_string(),
+            caller: Location::caller(),
+            has_matched: false,
+            other_names: Set::new(),
+        };
+        (hold, messages.contains('#').then_some(event.ordinal))
+    }
+
+    /// Waits for the messages that a step means, and takes them out of the network.
+    #[track_caller]
+    fn take(&mut self, messages: &str) -> Vec<Message> {
+        let (rule, ordinal) = self.rule(messages);
+        let mut taken = self.take_arrived(&rule, &Set::new());
+        let Some(ordinal) = ordinal else {
+            // The other messages of a broadcast have other delays.
+            let sim = self.sim();
+            let matches =
+                sim.pending_messages().filter(|it| !it.has_arrived && sim.matches(&rule.pattern, it));
+            let in_flight = Set::from_iter(matches.map(|it| it.address));
+            if !in_flight.is_empty() {
+                taken.extend(self.take_arrived(&rule, &in_flight));
+            }
+            taken.cold_sort_by_key(|message| message.address);
+            return taken;
+        };
+
+        let mut skipped = Vec::new();
+        for _ in 1..ordinal {
+            let message = taken.remove(0);
+            if self.sim().try_hold(message) {
+                skipped.extend(self.sim().stage().held.pop());
+            } else {
+                self.sim().hand_over(message);
+            }
+            if taken.is_empty() {
+                taken = self.take_arrived(&rule, &Set::new());
+            }
+        }
+        skipped.extend(taken.drain(1..));
+        self.sim().stage().held.extend(skipped);
+        taken
+    }
+
+    /// Waits until one match has arrived, and also the messages `in_flight`. Removes all matches from the held messages.
+    fn take_arrived(&mut self, rule: &Hold, in_flight: &Set<Address>) -> Vec<Message> {
+        let sim = self.sim();
+        sim.stage().holds.push(rule.clone());
+        for message in std::mem::take(&mut sim.stage().held) {
+            sim.try_hold(message);
+        }
+        self.try_wait(&mut |sim| {
+            let has_matched = sim.stage().holds.last().is_some_and(|rule| rule.has_matched);
+            has_matched && sim.pending_messages().all(|it| it.has_arrived || !in_flight.contains(&it.address))
+        });
+
+        let sim = self.sim();
+        assert_matched(&sim.stage().holds.pop().expect("the rule is the last"));
+        let mut held = std::mem::take(&mut sim.stage().held);
+        let taken = held.extract_if(.., |it| sim.matches(&rule.pattern, it)).collect();
+        sim.stage().held = held;
+        taken
+    }
+
+    fn hand_over(&mut self, messages: &[Message]) {
+        for message in messages {
+            self.sim().hand_over(*message);
+        }
+        for message in messages {
+            self.try_wait(&mut |sim| !sim.is_unhandled(message.address));
+        }
+    }
+}
+
+fn assert_matched(Hold { text, caller, has_matched, other_names, .. }: &Hold) {
+    if !has_matched {
+        let others =
+            list("other messages on these links", other_names.iter().take(MAX_NAMES).map(String::as_str));
+        panic_at(caller, format_args!("\"{text}\" matches no message; {others},"));
+    }
+}

@@ -1,0 +1,90 @@
+//! Sweeps that must find a violation.
+
+use super::place::Place;
+use crate::base::names::quoted;
+use crate::check::Sweep;
+use crate::check::finding::headline;
+use crate::check::report::terminal;
+use std::panic::Location;
+
+/// Fails a test that is dropped before it has run.
+#[derive(Debug)]
+#[doc(hidden)]
+pub struct MustRun(&'static Location<'static>);
+
+impl MustRun {
+    #[track_caller]
+    pub fn here() -> MustRun {
+        MustRun(Location::caller())
+    }
+
+    pub fn disarm(self) {
+        std::mem::forget(self);
+    }
+}
+
+impl Drop for MustRun {
+    fn drop(&mut self) {
+        assert!(
+            std::thread::panicking(),
+            "netsplit: the scenario at {} never runs; end it with `.run()` or `.script(..)`",
+            self.0
+        );
+    }
+}
+
+impl Sweep<'_> {
+    /// Makes the sweep pass only if some run violates the check with this name. The other checks are left out, since one
+    /// violation often entails others. A script must still pass to its end.
+    #[must_use]
+    #[track_caller]
+    pub fn expect_violation(mut self, check: &str) -> Self {
+        assert!(self.expected.is_none(), "a sweep can expect only one violation");
+        self.expected = Some((check.to_string(), MustRun::here()));
+        self
+    }
+
+    /// Returns the check that must be violated, and leaves out all others.
+    #[track_caller]
+    pub(super) fn take_expected(&mut self) -> Option<String> {
+        let (check, must_run) = self.expected.take()?;
+        must_run.disarm();
+
+        let experiment = &mut self.experiment;
+        let mut known = Vec::from_iter(experiment.properties.iter().map(|it| &*it.name));
+        known.extend(experiment.promises.iter().map(|it| it.name()));
+        assert!(known.contains(&&*check), "no check is named `{check}`; the checks are {}", quoted(known));
+
+        experiment.properties.retain(|it| it.name == check);
+        experiment.promises.retain(|it| it.name() == check);
+        Some(check)
+    }
+
+    /// Returns the seed of a run that violates the only check.
+    #[track_caller]
+    pub(super) fn find_expected(&mut self, check: &str, place: &Place) -> u64 {
+        self.source = None;
+
+        // A violation would end the script before its last assertions.
+        if self.has_script {
+            let properties = std::mem::take(&mut self.experiment.properties);
+            let promises = std::mem::take(&mut self.experiment.promises);
+            if let Some(finding) = self.sweep(&self.driver()).finding {
+                self.fail(finding, place, None);
+            }
+            self.experiment.properties = properties;
+            self.experiment.promises = promises;
+        }
+
+        let Some(finding) = self.sweep(&self.driver()).finding else {
+            panic!("netsplit: expected a violation of `{check}`, but no seed of {:?} has one", self.seeds);
+        };
+        if finding.check() != check {
+            self.fail(finding, place, None);
+        }
+        terminal::say(
+            &headline(&finding.failure()).after(&format!("netsplit: as expected {}: ", finding.origin())),
+        );
+        finding.case.seed
+    }
+}

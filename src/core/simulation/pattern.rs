@@ -1,0 +1,68 @@
+//! Patterns of events, such as `coordinator receives Vote`, with their nodes resolved.
+
+use crate::base::names::quoted;
+use crate::base::node::NodeId;
+use crate::base::sorted::Set;
+use crate::faults::event::{EventText, Verb};
+use crate::network::Address;
+use crate::observe::record::kind_of;
+use crate::protocol::process::AnyValue;
+use crate::world::World;
+
+/// The max number of names in an error.
+pub(crate) const MAX_NAMES: usize = 12;
+
+#[derive(Clone)]
+pub(crate) struct Pattern {
+    nodes: Set<NodeId>,
+    verb: Verb,
+    name: Option<String>,
+    peers: Option<Set<NodeId>>,
+}
+
+impl Pattern {
+    pub(crate) fn new(event: &EventText<'_>, world: &World) -> Result<Pattern, String> {
+        Ok(Pattern {
+            nodes: find_nodes(world, event.node)?,
+            verb: event.verb,
+            name: event.name.map(str::to_string),
+            peers: event.peer.map(|peer| find_nodes(world, peer)).transpose()?,
+        })
+    }
+
+    /// Returns whether an event matches, apart from its name.
+    pub(super) fn watches(&self, node: NodeId, verb: Verb, peer: NodeId) -> bool {
+        self.verb == verb
+            && self.nodes.contains(&node)
+            && self.peers.as_ref().is_none_or(|peers| peers.contains(&peer))
+    }
+
+    pub(super) fn watches_link(&self, Address { from, to, .. }: Address) -> bool {
+        self.watches(from, Verb::Sends, to) || self.watches(to, Verb::Receives, from)
+    }
+
+    pub(super) fn has_name(&self, names: &[String]) -> bool {
+        self.name.as_ref().is_none_or(|name| names.contains(name))
+    }
+}
+
+/// Returns the names by which a pattern can mean a message.
+pub(super) fn names_of(message: &dyn AnyValue) -> [String; 2] {
+    [kind_of(message), kind_of(message.unlabelled())]
+}
+
+/// Returns the nodes of a role, or the node with this name.
+pub(crate) fn find_nodes(world: &World, name: &str) -> Result<Set<NodeId>, String> {
+    let nodes: Set<NodeId> = world.role(name).chain(world.find(name)).collect();
+    if !nodes.is_empty() {
+        return Ok(nodes);
+    }
+
+    let roles: Set<&str> = world.ids().map(|node| world.role_of(node)).collect();
+    let describe = |role: &str| match Vec::from_iter(world.role(role))[..] {
+        [first, .., last] => format!("`{role}` ({} to {})", world.name(first), world.name(last)),
+        _ => quoted([role]),
+    };
+    let roles = Vec::from_iter(roles.into_iter().take(MAX_NAMES).map(describe));
+    Err(format!("no node or role is named `{name}`; the roles are {}", roles.join(", ")))
+}

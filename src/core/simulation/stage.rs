@@ -1,0 +1,175 @@
+//! The engine's part in a script: it holds messages, and keeps the load and the faults of a run waiting for the script's end.
+
+use super::Engine;
+use super::pattern::{Pattern, names_of};
+use super::pending::{Message, Pending};
+use crate::base::node::{NodeId, Nodes};
+use crate::base::sorted::Set;
+use crate::network::Address;
+use crate::observe::record::DropReason;
+use std::any::Any;
+use std::panic::Location;
+use std::sync::Arc;
+
+type Action = Box<dyn FnOnce(&mut Engine)>;
+
+/// The state of a script that has not ended.
+pub(crate) struct Stage {
+    /// Its type belongs to a later layer.
+    pub(crate) script: Arc<dyn Any + Send + Sync>,
+    /// Whether the script's own code runs, and no handler or property. This tells whose a panic is.
+    pub(crate) is_acting: bool,
+    pub(crate) holds: Vec<Hold>,
+    /// In the order of their arrival.
+    pub(crate) held: Vec<Message>,
+    /// The nodes that start after the script.
+    pub(super) unstarted: Vec<NodeId>,
+    afterwards: Vec<Action>,
+}
+
+/// A rule that stops messages on their arrival.
+#[derive(Clone)]
+pub(crate) struct Hold {
+    pub(crate) pattern: Pattern,
+    pub(crate) text: String,
+    pub(crate) caller: &'static Location<'static>,
+    pub(crate) has_matched: bool,
+    /// The names of the other messages on its links.
+    pub(crate) other_names: Set<String>,
+}
+
+/// The fact that a script has ended.
+#[derive(Clone, Debug, Hash)]
+pub(crate) struct ScriptEnded {
+    /// The nodes that start now. All their operations so far were manual requests.
+    pub(crate) starting: Vec<NodeId>,
+}
+
+impl Engine {
+    /// Lets servers that make requests of their own accord start after a script, as clients do.
+    #[doc(hidden)]
+    pub fn start_after_script(&mut self, nodes: impl Nodes) {
+        self.start_up.after_script.extend(nodes.ids());
+    }
+
+    /// Makes a script the last part of the start-up.
+    pub(crate) fn set_script(&mut self, script: Arc<dyn Any + Send + Sync>) {
+        self.stage = Some(Box::new(Stage {
+            script,
+            is_acting: false,
+            holds: Vec::new(),
+            held: Vec::new(),
+            unstarted: Vec::new(),
+            afterwards: Vec::new(),
+        }));
+        self.world.ready = None;
+        self.spare_start_up();
+    }
+
+    pub(crate) fn stage(&mut self) -> &mut Stage {
+        self.stage.as_mut().expect("a script runs")
+    }
+
+    /// Calls `action` when the script ends, or now if there is none.
+    pub(crate) fn after_script(&mut self, action: impl FnOnce(&mut Engine) + 'static) {
+        match &mut self.stage {
+            Some(stage) => stage.afterwards.push(Box::new(action)),
+            None => action(self),
+        }
+    }
+
+    pub(crate) fn end_script(&mut self) {
+        let Stage { held, unstarted, afterwards, .. } = *self.stage.take().expect("a script runs");
+        self.end_start_up();
+        self.record_fact(NodeId::new(0), &ScriptEnded { starting: unstarted.clone() });
+
+        // The instant of the script's last event belongs to its diagram.
+        let ready = self.now.after(1);
+        for message in held {
+            self.scheduler.schedule(ready, Pending::Message(message));
+        }
+        for node in unstarted {
+            *self.backlogs.awaited(node) = Some(self.scheduler.schedule(ready, Pending::Start(node)));
+        }
+        afterwards.into_iter().for_each(|action| action(self));
+    }
+
+    /// Returns whether the script keeps an event from happening now.
+    #[cold]
+    pub(super) fn intercept(&mut self, pending: Pending) -> bool {
+        match pending {
+            Pending::Start(node) if self.makes_load(node) => {
+                *self.backlogs.awaited(node) = None;
+                self.stage().unstarted.push(node);
+                true
+            }
+            Pending::Message(message) if !message.has_arrived => self.try_hold(message),
+            _ => false,
+        }
+    }
+
+    pub(crate) fn is_starting(&mut self, node: NodeId) -> bool {
+        self.backlogs.awaited(node).is_some() && !self.backlogs.is_busy(node)
+    }
+
+    /// Returns whether the fault that was scheduled last has yet to happen.
+    pub(crate) fn is_last_fault_pending(&self) -> bool {
+        let last = self.planned.len().wrapping_sub(1);
+        self.all_pending().any(|pending| matches!(pending, Pending::Fault(number) if *number == last))
+    }
+
+    fn makes_load(&self, node: NodeId) -> bool {
+        let takes_requests = !self.world.manual_requests(node).is_empty();
+        self.world.is_client(node) && takes_requests || self.start_up.after_script.contains(&node)
+    }
+
+    /// Holds a message if a rule matches it, and returns whether one does.
+    pub(crate) fn try_hold(&mut self, message: Message) -> bool {
+        let names = names_of(self.mail.message(message.letter));
+        let stage = self.stage();
+
+        let mut is_held = false;
+        for hold in stage.holds.iter_mut().filter(|hold| hold.pattern.watches_link(message.address)) {
+            if hold.pattern.has_name(&names) {
+                hold.has_matched = true;
+                is_held = true;
+            } else {
+                hold.other_names.extend(names.clone());
+            }
+        }
+
+        if is_held {
+            stage.held.push(message);
+        }
+        is_held
+    }
+
+    pub(crate) fn matches(&self, pattern: &Pattern, message: &Message) -> bool {
+        pattern.watches_link(message.address)
+            && pattern.has_name(&names_of(self.mail.message(message.letter)))
+    }
+
+    /// Returns the messages that are in the network, or wait at their node.
+    pub(crate) fn pending_messages(&self) -> impl Iterator<Item = &Message> {
+        self.all_pending().filter_map(|pending| match pending {
+            Pending::Message(message) => Some(message),
+            _ => None,
+        })
+    }
+
+    /// Returns whether a node that can run has yet to handle a message that has arrived.
+    pub(crate) fn is_unhandled(&mut self, address: Address) -> bool {
+        let is_queued = self.pending_messages().any(|it| it.address == address && it.has_arrived);
+        let is_in_process = self.backlogs.of(address.to).in_process.is_some_and(|it| it.address == address);
+        (is_queued || is_in_process) && !self.world.is_paused(address.to)
+    }
+
+    /// Lets a message arrive now, past all holds.
+    pub(crate) fn hand_over(&mut self, message: Message) {
+        if self.world.connected(message.address.from, message.address.to) {
+            self.scheduler.schedule(self.now, Pending::Message(Message { has_arrived: true, ..message }));
+        } else {
+            self.drop_message(message, DropReason::Partition);
+        }
+    }
+}

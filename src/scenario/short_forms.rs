@@ -1,0 +1,62 @@
+//! The short forms that the command and Rust tests accept: a model in the place of a scenario, and short names of keys.
+
+use crate::file::nodes::PROGRAMS;
+use crate::file::overrides::Setting;
+use crate::file::{Scenario, shipped};
+use crate::models::Models;
+use anyhow::Result;
+use std::path::Path;
+
+/// The length of the run of a model without a scenario.
+const DURATION: &str = "10s";
+
+/// The keys for which `--set` and `--vary` also take the name of their flag, unless the model has such a parameter.
+pub const SHORT_KEYS: [(&str, &str); 2] = [("loss", "network.loss_probability"), ("delay", "network.delay")];
+
+/// Reads a scenario. If its settings have [short keys](SHORT_KEYS) that are no parameters or variables, reads it again with the long ones.
+pub fn with_short_keys(
+    models: &Models,
+    settings: &[Setting],
+    read: &dyn Fn(&[Setting]) -> Result<Scenario>,
+) -> Result<Scenario> {
+    let scenario = read(settings)?;
+    let long_key = |setting: &Setting| {
+        let is_variable = scenario.variable_names().any(|name| name == setting.key());
+        SHORT_KEYS.iter().find(|(short, _)| *short == setting.key() && !is_variable).map(|(_, long)| *long)
+    };
+    if settings.iter().all(|setting| long_key(setting).is_none()) {
+        return Ok(scenario);
+    }
+
+    let parameters = models.of(&scenario)?.parameters(None)?;
+    let spell_out = |setting: &Setting| match long_key(setting) {
+        Some(long) if parameters.iter().all(|parameter| parameter.name != setting.key()) => {
+            setting.with_key(long)
+        }
+        _ => setting.clone(),
+    };
+    read(&Vec::from_iter(settings.iter().map(spell_out)))
+}
+
+/// Returns the scenario of a model with its defaults and `settings`.
+pub fn of_model(model: &str, settings: &[Setting]) -> Result<Scenario> {
+    // Its settings name the nodes, whose files are in the working directory.
+    if model == PROGRAMS && !settings.is_empty() {
+        let text = Scenario::text_with(model, format!("duration = \"{DURATION}\"\n"), settings)?;
+        return Scenario::of_text(Path::new(&format!("{model}.toml")), model.to_string(), text);
+    }
+
+    let text = format!("model = \"{model}\"\nduration = \"{DURATION}\"\n");
+    let text = Scenario::text_with(model, text, settings)?;
+    Scenario::of_text(&Path::new(shipped::DIRECTORY).join(format!("{model}.toml")), model.to_string(), text)
+}
+
+/// Compares a name with one that was typed, which may be abbreviated, and differ in case or in hyphens against underscores.
+pub fn is_same(name: &str, typed: &str) -> bool {
+    let typed = match &*typed.to_ascii_lowercase() {
+        "2pc" => "two-phase-commit",
+        "3pc" => "three-phase-commit",
+        _ => typed,
+    };
+    name.replace('-', "_").eq_ignore_ascii_case(&typed.replace('-', "_"))
+}

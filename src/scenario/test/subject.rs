@@ -1,0 +1,92 @@
+//! The things that a test can run, and how they become scenarios.
+
+use crate::did_you_mean::unknown;
+use crate::file::overrides::Setting;
+use crate::file::{Scenario, shipped};
+use crate::function::Protocol;
+use crate::model::Model;
+use crate::models::{AnyModel, Models};
+use crate::short_forms::{is_same, of_model, with_short_keys};
+use anyhow::{Result, bail};
+use std::path::Path;
+use std::sync::Arc;
+
+/// The argument of `scenario`: a model, a [`Protocol`], or the name of a model, a built-in scenario or a file.
+pub trait Subject {
+    /// Only a name calls `built_in`, so other tests do not compile all models.
+    #[doc(hidden)]
+    fn named(self, built_in: impl FnOnce() -> Models) -> Named;
+}
+
+/// A name, with the models among which it is looked up.
+#[doc(hidden)]
+#[derive(Debug)]
+pub struct Named {
+    name: String,
+    models: Models,
+    /// Whether a file or a built-in scenario of this name comes before a model.
+    may_be_file: bool,
+    /// The text of the scenario, if the test has it.
+    pub(super) text: Option<String>,
+}
+
+impl<M: Model> Subject for M {
+    fn named(self, _: impl FnOnce() -> Models) -> Named {
+        Named::model(Arc::new(self))
+    }
+}
+
+impl Subject for Protocol {
+    fn named(self, _: impl FnOnce() -> Models) -> Named {
+        Named::model(Arc::new(self))
+    }
+}
+
+impl Subject for &str {
+    fn named(self, built_in: impl FnOnce() -> Models) -> Named {
+        Named { name: self.to_string(), models: built_in(), may_be_file: true, text: None }
+    }
+}
+
+impl Named {
+    fn model(model: Arc<dyn AnyModel>) -> Named {
+        Named {
+            name: model.name().to_string(),
+            models: Models::default().with_any(model),
+            may_be_file: false,
+            text: None,
+        }
+    }
+
+    pub(super) fn models(&self) -> &Models {
+        &self.models
+    }
+
+    pub(super) fn read(&self, settings: &[Setting]) -> Result<Scenario> {
+        let Named { name, models, may_be_file, text } = self;
+        if let Some(text) = text {
+            let read = |settings: &[Setting]| {
+                let no_file = |named: &str| bail!("the text of a scenario cannot use the file {named}");
+                Scenario::parse("scenario".to_string(), name.clone(), text.clone(), settings, no_file)
+            };
+            return with_short_keys(models, settings, &read);
+        }
+
+        let scenarios = models.scenarios();
+        shipped::provide(scenarios.clone());
+
+        if *may_be_file
+            && let Ok(file) = shipped::resolve(Path::new(name))
+            && !file.is_dir()
+        {
+            return with_short_keys(models, settings, &|settings| Scenario::read(&file, settings));
+        }
+        if let Some(model) = models.iter().find(|model| is_same(model.name(), name)) {
+            return with_short_keys(models, settings, &|settings| of_model(model.name(), settings));
+        }
+
+        let mut known = Vec::from_iter(models.iter().map(AnyModel::name));
+        known.extend(scenarios.iter().filter_map(|(file, _)| file.strip_suffix(".toml")));
+        bail!(unknown("scenario", name, &known))
+    }
+}
