@@ -12,13 +12,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 /// Settings for the messages that no scenario has.
-const RARE: [(&str, &str); 6] = [
+const RARE: [(&str, &str); 5] = [
     ("two-phase-commit", "refusal_percent=50"),
     ("queue", "capacity=1"),
     ("raft", "spares=1"),
     ("raft", "reads=index"),
     ("raft", "transfer_interval=1s"),
-    ("three-phase-commit", "refusal_percent=50"),
 ];
 
 /// The names that occur with each role and verb.

@@ -30,10 +30,9 @@ fn assert_same(name: &str) {
     let own = finished.checks.iter().map(|check| [&check.name, finished.verdict(check).word()]);
     assert_eq!(Vec::from_iter(printed), Vec::from_iter(own), "{name}");
 
-    let sweep = netsplit(
-        &directory,
-        &["sweep", name, "--seeds", "2", "--search-states", "0", "--json", "--no-shrink"],
-    );
+    // Some plots need a varied key.
+    let sweep = format!("sweep {name} --seeds 2 --search-states 0 --json --no-shrink --set plots=[]");
+    let sweep = netsplit(&directory, &Vec::from_iter(sweep.split(' ')));
     assert_eq!(sweep.code() == 0, measured.is_ok(), "{name}: {}", sweep.text());
     let Ok(measured) = measured else { return };
     for (key, measure, scale) in MEASURES {

@@ -72,6 +72,14 @@ fn the_faults_of_a_scenario_wait_for_the_script() {
     fails(&["no effect"], || scenario(Paxos).fault("pause acceptor-0 at 8s for 1s").script(propose_twice));
 }
 
+#[test]
+fn a_case_that_no_longer_fits_fails() {
+    fails(&["no check is named `gone`", AGREEMENT], || scenario(Paxos).case("check gone; seed 0").run());
+    fails(&["the script now runs until 5s"], || {
+        scenario(Paxos).case("seed 0; crash n0 at 1s until 2s").script(|run| run.wait(seconds(5)))
+    });
+}
+
 fn forgetful(is_fixed: bool) -> Scenario {
     scenario(Abd).set("durable", is_fixed).nemesis("crashes").seeds(0..20)
 }

@@ -58,9 +58,19 @@ fn the_panic_of_a_handler_is_not_that_of_the_script() {
     fails(&["`nothing panics` is violated"], || {
         netsplit::check(counter).script(|run| {
             run.send("user", "counter", Add(0));
-            run.wait(seconds(1));
         })
     });
+}
+
+#[test]
+fn a_script_that_never_begins_fails() {
+    let never_ready = |seed| {
+        let mut sim = counter(seed);
+        sim.schedule(seconds(1), Fault::Crash(NodeId::new(0)));
+        sim.set_ready_when(|_| false);
+        sim
+    };
+    fails(&["not ready"], || netsplit::check(never_ready).script(add_twice));
 }
 
 #[derive(Clone, Debug, Default, Hash)]
@@ -91,6 +101,11 @@ fn a_function_has_parameters_checks_and_requests() {
     scenario(service()).script(|run| {
         let job = run.request("client", "send a request");
         assert_eq!(run.answer::<u32>(job), Some(7));
+    });
+    scenario(service()).script(|run| {
+        run.crash("server");
+        let job = run.request("client", "send a request");
+        assert_eq!(run.outcome(job), Outcome::Unknown);
     });
 }
 

@@ -99,3 +99,37 @@ fn a_diagram_ends_with_its_script() {
     assert!(svg.contains("Prepare") && !svg.contains("Accepted"), "{svg}");
     fails(&["expected the extension"], || story.save_diagram("prepare.csv"));
 }
+
+#[test]
+fn a_diagram_leaves_out_what_only_repeats() {
+    let draw = |name: &str, story: netsplit::check::Played| {
+        let path = format!("{}/slides/{name}.svg", env!("CARGO_TARGET_TMPDIR"));
+        story.save_diagram(&path);
+        std::fs::read_to_string(path).unwrap()
+    };
+    let blocking =
+        scenario(TwoPhaseCommit).set("participants", 2).set("clients", 1).seeds(0..1).script(|run| {
+            run.begin("client-0");
+            run.until("coordinator receives Prepared");
+            run.crash("coordinator");
+            run.wait(minutes(1));
+            run.restart("coordinator");
+            run.wait(seconds(1));
+        });
+    let svg = draw("blocking", blocking);
+    assert!(svg.contains("Decided") && svg.contains("repeated messages"), "{svg}");
+
+    let redelivery = scenario(Queue).set("consumers", 1).seeds(0..1).script(|run| {
+        run.publish("producer-0");
+        run.drop("consumer sends Acknowledge");
+        run.wait(seconds(3));
+    });
+    assert_eq!(draw("redelivery", redelivery).matches("Deliver(m1)").count(), 2);
+
+    let failover = scenario(Raft).set("clients", 1).seeds(0..1).script(|run| {
+        run.wait(seconds(1));
+        run.crash("@leader");
+        run.wait(seconds(2));
+    });
+    assert!(draw("failover", failover).contains("crashes"));
+}

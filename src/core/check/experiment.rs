@@ -123,6 +123,11 @@ pub(crate) const PANICS: &str = " (which panics)";
 /// The name of the check that fails if a case does not fit the scenario.
 pub(super) const CASE_FITS: &str = "the case fits the scenario";
 
+/// Returns whether a check has a verdict only in the runs that violate it.
+pub(super) fn is_built_in(check: &str) -> bool {
+    [NO_PANIC, SCRIPT_PASSES, BECOMES_READY, NO_SPIN].contains(&check) || check.ends_with(PANICS)
+}
+
 impl<'t> Trial<'t> {
     /// A complete run of a seed.
     pub fn of(seed: u64) -> Self {

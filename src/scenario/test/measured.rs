@@ -41,7 +41,9 @@ impl Scenario {
         let is_plain = passes && self.expected.is_none() && tally.keys.values().all(Option::is_none);
         let runners = [self.runner(), runner];
         let sweep = self.seeds(seeds).sweep(runners).search_states(0);
-        if !is_plain {
+        if is_plain {
+            sweep.run_without_seeds();
+        } else {
             sweep.run();
         }
         measured

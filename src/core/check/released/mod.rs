@@ -107,6 +107,7 @@ impl Sweep<'_> {
     /// function of its seed.
     #[track_caller]
     pub fn report(&self) -> Report {
+        assert!(self.case.is_none() && self.expected.is_none(), "`case` and `expect_violation` need `run`");
         let Swept { tally, finding, stuck, .. } = self.sweep(&self.driver());
         let seeds = if self.time_limit.is_some() { tally.seeds } else { self.seeds.end - self.seeds.start };
         if let Some(finding) = finding {

@@ -180,7 +180,7 @@ impl Ending<'_> {
             && is_late
             && !self.is_stopped
             && self.panic.is_none()
-            && world.is_whole()
+            && (world.is_whole() || self.sim.stage.is_some())
             && let Some(why) = self.sim.why_not_ready()
         {
             checks.push(Checked::violated(

@@ -62,8 +62,9 @@ impl Script<'_> {
     /// Applies any fault or repair, which must change something: `run.apply(Fault::Pause(run.node("broker")))`.
     #[track_caller]
     pub fn apply(&mut self, fault: Fault) {
-        let shown = Names::of(self.world()).show(&fault);
-        if let Some(flaw) = fault.flaw() {
+        let names = Names::of(self.world());
+        let shown = names.show(&fault);
+        if let Some(flaw) = names.scope(|| fault.flaw()) {
             panic!("{shown}: {flaw},");
         }
         let heals_nothing = fault == Fault::Heal && self.world().is_whole();

@@ -21,6 +21,7 @@ impl Script<'_> {
         let from = self.await_turn(from);
         let to = self.node(to);
         self.sim().send_value(from, to, message);
+        self.sent.extend(self.answers().last_sent);
     }
 
     /// Keeps matching messages in the network from now on, also those in flight: `run.hold("proposer sends Accept")`.
@@ -51,11 +52,7 @@ impl Script<'_> {
     /// waits until they are handled. With `#2`, it delivers only the second match, counting held ones first.
     #[track_caller]
     pub fn deliver(&mut self, messages: &str) {
-        let taken = self.take(messages);
-        let world = self.world();
-        let arrives =
-            |it: &Message| world.is_up(it.address.to) && world.connected(it.address.from, it.address.to);
-        assert!(taken.iter().any(arrives), "\"{messages}\": each receiver is down or cut off,");
+        let taken = self.take_deliverable(messages);
         self.hand_over(&taken);
     }
 
@@ -70,7 +67,7 @@ impl Script<'_> {
     /// Like [`deliver`](Self::deliver), and a copy of each message follows. A [`hold`](Self::hold) keeps the copy for later.
     #[track_caller]
     pub fn duplicate(&mut self, messages: &str) {
-        let mut taken = self.take(messages);
+        let mut taken = self.take_deliverable(messages);
         assert!(taken.iter().all(|it| !it.is_copy), "\"{messages}\": a copy cannot be duplicated again,");
         for message in taken.clone() {
             let copy = self.sim().duplicate(message);
@@ -81,7 +78,12 @@ impl Script<'_> {
         self.hand_over(&taken);
     }
 
-    pub(super) fn end_holds(&mut self) {
+    pub(super) fn end_messages(&mut self) {
+        // The run may end with the script, and no check would see what its last messages do.
+        for address in std::mem::take(&mut self.sent) {
+            let is_in_flight = |it: &Message| it.address == address && !it.has_arrived;
+            self.try_wait(&mut |sim| !sim.pending_messages().any(is_in_flight) && !sim.is_unhandled(address));
+        }
         for hold in std::mem::take(&mut self.sim().stage().holds) {
             self.assert_used(&hold);
         }
@@ -112,6 +114,16 @@ impl Script<'_> {
             other_names: Set::new(),
         };
         (hold, messages.contains('#').then_some(event.ordinal))
+    }
+
+    #[track_caller]
+    fn take_deliverable(&mut self, messages: &str) -> Vec<Message> {
+        let taken = self.take(messages);
+        let world = self.world();
+        let arrives =
+            |it: &Message| world.is_up(it.address.to) && world.connected(it.address.from, it.address.to);
+        assert!(taken.iter().any(arrives), "\"{messages}\": each receiver is down or cut off,");
+        taken
     }
 
     /// Waits for the messages that a step means, and takes them out of the network.
@@ -183,6 +195,6 @@ fn assert_matched(Hold { text, caller, has_matched, other_names, .. }: &Hold) {
     if !has_matched {
         let others =
             list("other messages on these links", other_names.iter().take(MAX_NAMES).map(String::as_str));
-        panic_at(caller, format_args!("\"{text}\" matches no message; {others},"));
+        panic_at(caller, format_args!("\"{text}\" matches no message that has yet to arrive; {others},"));
     }
 }

@@ -7,6 +7,7 @@ mod requests;
 
 use super::experiment::{End, Experiment};
 use crate::base::time::{Duration, Time, format_span, seconds};
+use crate::network::Address;
 use crate::simulation::{Engine, Observed};
 use crate::world::World;
 use requests::Answers;
@@ -32,6 +33,8 @@ pub struct Script<'r> {
     stepper: &'r mut dyn Stepper,
     timeout: Duration,
     answers: Observed<Answers>,
+    /// The messages of [`send`](Self::send).
+    sent: Vec<Address>,
 }
 
 impl fmt::Debug for Script<'_> {
@@ -68,7 +71,7 @@ impl Script<'_> {
         let sim = stepper.engine_mut();
         let steps = sim.stage().script.downcast_ref::<Steps>().expect("a stage has steps").clone();
         let answers = sim.observe(Answers::default());
-        let mut script = Script { stepper, timeout: seconds(10), answers };
+        let mut script = Script { stepper, timeout: seconds(10), answers, sent: Vec::new() };
 
         // The nodes start. Without delays, anything more would leave no time to hold their first messages.
         for node in script.world().ids() {
@@ -77,7 +80,7 @@ impl Script<'_> {
 
         script.sim().stage().is_acting = true;
         steps(&mut script);
-        script.end_holds();
+        script.end_messages();
         script.sim().end_script();
     }
 

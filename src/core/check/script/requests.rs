@@ -5,11 +5,15 @@ use super::nodes::list;
 use crate::base::node::NodeId;
 use crate::base::sorted::{LargeMap, Map};
 use crate::faults::fault::Fault;
+use crate::network::Address;
 use crate::observe::record::{Observer, Record, What};
 use crate::protocol::client::RequestId;
 use crate::protocol::process::{AnyValue, Outcome, Value};
 use std::any::type_name;
 use std::sync::Arc;
+
+/// The number of a request that has invoked nothing.
+const NO_OPERATION: u64 = u64::MAX;
 
 /// Observes the results of a script's steps.
 #[derive(Default)]
@@ -19,6 +23,7 @@ pub(super) struct Answers {
     responses: LargeMap<RequestId, (Outcome, Arc<dyn AnyValue>)>,
     /// The number of faults and repairs that have taken effect.
     pub(super) faults: usize,
+    pub(super) last_sent: Option<Address>,
 }
 
 impl Observer for Answers {
@@ -29,6 +34,7 @@ impl Observer for Answers {
             What::Responded { client, operation, outcome, value } => {
                 self.responses.entry(RequestId { client, operation }).or_insert((outcome, value.to_shared()));
             }
+            What::Sent { address, .. } => self.last_sent = Some(address),
             What::Fault { .. } => self.faults += 1,
             _ => {}
         }
@@ -37,7 +43,7 @@ impl Observer for Answers {
 
 impl Script<'_> {
     /// Makes one of the [manual requests](crate::process::Process::manual_requests) of a node, without waiting for the answer.
-    /// Returns the node's latest operation.
+    /// Returns the operation that it invokes or continues.
     #[track_caller]
     pub fn request(&mut self, node: &str, request: &str) -> RequestId {
         let client = self.await_turn(node);
@@ -52,18 +58,22 @@ impl Script<'_> {
             };
             panic!("{node} does not take the request `{request}`; {advice},");
         }
+
+        let latest = |answers: &Answers| Some(RequestId { client, operation: *answers.latest.get(&client)? });
+        let answered = latest(self.answers()).filter(|it| self.answers().responses.contains_key(it));
         self.apply(Fault::Request { node: client, request: request.to_string() });
 
         // The invocation may follow a sync.
         self.await_turn(node);
-        RequestId { client, operation: self.answers().latest.get(&client).copied().unwrap_or(0) }
+        let invoked = latest(self.answers()).filter(|it| Some(*it) != answered);
+        invoked.unwrap_or(RequestId { client, operation: NO_OPERATION })
     }
 
     /// Waits for the outcome of a request. It is unknown if the client gives up, or after the [timeout](Self::set_timeout).
     #[track_caller]
     pub fn outcome(&mut self, request: RequestId) -> Outcome {
         let name = self.world().name(request.client);
-        assert!(self.answers().latest.contains_key(&request.client), "{name} has not called `ctx.invoke`,");
+        assert!(request.operation != NO_OPERATION, "{name} has not called `ctx.invoke` for this request,");
 
         let answers = self.answers;
         self.try_wait(&mut |sim| sim.observer(answers).responses.contains_key(&request));

@@ -285,7 +285,11 @@ impl Case {
         for &node in &self.absent {
             sim.leave_out(node);
         }
-        sim.schedule_plan(&self.plan().moved(|at| at.max(sim.now())));
+
+        // A script may have grown since the case was saved.
+        let plan = self.plan();
+        let delay = plan.iter().next().map_or(Duration::ZERO, |first| sim.now().since(first.at));
+        sim.schedule_plan(&plan.moved(|at| at + delay));
         sim.set_replayed(self.faults.iter().map(|spell| (spell.at, spell.until, spell.fault.normalized())));
         self.edits.iter().for_each(|edit| sim.edit_unless_edited(edit.clone()));
         for (&client, operations) in &self.operations {

@@ -65,16 +65,17 @@ impl Sweep<'_> {
     pub(super) fn find_expected(&mut self, check: &str, place: &Place) -> u64 {
         self.source = None;
 
-        // A violation would end the script before its last assertions.
-        if self.has_script {
-            let properties = std::mem::take(&mut self.experiment.properties);
-            let promises = std::mem::take(&mut self.experiment.promises);
-            if let Some(finding) = self.sweep(&self.driver()).finding {
-                self.fail(finding, place, None);
-            }
-            self.experiment.properties = properties;
-            self.experiment.promises = promises;
+        // The violation would fail kept cases, and end the script before its last assertions.
+        let properties = std::mem::take(&mut self.experiment.properties);
+        let promises = std::mem::take(&mut self.experiment.promises);
+        self.run_regressions(place);
+        if self.has_script
+            && let Some(finding) = self.sweep(&self.driver()).finding
+        {
+            self.fail(finding, place, None);
         }
+        self.experiment.properties = properties;
+        self.experiment.promises = promises;
 
         let Some(finding) = self.sweep(&self.driver()).finding else {
             panic!("netsplit: expected a violation of `{check}`, but no seed of {:?} has one", self.seeds);

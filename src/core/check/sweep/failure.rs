@@ -7,6 +7,7 @@ use crate::base::time::{Duration, Time};
 use crate::check::driver::TimeLimit;
 use crate::check::faults::FaultSchedule;
 use crate::check::finding::{Finding, Trace};
+use crate::check::regressions::with_triggers;
 use crate::check::report::{Document, ProgressLog, terminal};
 use crate::check::shrink::{Case, Progress, Shrinking, Shrunk, call_of_case};
 use crate::check::variables::{KEEP, is_set};
@@ -38,6 +39,7 @@ impl Sweep<'_> {
         if let Some(Shrunk { case, failure, .. }) = &finding.shrunk {
             // The source of a script or a scenario is unknown.
             if self.has_script || self.has_fixed_end() {
+                let case = &with_triggers(&self.experiment, case, &failure.property);
                 test = call_of_case(case, &failure.property, None).join("\n");
                 report.prose("\n  for a test of only this run, add before the last call:\n");
             } else {

@@ -149,7 +149,10 @@ impl Sweep<'_> {
 
     pub(crate) fn verdicts<'t>(&self, tally: &'t Tally, extent: Extent) -> Verdicts<'t> {
         if let Some(source) = &self.source {
-            return source.verdicts(tally, extent);
+            let mut verdicts = source.verdicts(tally, extent);
+            // A script may leave its requests unanswered on purpose.
+            verdicts.gaps.retain(|gap| !(self.has_script && matches!(gap, Gap::Unanswered { .. })));
+            return verdicts;
         }
 
         let mut allowed = self.allowed.clone();

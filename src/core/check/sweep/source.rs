@@ -1,11 +1,14 @@
 //! Sweeps of scenario files, whose seeds the command's code runs and judges.
 
+use super::place::Place;
 use crate::base::time::Time;
 use crate::check::Sweep;
 use crate::check::experiment::{End, Experiment, Trial};
 use crate::check::tally::{Extent, Tally, Verdicts};
+use crate::check::variables::is_single_run;
 use crate::faults::fault::FaultPlan;
 use crate::judging::judge::Checked;
+use std::panic::Location;
 
 /// The parts of a sweep that a scenario file decides.
 #[doc(hidden)]
@@ -31,6 +34,16 @@ impl<'a> Sweep<'a> {
         let (End::At(end) | End::Settled { heal: end, .. }) = end;
         sweep.duration = end - Time::ZERO;
         sweep
+    }
+
+    /// Like [`run`](Self::run), for a caller that has run the seeds itself and seen them pass.
+    #[doc(hidden)]
+    #[track_caller]
+    pub fn run_without_seeds(self) {
+        if is_single_run() {
+            return self.run();
+        }
+        self.run_regressions(&Place::of(Location::caller()));
     }
 
     /// Returns whether it is the sweep of a scenario file.

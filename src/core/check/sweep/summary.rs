@@ -146,7 +146,7 @@ impl Sweep<'_> {
             kinds.partition(|kind| tally.inert_kinds().any(|it| it == *kind));
         if tally.faults.is_empty() {
             parts.push("no random faults".to_string());
-        } else if tally.seeds < SEEDS_FOR_ALL_KINDS {
+        } else if tally.seeds < SEEDS_FOR_ALL_KINDS && self.experiment.faults.nemesis.is_some() {
             parts.push("too few seeds to use every kind of fault".to_string());
         } else {
             for (kinds, effect) in [(effective, "an effect"), (inert, "no effect")] {

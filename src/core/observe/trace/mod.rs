@@ -8,6 +8,8 @@ mod links;
 mod operation;
 mod past;
 mod reasons;
+#[cfg(feature = "plot")]
+mod repetitions;
 mod texts;
 mod words;
 

@@ -2,7 +2,7 @@
 
 use super::super::recording::Recording;
 use crate::base::node::NodeId;
-use crate::base::sorted::{Map, Set};
+use crate::base::sorted::{LargeSet, Map, Set};
 use crate::base::time::{Duration, Time};
 use crate::faults::fault::Fault;
 use crate::network::links::Links;
@@ -24,6 +24,8 @@ pub(crate) struct Sequence<'r> {
     pub periods: Map<usize, Period<'r>>,
     /// The number of [minor](crate::record::is_minor) messages that are left out.
     pub folded: usize,
+    /// The number of repeated messages that are left out.
+    pub repeated: usize,
 }
 
 #[derive(Clone, Copy, PartialEq, PartialOrd)]
@@ -118,6 +120,14 @@ impl Recording {
     }
 
     pub(crate) fn sequence(&self, interval: &RangeInclusive<Time>) -> Sequence<'_> {
+        self.sequence_without(interval, &LargeSet::new())
+    }
+
+    pub(crate) fn sequence_without(
+        &self,
+        interval: &RangeInclusive<Time>,
+        repetitions: &LargeSet<usize>,
+    ) -> Sequence<'_> {
         let rows = self.rows_in(interval);
         let trace = &*self.trace;
         let nodes_with = |kind| trace.rows_of(kind).map(|(_, row)| row.node);
@@ -135,7 +145,11 @@ impl Recording {
             }
         }
         for row in rows {
-            reader.read(row, When::At(trace.rows[row].time));
+            if repetitions.contains(&row) {
+                reader.sequence.repeated += usize::from(trace.rows[row].kind == Kind::Sent);
+            } else {
+                reader.read(row, When::At(trace.rows[row].time));
+            }
         }
 
         let Sequence { events, messages, .. } = &mut reader.sequence;

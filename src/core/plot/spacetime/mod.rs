@@ -78,7 +78,9 @@ impl<'r> SpaceTime<'r> {
         }
         let canvas = match self.recording.times(interval).len() {
             0 => return Err(Undrawable::Empty),
-            1..=MAX_INSTANTS => self.canvas(interval).ok_or(Undrawable::Dense)?,
+            1..=MAX_INSTANTS => {
+                self.canvas(self.recording.sequence(interval), interval).ok_or(Undrawable::Dense)?
+            }
             _ => return Err(Undrawable::Dense),
         };
         Ok(drawing(canvas))
@@ -111,8 +113,7 @@ impl<'r> SpaceTime<'r> {
         parts.map(|(first, last)| around(&times, first, last, interval)).find(|part| self.draw(part).is_ok())
     }
 
-    fn canvas(&self, interval: &RangeInclusive<Time>) -> Option<Canvas> {
-        let mut sequence = self.recording.sequence(interval);
+    fn canvas(&self, mut sequence: Sequence<'_>, interval: &RangeInclusive<Time>) -> Option<Canvas> {
         if sequence.messages.len() > MAX_MESSAGES {
             return None;
         }

@@ -125,6 +125,9 @@ pub(super) fn legend(layout: &Layout<'_>) -> String {
     parts.extend(has(Mark::Timer).then(|| "○ timer".to_string()));
     parts.extend((idle > 0).then(|| format!("nodes without events, not shown: {idle}")));
     parts.extend((sequence.folded > 0).then(|| format!("minor messages, not shown: {}", sequence.folded)));
+    if sequence.repeated > 0 {
+        parts.push(format!("repeated messages, not shown: {}", sequence.repeated));
+    }
     parts.join(" · ")
 }
 

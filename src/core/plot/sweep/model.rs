@@ -3,9 +3,11 @@
 use super::data::{Key, SweepData};
 use super::runs::Runs;
 use crate::base::time::{Duration, Time};
-use crate::check::experiment::{End, Experiment, Trial};
+use crate::check::experiment::{End, Experiment, NO_PANIC, Trial};
 use crate::check::faults::FaultSchedule;
 use crate::check::seeds::in_parallel;
+use crate::check::shrink::Failure;
+use crate::judging::judge::violation_of;
 use crate::observe::metrics::Metrics;
 use crate::plot::description::Plot;
 use crate::plot::drawing::{Drawing, PlotError};
@@ -237,11 +239,14 @@ impl Options {
             end: End::At(end),
         };
         let (built_in, _) = experiment.judge(&mut sim, &Trial::of(seed), Time::ZERO);
-        if let Some(breach) = built_in.into_iter().find_map(|check| check.breach) {
-            panic!("{}", breach.how);
+        if let Some(panic) = violation_of(&built_in, NO_PANIC) {
+            panic!("under seed {seed}: {}", Failure::of(panic).how);
+        }
+        if sim.world().ready_at().is_none() {
+            eprintln!("warning: under seed {seed}, the system never becomes ready");
         }
 
-        let start_up = sim.world().ready_at().unwrap_or(Time::ZERO) - Time::ZERO;
+        let start_up = sim.now().since(end);
         let metrics = sim.drain(observed);
         let metrics = if self.types.is_empty() { metrics } else { metrics.of_types(&self.types) };
         (metrics, start_up)

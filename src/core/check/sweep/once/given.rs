@@ -1,13 +1,16 @@
 //! Runs the case that a test gives, in place of its seeds.
 
-use super::{stale, violation};
+use super::stale;
+use crate::base::names::quoted;
 use crate::base::warning::warn;
 use crate::check::Sweep;
-use crate::check::experiment::{Stop, Trial};
-use crate::check::shrink::Failure;
+use crate::check::experiment::{Run, Stop, Trial, is_built_in};
+use crate::check::shrink::{Case, Failure};
 use crate::check::sweep::place::Place;
 use crate::check::sweep::replay::Reported;
-use crate::check::tally::{Extent, Tally};
+use crate::check::tally::{Allowed, Extent, Tally};
+use crate::judging::judge::{Checked, first_violated, violation_of};
+use crate::judging::property::When;
 use crate::simulation::Engine;
 
 impl Sweep<'_> {
@@ -38,16 +41,45 @@ impl Sweep<'_> {
             Ok(counted) => counted,
             Err(check) => panic!("netsplit: the case cannot begin: {}", Failure::of(&check).how),
         };
-        let finding = violation(&run, &trial).map(|violated| self.finding(&trial, &run, violated));
+        // Other eventual checks may never hold without the nodes and operations that a shrunk case leaves out.
+        let counts = |it: &&Checked| {
+            check.as_ref().is_none_or(|check| *check == it.name) || !it.must_hold(When::EventuallyAfterHeal)
+        };
+        let meant = check.as_ref().and_then(|check| violation_of(&run.checks, check));
+        let violated = meant.or(first_violated(run.checks.iter().filter(counts)));
+        let finding = violated.map(|violated| self.finding(&trial, &run, violated.clone()));
+        let flaw = self.why_vacuous(&reported.case, check.as_deref(), &run);
         let stale = stale(&run);
         drop(run);
 
         if let Some(finding) = finding {
             self.fail(finding, place, None);
         }
+        if let Some(why) = flaw {
+            panic!("netsplit: the case tests nothing: {why}");
+        }
         self.assert_evidence(&tally, Extent::Sample, false);
         for warning in stale.into_iter().chain(self.warnings(&tally, Extent::Sample)) {
             warn(&warning);
         }
+    }
+
+    fn why_vacuous(&self, case: &Case, check: Option<&str>, run: &Run) -> Option<String> {
+        if self.has_script
+            && let Some(ready) = run.sim.world().ready_at()
+            && let Some(early) = case.faults.iter().find(|spell| spell.at < ready)
+        {
+            return Some(format!("it has `{early}`, but the script now runs until {}", ready.brief()));
+        }
+
+        let name = check.filter(|check| !is_built_in(check))?;
+        let Some(check) = run.checks.iter().find(|it| it.name == name) else {
+            let known = quoted(run.checks.iter().map(|it| &*it.name));
+            return Some(format!("no check is named `{name}`; the checks are {known}"));
+        };
+        if check.is_judged() || self.allowed.contains(&Allowed::Inconclusive) {
+            return None;
+        }
+        Some(format!("`{name}` is inconclusive: {}", run.unjudged()?))
     }
 }

@@ -113,7 +113,8 @@ impl Sweep<'_> {
 
     /// Returns the name of the check that a replay line means.
     fn full_name(&self, item: &str) -> String {
-        let mut names = self.experiment.properties.iter().map(|property| &*property.name);
+        let names = self.experiment.properties.iter().map(|property| &*property.name);
+        let mut names = names.chain(self.experiment.promises.iter().map(|promise| promise.name()));
         names.find(|name| as_item(name) == item).unwrap_or(item).to_string()
     }
 
