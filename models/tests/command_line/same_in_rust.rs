@@ -35,6 +35,10 @@ fn assert_same(name: &str) {
     let sweep = netsplit(&directory, &Vec::from_iter(sweep.split(' ')));
     assert_eq!(sweep.code() == 0, measured.is_ok(), "{name}: {}", sweep.text());
     let Ok(measured) = measured else { return };
+    // Without operations, the command prints no measures.
+    if finished.metrics.operations().is_empty() {
+        return assert_eq!(measured.value(Measure::Throughput), 0.0, "{name}");
+    }
     for (key, measure, scale) in MEASURES {
         let printed = sweep.json()["rows"][0]["metrics"]["measures"][key]["value"].as_f64();
         let own = catch_unwind(|| measured.value(measure) * scale).ok();

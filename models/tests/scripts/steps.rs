@@ -1,4 +1,4 @@
-//! What each step does, and how it fails.
+//! The effect of each step, and its errors.
 
 use crate::fails;
 use netsplit_models::prelude::*;
