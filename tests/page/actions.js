@@ -103,7 +103,7 @@ export const ofActions = (exported) => ({
     await reopen(page, /request/);
     await page.getByRole("button", { name: "Copy as test" }).click();
     const test = await page.evaluate(() => navigator.clipboard.readText());
-    assert.match(test, /Fault::FireEarly.*Fault::Request/s);
+    assert.match(test, /fire n\d.*request n\d/s);
     exported.push(test);
   },
 
