@@ -44,7 +44,14 @@ async fn cache(node: Node<Option<Entry>>, is_fixed: bool) {
 
 async fn web(node: Node, db: Store<(), Profile>, cache: NodeId) {
     let timeout = milliseconds(200);
-    node.spawn(node.server(async move |Put(key, profile)| {
+    node.spawn(node.server(async move |Put(key, profile): Put<(), Profile>| {
+        // A late duplicate would undo the writes of others. Only the original gets an answer.
+        if node.read("revision").expect("a number") >= Some(profile.revision) {
+            return std::future::pending().await;
+        }
+        node.write("revision", &profile.revision);
+        node.sync().await;
+
         db.put(node, key, profile).timeout(timeout).attempts(3).await?;
         node.call(cache, Delete(key)).timeout(timeout).attempts(3).await?
     }));

@@ -242,7 +242,7 @@ fn all_is_counted_seed_0() {
     .run();
 }
 
-/// client-0 read nothing at 9.02s, but x2 = 8 had been written and acknowledged by 0.021s.
+/// client-1 read nothing at 0.12s, but x6 = 1 had been written and acknowledged by 0.021s.
 #[test]
 #[should_panic(expected = "is violated")]
 fn reads_are_linearizable_seed_0() {
@@ -253,8 +253,8 @@ fn reads_are_linearizable_seed_0() {
          check the history is linearizable; \
          seed 0; \
          delay of all 10ms; \
-         operations of n3: 439 at 9s; \
-         operations of n4: 3 at 0s; \
+         operations of n3: 1 at 0s; \
+         operations of n4: 11 at 0.1s; \
          operations of n5: ",
     )
     .allow_inconclusive()

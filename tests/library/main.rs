@@ -50,3 +50,4 @@ mod transactions;
 mod unrepeated;
 mod vacuous;
 mod verdicts;
+mod walks;

@@ -143,13 +143,14 @@ fn an_interruption_ends_a_run_and_is_no_violation() {
 
 #[test]
 fn a_violation_that_is_due_to_the_cut_of_a_walk_is_a_remark() {
-    // The end of a run asks once more about the same state.
+    // The end of a phase asks once more about the same state.
     let is_new = |last: &mut (Time, u32), world: &World| {
         *last = (world.now(), if last.0 == world.now() { last.1 + 1 } else { 0 });
         last.1 < 2 || !(4..100).contains(&ticks(world))
     };
     let mut experiment = experiment(seconds(1), |_| true);
     experiment.faults.nemesis = Some(nemesis::crashes().among("none", &[], &[]).until(seconds(1)));
+    experiment.end = End::Settled { heal: Time::ZERO + seconds(1), within: seconds(1) };
     experiment.properties = vec![Property::always_remembering("it is new", (Time::ZERO, 0), is_new)];
 
     let (found, remarks) = search(&experiment, &|| true);

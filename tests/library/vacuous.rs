@@ -128,7 +128,8 @@ fn a_passing_sweep_says_what_it_covered_in_one_line() {
     let output = test.args(["--exact", "vacuous::a_sweep_passes", "--nocapture"]).output().expect("it runs");
     assert_eq!(
         String::from_utf8_lossy(&output.stderr).lines().last().expect("a line"),
-        "netsplit: 1 check passed under 4 seeds; crashes had an effect; clock_jumps@nobody had no effect; no node runs \
+        "netsplit: 1 check passed under 4 seeds; crashes had an effect; clock_jumps@nobody had no effect; \
+         rarest messages: Place (30), Placed (30); rarest timers: Timeout (6), Next (39); no node runs \
          `library::outbox::model::Relay`; no other search strategy, because of search_states(0)"
     );
 }

@@ -213,6 +213,10 @@ impl<'a> Stream<'a> {
         scale(self.next(), bound)
     }
 
+    pub(crate) fn chance(&mut self, percent: u64) -> bool {
+        percent > 0 && self.below(100) < percent
+    }
+
     /// Returns a number from `low` to `high`, both included.
     pub(crate) fn between(&mut self, low: u64, high: u64) -> u64 {
         low + self.below((high - low).saturating_add(1))

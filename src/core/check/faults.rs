@@ -96,10 +96,15 @@ impl FaultSchedule {
     }
 
     /// Generates faults without a repair. They do not cut a client off from a healthy leader, which few protocols survive.
-    pub(super) fn draw_lasting(&self, sim: &Engine, seed: u64) -> FaultPlan {
+    pub(super) fn draw_lasting(&self, sim: &Engine, seed: u64, victim: Option<NodeId>) -> FaultPlan {
         let Some(nemesis) = &self.nemesis else { return FaultPlan::default() };
         let servers = servers(sim.world());
-        nemesis.with_clients(sim.world().ids(), &servers, false).draw_lasting(seed, &servers, &sim.quorums)
+        nemesis.with_clients(sim.world().ids(), &servers, false).draw_lasting(
+            seed,
+            &servers,
+            &sim.quorums,
+            victim,
+        )
     }
 
     /// Draws the faults of a seed, with their repairs. Those that are aimed at a target hit `target`.
@@ -125,7 +130,7 @@ impl FaultSchedule {
     ) -> (FaultPlan, Drawn) {
         let mut drawn = self.draw(sim.world(), seed);
         if may_last {
-            drawn.plan.extend(&self.draw_lasting(sim, seed));
+            drawn.plan.extend(&self.draw_lasting(sim, seed, None));
         }
 
         // A set-up may have taken time.

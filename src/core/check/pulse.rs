@@ -4,7 +4,8 @@
 
 use crate::base::time::{Duration, Time};
 use crate::check::experiment::{Faults, Trial};
-use crate::check::shrink::Case;
+use crate::check::shrink::{Case, Spell};
+use crate::faults::fault::{Edit, FaultPlan};
 use crate::simulation::Engine;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, MutexGuard, Once, PoisonError, Weak};
@@ -20,12 +21,15 @@ pub(super) type OnHang = Box<dyn Fn(&Subject, Time) + Send + Sync>;
 pub(super) struct Pulse {
     on_hang: Arc<OnHang>,
     subject: Mutex<Subject>,
+    /// The faults and repairs that a walk has added to the case.
+    added: Mutex<FaultPlan>,
     /// The starts and the ends of steps. The count is odd during a step.
     beats: AtomicU64,
     /// The simulated time before that step, in nanoseconds.
     time: AtomicU64,
 }
 
+#[derive(Clone)]
 pub(super) enum Subject {
     SetUp(u64),
     Seed(u64),
@@ -75,8 +79,13 @@ impl Pulse {
         static START: Once = Once::new();
         START.call_once(|| _ = thread::Builder::new().spawn(monitor));
 
-        let pulse =
-            Arc::new(Pulse { on_hang, subject: Mutex::new(subject), beats: 0.into(), time: 0.into() });
+        let pulse = Arc::new(Pulse {
+            on_hang,
+            subject: Mutex::new(subject),
+            added: Mutex::default(),
+            beats: 0.into(),
+            time: 0.into(),
+        });
         let mut watched = lock(&WATCHED);
         watched.retain(|it| it.pulse.strong_count() > 0);
         watched.push(Watched { pulse: Arc::downgrade(&pulse), beats: 0, seconds: 0 });
@@ -95,12 +104,20 @@ impl Pulse {
         self.beats.store(self.beats.load(Relaxed) + 1, Relaxed);
     }
 
-    /// Adds the faults and edits by which the case of a walk has grown.
-    pub(super) fn follow(&self, grown: &Case) {
+    /// Adds the new `faults` of a walk, and those of its `edits` that are new.
+    pub(super) fn follow(&self, faults: &FaultPlan, edits: &[Edit]) {
+        lock(&self.added).extend(faults);
         if let Subject::Case { case, .. } = &mut *lock(&self.subject) {
-            case.faults.extend_from_slice(&grown.faults[case.faults.len()..]);
-            case.edits.extend_from_slice(&grown.edits[case.edits.len()..]);
+            case.edits.extend_from_slice(&edits[case.edits.len()..]);
         }
+    }
+
+    fn report(&self) {
+        let mut subject = lock(&self.subject).clone();
+        if let Subject::Case { case, .. } = &mut subject {
+            case.faults.extend(Spell::of(&lock(&self.added)));
+        }
+        (self.on_hang)(&subject, Time::from_nanoseconds(self.time.load(Relaxed)));
     }
 }
 
@@ -130,7 +147,7 @@ fn monitor() {
             }
         }
         for pulse in hung {
-            (pulse.on_hang)(&lock(&pulse.subject), Time::from_nanoseconds(pulse.time.load(Relaxed)));
+            pulse.report();
         }
     }
 }

@@ -8,6 +8,7 @@ pub(crate) mod diagram;
 pub mod digest;
 pub(crate) mod fields;
 pub mod impact;
+pub(crate) mod kinds;
 pub mod metrics;
 pub(crate) mod print;
 pub mod record;

@@ -94,6 +94,15 @@ impl Operations {
         self.open.range((client, 0)..=(client, u64::MAX)).next().is_some()
     }
 
+    /// Returns whether the last operation of a client has not failed, and has ended `since` then, unless the client `may_be_idle`.
+    pub(crate) fn is_served(&self, client: NodeId, since: Time, may_be_idle: bool) -> bool {
+        match self.last.get(&client) {
+            Some(last) if last.has_failed() => false,
+            Some(last) if last.at > since => true,
+            _ => may_be_idle && !self.has_open(client),
+        }
+    }
+
     /// Returns the nodes that have invoked an operation, some of them repeatedly.
     pub(crate) fn callers(&self) -> impl Iterator<Item = NodeId> {
         self.last.keys().copied().chain(self.open().map(|operation| operation.client))

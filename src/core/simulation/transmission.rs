@@ -87,10 +87,10 @@ impl Engine {
         if self.edits.contains_key(&address) {
             return;
         }
-        let Some(mut mishaps) = self.mishaps.take_if(|_| self.world.connected(address.from, address.to))
-        else {
+        if !self.may_deliver(address.from, address.to) {
             return;
-        };
+        }
+        let Some(mut mishaps) = self.mishaps.take() else { return };
         self.note_kind(address, letter);
         let kind = kind_of(self.mail.message(letter));
         if let Some(edit) = mishaps.draw(self.now, address, kind, || self.drawn_fate(address)) {

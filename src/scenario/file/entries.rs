@@ -533,9 +533,9 @@ impl<'de> Deserialize<'de> for DrawnKind {
             let expected = format!("expected one of {known}`default`, `all`");
             return Err(de::Error::custom(format!("unknown variant `{kind}`, {expected}")));
         };
-        // All kinds that hit several nodes are released ones.
+        // `Kind` is released, and lacks the later kinds.
         let released: Result<Kind, de::value::Error> = Kind::deserialize(kind.into_deserializer());
-        let hits_one_node = released.ok().is_none_or(Kind::hits_one_node);
+        let hits_one_node = released.ok().map_or(kind != "power_failures", Kind::hits_one_node);
         Ok(DrawnKind { untargeted: Some(untargeted), hits_one_node, target })
     }
 }

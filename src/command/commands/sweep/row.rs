@@ -166,6 +166,7 @@ impl Row {
                     file: None,
                 });
             }
+            Event::Walked(coverage) => self.tally.add_walked(&coverage),
             Event::LeftOut(remark @ Remark::StallsAtSyscalls) => say_aside(&format!("netsplit: {remark}")),
             Event::LeftOut(_) => {}
             // Exhaustive search never applies to programs, so that needs no remark.

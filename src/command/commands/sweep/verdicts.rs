@@ -15,7 +15,7 @@ const DETAIL: &str = "            ";
 /// Prints the verdicts of all rows. The failures that are `told` above need no reason.
 pub(super) fn print(sweep: &SweepResults, told: &[&Failure], is_verbose: bool) {
     for row in &sweep.rows {
-        let document = of_row(sweep, row, told);
+        let document = of_row(sweep, row, told, is_verbose);
         if !document.is_empty() {
             if !row.values.is_empty() {
                 say(&format!("  {}", row.settings()));
@@ -31,7 +31,7 @@ pub(super) fn print(sweep: &SweepResults, told: &[&Failure], is_verbose: bool) {
 }
 
 /// Returns the verdicts of a row. Of several rows, it leaves out the checks that hold.
-fn of_row(sweep: &SweepResults, row: &Row, told: &[&Failure]) -> Document {
+fn of_row(sweep: &SweepResults, row: &Row, told: &[&Failure], is_verbose: bool) -> Document {
     let verdicts = sweep.verdicts(row);
     let mut document = Document::default();
     let mut last_again = None;
@@ -65,6 +65,12 @@ fn of_row(sweep: &SweepResults, row: &Row, told: &[&Failure]) -> Document {
                 .replay(&program(), &sweep.plan, row)
                 .iter()
                 .for_each(|line| document.command(format!("{DETAIL}replay  "), line));
+        }
+    }
+
+    if verdicts.status == Status::Passed && (sweep.rows.len() == 1 || is_verbose) {
+        for line in row.tally.describe_rarest() {
+            document.prose(format!("  {line}"));
         }
     }
 
@@ -112,6 +118,9 @@ pub(super) fn detail(row: &Row, check: &CheckTally) -> Option<String> {
         Verdict::Inconclusive(Unjudged { why, .. }) => Some(format!("in every seed: {why}")),
         Verdict::Holds if check.unjudged.is_some() => {
             Some(format!("conclusive in {} of {seeds} seeds", check.exercised))
+        }
+        Verdict::Holds if check.is_reachable() && check.reached == 0 => {
+            Some("reached by a random walk".to_string())
         }
         Verdict::Holds if check.is_reachable() => {
             Some(format!("reached in {} of {seeds} seeds", check.reached))

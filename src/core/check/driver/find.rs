@@ -71,6 +71,7 @@ impl Outcome {
                 self.tally.add_searched(&found.violated);
                 self.found.get_or_insert(found);
             }
+            Event::Walked(coverage) => self.tally.add_walked(&coverage),
             Event::Remark(remark) => self.remarks.push(remark),
             Event::LeftOut(remark) => self.left_out = Some(remark),
         }

@@ -14,7 +14,7 @@ pub use time_limit::TimeLimit;
 
 use crate::check::experiment::{Experiment, Trial};
 use crate::check::search::rounds::{FIRST_SEEDS, Found, Rounds};
-use crate::check::tally::Tally;
+use crate::check::tally::{Coverage, Tally};
 use std::cell::RefCell;
 use std::ops::Range;
 use turns::Turns;
@@ -80,6 +80,8 @@ pub enum Event<R> {
     Remark(Remark),
     /// A search strategy does not suit the experiment.
     LeftOut(Remark),
+    /// The coverage of the random walks since the last such event.
+    Walked(Coverage),
 }
 
 /// Why a sweep has ended.
@@ -152,6 +154,7 @@ impl<'d> Driver<'d> {
                 let Some(rounds) = search else { continue };
                 let (found, remarks) = self.search(rounds, &turns, index);
                 remarks.into_iter().for_each(|remark| report(index, Event::Remark(remark)));
+                report(index, Event::Walked(rounds.take_coverage()));
                 if let Some(found) = found {
                     let others = rounds.beside(&found, &|| self.searches_on(&turns));
                     turns.add_finding(index);

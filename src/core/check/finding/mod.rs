@@ -130,8 +130,16 @@ impl Finding {
             return;
         }
         if !is_stopped() {
-            self.shrunk =
-                Reproduction::new(experiment, &self.violated).shrink(&self.case, shrinking, &self.memo);
+            let reproduction = Reproduction::new(experiment, &self.violated);
+            self.shrunk = reproduction.shrink(&self.case, shrinking, &self.memo);
+
+            // A case that the user has given is not replaced by another run.
+            if self.way.is_some()
+                && let Some(shrunk) = &mut self.shrunk
+                && let Some(smaller) = reproduction.shrink_further(shrunk, shrinking, &self.memo)
+            {
+                *shrunk = smaller;
+            }
         }
 
         if is_stopped() {

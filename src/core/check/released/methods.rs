@@ -63,7 +63,7 @@ impl Experiment<'_> {
         goes_on: &(dyn Fn() -> bool + Sync),
     ) -> Option<(Case, Checked)> {
         let habits = Habits::of_seed(self, walks.start, goes_on)?;
-        Walks::new(self, &habits)?.search(walks, threads, goes_on)
+        Walks::new(self, &habits, u64::MAX)?.search(walks, threads, goes_on)
     }
 
     /// Runs a seed to see how far its delays can be spread. Returns `None` unless the nemesis makes links slow.

@@ -4,13 +4,14 @@ mod services;
 mod smallest;
 mod threads;
 mod triggers;
+mod walks;
 
 use crate::base::caught::caught;
 use crate::base::node::NodeId;
 use crate::base::time::{Time, seconds};
 use crate::check::experiment::{End, Experiment, Stop, Trial};
 use crate::check::memo::Memo;
-use crate::check::search::Watchdog;
+use crate::check::search::{Watchdog, is_unsafe};
 use crate::check::shrink::{
     Budget, Case, Failure, Heard, Listener, Mode, Ran, Shrinking, Shrunk, Spell, Subject, shrink,
 };
@@ -110,6 +111,10 @@ impl<'r> Reproduction<'r> {
             let ready = sim.world().ready_at().filter(|ready| is_spared && *ready <= first);
             earliest.get_or_init(|| ready.unwrap_or(Time::ZERO));
         };
+        // A history is checked at the end of its run, but the liveness phases add nothing to its violation.
+        let is_of_history = violated.when == Promise::WHEN
+            && is_unsafe(experiment, violated)
+            && matches!(experiment.end, End::Settled { .. });
         let limit = AtomicU64::new(u64::MAX);
         let expect = |at: Time| {
             if violated.must_hold(When::Always) {
@@ -123,6 +128,9 @@ impl<'r> Reproduction<'r> {
             }
             let mut trial = Trial { interrupted: Some(is_cancelled), ..self.trial(case) };
             trial.limit = trial.limit.min(Time::from_nanoseconds(limit.load(Relaxed)));
+            if is_of_history && mode == Mode::Hasty {
+                trial.limit = limit_after(Failure::of(violated).time);
+            }
             let (ran, happened) = memo.reuse(|| self.repeat_and_inspect(&trial, mode, &inspect));
             let ran = ran.only_if(|_| !is_cancelled());
             smallest.add(case, mode, &ran);
@@ -147,7 +155,7 @@ impl<'r> Reproduction<'r> {
             run: &run,
             budget: &budget,
             is_eventual,
-            waits: violated.must_hold(When::EventuallyAfterHeal) && !programs.are_costly,
+            waits: (violated.must_hold(When::EventuallyAfterHeal) || is_of_history) && !programs.are_costly,
             needs_recovery,
             phase,
             permits: &permits,

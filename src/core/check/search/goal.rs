@@ -1,7 +1,7 @@
-//! The checks that a search serves, and how they share its effort.
+//! The checks that delay perturbation serves, and how they share its effort.
 
 use crate::check::experiment::Experiment;
-use crate::judging::property::{Property, When};
+use crate::judging::property::When;
 
 /// The lesser goal gets this fraction of the effort. Beside safety, that is liveness: its runs are long, and every seed checks it in
 /// full. Without a check of safety, it is the search for panics.
@@ -18,17 +18,10 @@ pub(super) enum Goal {
 impl Goal {
     /// Returns the part of a strategy's effort that goes to this goal.
     pub(super) fn share(self, effort: u64, experiment: &Experiment<'_>) -> u64 {
-        let is_eventual = |property: &&Property<'_>| property.when == When::EventuallyAfterHeal;
-        let mut eventual = experiment.properties.iter().filter(is_eventual);
-        let has_liveness = eventual.clone().next().is_some();
-
-        // Without any check of the user's, the assertions in handlers are the test.
-        let has_safety = experiment.properties.iter().any(|property| property.when == When::Always)
-            || !experiment.promises.is_empty()
-            || eventual.all(|property| property.is_default);
+        let has_liveness = experiment.properties.iter().any(|it| it.when == When::EventuallyAfterHeal);
 
         let lesser = effort.div_ceil(LESSER);
-        match (self, has_safety) {
+        match (self, has_safety(experiment)) {
             (Goal::Safety, true) => effort,
             (Goal::Safety, false) => lesser,
             (Goal::Liveness, true) if has_liveness => lesser,
@@ -36,4 +29,12 @@ impl Goal {
             (Goal::Liveness, false) => effort - lesser,
         }
     }
+}
+
+/// Returns whether a sweep is about safety. Without any check of the user's, the assertions in handlers are the test.
+pub(super) fn has_safety(experiment: &Experiment<'_>) -> bool {
+    let properties = || experiment.properties.iter();
+    properties().any(|it| it.when == When::Always)
+        || !experiment.promises.is_empty()
+        || properties().all(|it| it.is_default || it.when != When::EventuallyAfterHeal)
 }

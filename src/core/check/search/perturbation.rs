@@ -2,18 +2,19 @@
 //! nodes set.
 //!
 //! Under a seed, messages mostly take far less than a timeout, and a partition loses them. Hard bugs need a message that outlives
-//! an election. These runs have time, so they also serve processes that read their clock.
+//! an election. Programs get no random walks, and in short protocols such as Paxos, these runs find
+//! bugs that walks mostly miss.
 
 use super::goal::Goal;
 use super::profile::Habits;
-use super::runs::{GoesOn, Sampler, Seen, Watchdog, is_about, is_patient, is_unsafe, timeless, violated_by};
+use super::runs::{GoesOn, Sampler, Seen, Timeless, Watchdog, is_patient, is_unsafe, violated_by};
 use crate::base::caught::caught;
 use crate::base::node::NodeId;
 use crate::base::random::{Random, Stream};
 use crate::base::sort::ColdSort;
 use crate::base::sorted::{LargeMap, Set};
 use crate::base::time::{Time, nanoseconds_of};
-use crate::check::experiment::{Experiment, NO_PANIC, Stop, Trial};
+use crate::check::experiment::{Experiment, Stop, Trial};
 use crate::check::shrink::{Case, Listener, Spell};
 use crate::faults::fault::{Change, Edit, Fault};
 use crate::faults::nemesis::table::{self, Use};
@@ -61,8 +62,7 @@ pub struct Spread<'e> {
     /// The timers of all nodes that may be timeouts, of which there is at least one.
     timers: Vec<u64>,
     allowed: AllowedFaults,
-    /// The names of the checks that no delay may violate.
-    safe: Vec<String>,
+    timeless: Timeless,
 }
 
 impl<'e> Spread<'e> {
@@ -85,9 +85,6 @@ impl<'e> Spread<'e> {
             Vec::from_iter(habits.timeouts().filter(|it| *it >= nanoseconds_of(end / 200).max(RANGE)));
         timers.extend(timers.is_empty().then_some(timeout));
         let messages = messages.clamp(*MESSAGES.start(), *MESSAGES.end());
-        let properties = timeless(experiment, &sim).into_iter().map(|property| &*property.name);
-        let promises = experiment.promises.iter().filter(|it| it.holds_before()).map(|it| it.name());
-        let safe = properties.chain(promises).chain([NO_PANIC]).map(str::to_string).collect();
         Some(Spread {
             experiment,
             nodes,
@@ -100,7 +97,7 @@ impl<'e> Spread<'e> {
             has_server_traffic: habits.has_server_traffic(),
             timers,
             allowed,
-            safe,
+            timeless: Timeless::of(experiment)?,
         })
     }
 
@@ -298,14 +295,13 @@ impl Cut<'_> {
         goes_on: GoesOn<'_>,
         observe: &mut dyn FnMut(&mut Engine),
     ) -> Option<(Checked, Engine)> {
-        let Spread { experiment, until, safe, .. } = self.spread;
+        let Spread { experiment, until, timeless, .. } = self.spread;
         // An edit has no time, and must not delay a message after the nemesis has ended.
         let end = if case.edits.is_empty() { Time::MAX } else { Time::from_nanoseconds(*until) };
         let trial = Trial { stop: Stop::AtFirst, limit: self.limit.min(end), ..Trial::case(case) };
         let run = Watchdog::new(goes_on).run(experiment, &trial, observe)?;
 
-        let counts =
-            |check: &Checked| is_unsafe(experiment, check) && safe.iter().any(|name| is_about(check, name));
+        let counts = |check: &Checked| is_unsafe(experiment, check) && timeless.contains(check);
         Some((run.checks.into_iter().find(counts)?, run.sim))
     }
 }
@@ -350,14 +346,12 @@ struct Whole<'s> {
 
 impl Sampler for Whole<'_> {
     fn sample(&self, seed: u64, goes_on: GoesOn<'_>) -> Option<Seen> {
-        let Spread { experiment, safe, .. } = self.spread;
+        let Spread { experiment, timeless, .. } = self.spread;
         let case = self.spread.case(seed, Goal::Liveness);
         let trial = Trial { stop: Stop::AtFirst, ..Trial::case(&case) };
         let run = Watchdog::new(goes_on).run(experiment, &trial, &mut Engine::detach_all)?;
 
-        let patient = experiment.properties.iter().filter(|it| is_patient(it)).map(|it| &it.name);
-        let names = Vec::from_iter(safe.iter().chain(patient));
-        let violated = run.violated().filter(|check| names.iter().any(|name| is_about(check, name)))?.clone();
+        let violated = run.violated().filter(|check| timeless.contains(check))?.clone();
         Some((case, violated))
     }
 

@@ -32,6 +32,8 @@ pub(crate) struct Habits {
     /// The most messages on one link.
     pub(crate) messages: u64,
     pub(crate) reads_clock: bool,
+    /// The nodes that sync their disks.
+    syncing: LargeSet<NodeId>,
     /// The links that carry messages.
     pub(crate) links: LargeSet<(NodeId, NodeId)>,
     /// See [`Programs::are_costly`](crate::simulation::programs::Programs::are_costly).
@@ -69,6 +71,7 @@ impl Observer for Habits {
                     self.links.insert((address.from, address.to));
                 }
             }
+            What::Syncing { node, .. } => _ = self.syncing.insert(node),
             What::Misled { by_timer: false, .. } => self.reads_clock = true,
             _ => {}
         }
@@ -122,6 +125,10 @@ impl Habits {
     /// Returns the longest timer of each order of magnitude that may be a timeout, in nanoseconds and in ascending order.
     pub(super) fn timeouts(&self) -> impl Iterator<Item = u64> {
         self.timers.values().filter(|timers| timers.may_be_timeout).map(|timers| timers.longest)
+    }
+
+    pub(super) fn is_durable(&self) -> bool {
+        self.nodes.iter().all(|node| self.syncing.contains(node))
     }
 
     pub(super) fn has_server_traffic(&self) -> bool {

@@ -1,9 +1,8 @@
 //! The search strategies beside the seeds, and how they share the effort of a sweep.
 //!
 //! A sweep runs in rounds of growing size. Each has some seeds, and then about as many events of random walks, of delay
-//! perturbation and of exhaustive search. So a bug that one strategy finds quickly does not wait for the others. Effort is counted
-//! in events, never in time, so the result is the same on every machine and for any number of threads. Each strategy divides its
-//! effort between safety and liveness: see [`Goal::share`].
+//! perturbation and of exhaustive search. So a bug that one strategy finds quickly does not wait for the others. Effort is counted in events,
+//! never in time, so the result is the same on every machine and for any number of threads.
 
 use super::goal::Goal;
 use super::perturbation::Spread;
@@ -17,6 +16,7 @@ use crate::base::time::Time;
 use crate::check::Way;
 use crate::check::experiment::{Experiment, Stop, Trial};
 use crate::check::shrink::Case;
+use crate::check::tally::Coverage;
 use crate::judging::judge::Checked;
 use crate::simulation::Engine;
 use std::ops::Range;
@@ -46,6 +46,7 @@ pub struct Found {
 pub struct Rounds<'e> {
     experiment: &'e Experiment<'e>,
     threads: usize,
+    first_seed: u64,
     /// The seeds of this round and of all later ones.
     left: Range<u64>,
     /// The number of seeds of this round.
@@ -92,13 +93,15 @@ impl<'e> Rounds<'e> {
         };
         // Sweeps of other seeds take other walks.
         let first = seeds.start.wrapping_mul(1 << 10) & (u64::MAX >> 1);
-        let walks = habits.as_ref().and_then(|habits| Some((Walks::new(experiment, habits)?, first..first)));
+        let walks =
+            habits.as_ref().and_then(|habits| Some((Walks::new(experiment, habits, events)?, first..first)));
 
         Rounds {
             experiment,
             in_profile: habits.as_ref().and_then(|habits| Some((seeds.start, habits.violated.clone()?))),
             in_sample,
             threads,
+            first_seed: seeds.start,
             left: seeds,
             size: match events {
                 0 => FIRST_SEEDS_WITHOUT_NEMESIS,
@@ -140,6 +143,11 @@ impl<'e> Rounds<'e> {
         }
     }
 
+    /// Returns the coverage of the walks since the last call.
+    pub(crate) fn take_coverage(&mut self) -> Coverage {
+        self.walks.as_mut().map(|(walks, _)| std::mem::take(&mut walks.coverage)).unwrap_or_default()
+    }
+
     /// Returns the seeds of this round, or `None` after the last.
     pub fn seeds(&self) -> Option<Range<u64>> {
         let seeds = self.left.start..self.left.start.saturating_add(self.size).min(self.left.end);
@@ -165,7 +173,7 @@ impl<'e> Rounds<'e> {
             return Some(found(Way::Search)(run));
         }
         if let Some((walks, taken)) = &mut self.walks
-            && let Some(run) = walks.spend(self.earned, taken, threads, goes_on, say)
+            && let Some(run) = walks.spend(seeds.end - self.first_seed, taken, threads, goes_on, say)
         {
             return Some(found(Way::Walk)(run));
         }

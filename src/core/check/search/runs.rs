@@ -1,6 +1,7 @@
 //! The timed runs of the strategies: how they are interrupted, and what becomes of a violation that one of them shows.
 
 use super::remark::Remark;
+use crate::base::caught::caught;
 use crate::base::sorted::Map;
 use crate::check::experiment::{Experiment, NO_PANIC, PANICS, Run, Stop, Trial};
 use crate::check::seeds::first_failing;
@@ -130,7 +131,7 @@ pub(super) fn is_flaky(
 }
 
 /// Returns whether `check` is the verdict on the property called `name`, or on its panic.
-pub(super) fn is_about(check: &Checked, name: &str) -> bool {
+fn is_about(check: &Checked, name: &str) -> bool {
     check.name == name || check.name == format!("{name}{PANICS}")
 }
 
@@ -173,4 +174,21 @@ pub(super) fn timeless<'e>(experiment: &'e Experiment<'e>, sim: &Engine) -> Vec<
 /// Returns whether a property is about liveness, and must hold however late messages are.
 pub(super) fn is_patient(property: &Property<'_>) -> bool {
     property.liveness.is_some() && !property.is_at_end() && property.limit().is_none()
+}
+
+/// The names of the checks that must hold however late messages are.
+pub(super) struct Timeless(Vec<String>);
+
+impl Timeless {
+    pub(super) fn of(experiment: &Experiment<'_>) -> Option<Timeless> {
+        let sim = caught(|| (experiment.scenario)(0)).ok()?;
+        let patient = experiment.properties.iter().filter(|it| is_patient(it));
+        let properties = timeless(experiment, &sim).into_iter().chain(patient).map(|it| &*it.name);
+        let promises = experiment.promises.iter().filter(|it| it.holds_before()).map(|it| it.name());
+        Some(Timeless(properties.chain(promises).chain([NO_PANIC]).map(str::to_string).collect()))
+    }
+
+    pub(super) fn contains(&self, check: &Checked) -> bool {
+        self.0.iter().any(|name| is_about(check, name))
+    }
 }

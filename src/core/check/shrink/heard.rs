@@ -4,7 +4,8 @@ use super::Case;
 use crate::base::node::NodeId;
 use crate::base::sorted::{LargeMap, LargeSet, Map};
 use crate::base::time::Time;
-use crate::faults::fault::{Change, Edit, ThreadFault};
+use crate::faults::fault::{Change, Edit, Fault, LinkFault, ThreadFault};
+use crate::network::links::Links;
 use crate::network::{Address, Fate};
 use crate::observe::record::{DropReason, Observer, Record, What, is_minor, kind_of};
 use crate::protocol::value::AnyValue;
@@ -21,8 +22,11 @@ pub struct Listener {
     /// The first arrival of each message.
     arrivals: LargeMap<Address, Time>,
     lost: LargeSet<Address>,
+    /// The links that a fault makes lose every message. Like a partition, it is smaller than a list of its losses.
+    severed: Vec<Links>,
     doubled: LargeSet<Address>,
-    slowed: LargeSet<Address>,
+    /// The messages on slow or severed links.
+    of_faults: LargeSet<Address>,
     operations: Map<NodeId, Vec<(u64, Time)>>,
     /// The number of operations that a script has asked of each client. Workloads do not count them.
     scripted: Map<NodeId, u64>,
@@ -81,13 +85,21 @@ impl Observer for Listener {
                 self.arrivals.entry(address).or_insert(record.time);
             }
             What::Dropped { address, reason: DropReason::Loss, .. } => {
-                self.lost.insert(address);
+                let is_severed = self.severed.iter().any(|links| links.affects(address.from, address.to));
+                if is_severed { &mut self.of_faults } else { &mut self.lost }.insert(address);
             }
+            What::Fault { fault: Fault::Link { links, fault: LinkFault::TOTAL_LOSS }, .. } => {
+                self.severed.push(links.clone().normalized())
+            }
+            What::Fault { fault: Fault::HealLink { links, fault: LinkFault::TOTAL_LOSS }, .. } => {
+                self.severed.retain(|it| *it != links.clone().normalized())
+            }
+            What::Fault { fault: Fault::Heal, .. } => self.severed.clear(),
             What::Duplicated { address } => {
                 self.doubled.insert(address);
             }
             What::Slowed { address } => {
-                self.slowed.insert(address);
+                self.of_faults.insert(address);
             }
             What::Drew { node, count } => {
                 self.numbers.entry(node).or_default().resize(count as usize, record.time);
@@ -134,8 +146,7 @@ impl Listener {
             let Fate::Arrives { after, .. } = sim.drawn_fate(*address) else { continue };
             match self.doubled.contains(address).then(|| sim.delay_of_copy(*address)) {
                 Some(copy) => heard.unusual.push(edit(Change::Duplicate(Duration::from_nanos(copy)))),
-                // The delay of a slow link belongs to its fault.
-                None if self.slowed.contains(address) => {}
+                None if self.of_faults.contains(address) => {}
                 None => heard.delays.push(edit(Change::Delay(Duration::from_nanos(after)))),
             }
         }

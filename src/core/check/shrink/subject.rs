@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 /// How a case is run.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Mode {
-    /// Liveness checks wait briefly, so a violation needs a full run to confirm it.
+    /// Liveness checks wait briefly and histories end early, so a violation needs a full run to confirm it.
     Hasty,
     Full,
     /// Like `Full`, and records the run.

@@ -154,6 +154,8 @@ impl Sweep<'_> {
             }
         }
 
+        parts.extend(tally.describe_rarest());
+
         let absent = &tally.absent_types;
         parts
             .extend((!absent.is_empty()).then(|| format!("no node runs {}", quoted(absent.iter().copied()))));

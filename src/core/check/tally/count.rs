@@ -1,13 +1,14 @@
 //! The tally of a single run.
 
 use super::requests::RequestObserver;
-use super::{CheckTally, Tally, Unjudged};
+use super::{CheckTally, Coverage, Tally, Unjudged};
 use crate::check::experiment::{End, Experiment, Reporting, Run, Trial};
 use crate::faults::nemesis::Drawn;
 use crate::judging::inconclusive::Inconclusive;
 use crate::judging::judge::Checked;
 use crate::judging::property::When;
 use crate::observe::impact::Impact;
+use crate::observe::kinds::Kinds;
 use crate::simulation::Engine;
 
 impl Tally {
@@ -32,11 +33,16 @@ impl Tally {
         observe: &mut dyn FnMut(&mut Engine),
     ) -> Result<(Run, Tally), Checked> {
         let mut requests = None;
+        let mut kinds = None;
         let mut has_events_in_set_up = false;
         let (run, evidence) = experiment.run_with_evidence(trial, reporting, &mut |sim| {
             has_events_in_set_up |= sim.stepped;
             observe(sim);
             requests = RequestObserver::of(sim.world()).map(|observer| sim.observe(observer));
+            // The messages of programs are packets.
+            if experiment.faults.nemesis.is_some() && !sim.programs().are_costly {
+                kinds = Some(sim.observe(Kinds::default()));
+            }
         })?;
 
         let world = run.sim.world();
@@ -46,6 +52,7 @@ impl Tally {
         let checks = run.checks.iter().zip(evidence.inconclusive);
         let tally = Tally {
             requests: requests.map(|it| run.sim.observer(it).requests(run.sim.world())).unwrap_or_default(),
+            coverage: kinds.map(|it| Coverage::of(run.sim.observer(it))).unwrap_or_default(),
             caveats: run.sim.final_caveats(),
             assertions: run.sim.assertions(),
             ends_in_errors: run

@@ -3,10 +3,12 @@
 //! Each run has a tally, and that of a sweep is their sum in any order. [`Tally::verdicts`] is the only way from there to a result.
 
 mod count;
+mod coverage;
 mod requests;
 mod verdicts;
 
 pub use crate::judging::inconclusive::Lack;
+pub use coverage::Coverage;
 pub use requests::Requests;
 pub use verdicts::{Allowed, Extent, Gap, Policy, Status, Verdict, Verdicts};
 
@@ -46,6 +48,12 @@ pub struct Tally {
     /// For the keys of a scenario that may have no effect, the reason if they had none.
     #[cfg_attr(feature = "data", serde(default, skip_serializing_if = "BTreeMap::is_empty"))]
     pub keys: BTreeMap<String, Option<String>>,
+    /// The coverage of the seeds, if they have a nemesis.
+    #[cfg_attr(feature = "data", serde(default, skip_serializing_if = "Coverage::is_empty"))]
+    coverage: Coverage,
+    /// The coverage of the random walks. A resumed or merged sweep takes them again.
+    #[cfg_attr(feature = "data", serde(skip))]
+    walked: Coverage,
     /// The targets of aimed faults in Rust, each with whether it has matched.
     #[cfg_attr(feature = "data", serde(skip))]
     pub(crate) targets: Map<String, bool>,
@@ -81,6 +89,9 @@ pub struct CheckTally {
     /// Whether a search strategy has violated it. A resumed or merged sweep searches again.
     #[cfg_attr(feature = "data", serde(skip))]
     pub is_violated_in_search: bool,
+    /// For a reachable property, whether a random walk has reached it.
+    #[cfg_attr(feature = "data", serde(skip))]
+    is_reached_in_search: bool,
 }
 
 /// The seeds that give no evidence on a check, with the reason of one of them.
@@ -136,6 +147,8 @@ impl Tally {
 
         self.ends_in_errors = self.ends_in_errors.into_iter().chain(other.ends_in_errors).min();
         self.has_events_in_set_up |= other.has_events_in_set_up;
+        self.coverage.merge(&other.coverage);
+        self.add_walked(&other.walked);
         self.requests.merge(&other.requests);
         self.caveats.merge(&other.caveats);
         self.assertions.merge(&other.assertions);

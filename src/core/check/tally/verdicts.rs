@@ -162,7 +162,7 @@ impl CheckTally {
                 Verdict::Inconclusive(unjudged)
             }
             _ if self.exercised == 0 => Verdict::NotRun,
-            _ if self.is_reachable() && self.reached == 0 => Verdict::Unreached,
+            _ if self.is_reachable() && self.reached == 0 && !self.is_reached_in_search => Verdict::Unreached,
             _ => Verdict::Holds,
         }
     }

@@ -18,6 +18,8 @@ pub enum LinkFault {
 }
 
 impl LinkFault {
+    pub(crate) const TOTAL_LOSS: LinkFault = LinkFault::Loss(MILLION);
+
     /// Returns a loss with a probability from 0 to 1.
     pub fn loss(probability: f64) -> LinkFault {
         LinkFault::Loss(parts_per_million(probability))

@@ -2,10 +2,10 @@
 //!
 //! A protocol need not tolerate any others, so a violation that needs one is a false alarm.
 
-use super::kind::{AnyKind, DRIFTS, Kind};
+use super::kind::{AnyKind, DRIFTS, Kind, SLOWEST};
 use super::{Action, Nemesis, Victims};
 use crate::base::node::NodeId;
-use crate::base::time::{milliseconds, nanoseconds_of};
+use crate::base::time::{Duration, milliseconds, nanoseconds_of};
 use crate::faults::fault::{Change, DiskFault, DnsFault, Fault, FaultPlan};
 use crate::network::links::Links;
 
@@ -81,9 +81,18 @@ impl AllowedFaults {
         self.of(Kind::Pauses).any(|action| action.victims.is_none()) || self.permits(&Fault::Pause(node))
     }
 
-    /// Returns whether the nemesis may lose single messages of some link.
-    pub(crate) fn has_losses(&self) -> bool {
-        self.losses().next().is_some()
+    /// Returns by how many nanoseconds a single message may be late. A protocol that reads clocks may rely on a bound, so it only gets
+    /// the delays that one slow link has.
+    pub(super) fn max_delay(&self, from: NodeId, to: NodeId, reads_clock: bool) -> u64 {
+        if !reads_clock && self.permits_edit(from, to, Change::Delay(Duration::MAX)) {
+            return u64::MAX;
+        }
+        let is_slow = self.of(Kind::SlowLinks).any(|action| action.reaches(&[from], &[to], &self.servers));
+        if is_slow && from != to { SLOWEST } else { 0 }
+    }
+
+    pub(super) fn is_server(&self, node: NodeId) -> bool {
+        self.servers.binary_search(&node).is_ok()
     }
 
     /// Returns whether the nemesis may delay single messages of some link.

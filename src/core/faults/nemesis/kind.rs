@@ -136,6 +136,7 @@ pub(super) enum AnyKind {
     NewAddresses,
     Silences,
     Stalls,
+    PowerFailures,
 }
 
 impl fmt::Display for AnyKind {
@@ -159,6 +160,7 @@ impl AnyKind {
             AnyKind::Terminations => {
                 return vec![Fault::Terminate { node: one_of(nodes, stream), grace: Fault::GRACE }];
             }
+            AnyKind::PowerFailures => return nodes.iter().copied().map(Fault::Crash).collect(),
             AnyKind::Resets => return vec![Fault::Reset(one_of(nodes, stream))],
             AnyKind::Wipes => return vec![Fault::Wipe(one_of(nodes, stream))],
             AnyKind::NewAddresses => return vec![Fault::Readdress(one_of(nodes, stream))],

@@ -13,14 +13,25 @@ use crate::faults::quorum::Quorum;
 use crate::network::links::Links;
 
 impl Nemesis {
-    /// Generates the lasting faults of a seed. They begin in the second half of the nemesis.
-    pub(crate) fn draw_lasting(&self, seed: u64, servers: &[NodeId], quorums: &[Quorum]) -> FaultPlan {
+    /// Generates the lasting faults of a seed. They begin in the second half of the nemesis, and hit the `victim` if the quorums allow that.
+    pub(crate) fn draw_lasting(
+        &self,
+        seed: u64,
+        servers: &[NodeId],
+        quorums: &[Quorum],
+        victim: Option<NodeId>,
+    ) -> FaultPlan {
         let mut plan = FaultPlan::default();
         let random = Random::new(seed);
         let stream = &mut Use::LastingFaults.stream(&random);
         let whole = nanoseconds_of(self.until);
         for quorum in quorums {
-            for &node in &shuffled(&quorum.nodes, stream)[quorum.size..] {
+            let mut nodes = shuffled(&quorum.nodes, stream);
+            if let Some(place) = nodes.iter().position(|node| Some(*node) == victim) {
+                nodes[place..].rotate_left(1);
+            }
+
+            for &node in &nodes[quorum.size..] {
                 let mut choices = Vec::new();
                 for action in self.actions.iter().filter(|action| action.target.is_none()) {
                     let faults = action.lasting(node, servers, stream);

@@ -1,67 +1,31 @@
-//! Loses or delays single messages while they are sent, depending on their kind.
+//! Loses, delays or duplicates single messages of a random walk, depending on their kind.
 //!
 //! A partition or a slow link hits all messages for a while. Hard bugs need one message of an election to be lost and the next one
-//! to arrive, which takes several faults at exact times, but only one mishap.
+//! to arrive, which takes several faults at exact times, but only one edit.
 
-use super::{AllowedFaults, magnitude};
+use super::{AllowedFaults, Style};
 use crate::base::fingerprint::fingerprint;
 use crate::base::random::{Domain, Random, Stream};
+use crate::base::sorted::Map;
 use crate::base::time::Time;
 use crate::faults::fault::{Change, Edit};
 use crate::network::{Address, Fate};
 use std::time::Duration;
 
-/// Kinds are counted in so many buckets, by their hash.
-const BUCKETS: usize = 64;
-/// The bounds on `n`, where one of `n` kinds or messages is hit.
-const ONE_IN: (u64, u64) = (2, 7);
-
-/// The messages that are hit.
-#[derive(Clone, Copy)]
-enum Aim {
-    /// Most messages of some kinds, which this number selects.
-    Kinds(u64),
-    /// Some messages of each kind. The more frequent a kind is, the smaller the fraction.
-    Rare,
-}
-
-/// The mishaps of one run.
+/// The message faults of one walk.
 pub(crate) struct Mishaps {
-    random: Random,
-    aim: Aim,
-    one_in: u64,
-    allowed: AllowedFaults,
-    /// So many of two mishaps are delays, if the message may be lost as well. `None` if no message may be late.
-    late: Option<u64>,
-    /// The timeout of the protocol, in nanoseconds.
-    timeout: u64,
-    /// The number of messages so far, by kind.
-    counts: [u64; BUCKETS],
-    /// The mishaps that the walk has not taken yet.
+    pub(crate) random: Random,
+    pub(crate) style: Style,
+    pub(crate) allowed: AllowedFaults,
+    pub(crate) reads_clock: bool,
+    pub(crate) has_server_traffic: bool,
+    /// The number of messages so far, by the hash of their kind.
+    pub(crate) counts: Map<u64, u64>,
     pub(crate) edits: Vec<Edit>,
 }
 
 impl Mishaps {
-    /// Draws which messages a run loses or delays, and how many.
-    pub(crate) fn new(
-        allowed: AllowedFaults,
-        may_be_late: bool,
-        timeout: u64,
-        stream: &mut Stream<'_>,
-    ) -> Self {
-        Mishaps {
-            random: Random::new(stream.next()),
-            aim: if stream.below(2) == 0 { Aim::Kinds(stream.next()) } else { Aim::Rare },
-            one_in: magnitude(stream, ONE_IN.0, ONE_IN.1),
-            allowed,
-            late: may_be_late.then(|| stream.below(3)),
-            timeout,
-            counts: [0; BUCKETS],
-            edits: Vec::new(),
-        }
-    }
-
-    /// Returns the edit of a message that is sent `now`, if it has a mishap. `fate` returns what the network would do with it.
+    /// Returns the edit of a message that is being sent, if it gets one. `fate` returns what the network would do with it.
     pub(crate) fn draw(
         &mut self,
         now: Time,
@@ -69,30 +33,41 @@ impl Mishaps {
         kind: String,
         fate: impl FnOnce() -> Fate,
     ) -> Option<Edit> {
+        let Style { lost, late, copied, horizon, jitter, salt, density, .. } = self.style;
+        let Address { from, to, .. } = address;
         let stream = &mut Stream::new(&self.random, Domain::Nemesis, fingerprint(&address) as u64);
-        let is_hit = match self.aim {
-            Aim::Kinds(salt) => {
-                (fingerprint(&(salt, &kind)) as u64).is_multiple_of(self.one_in) && stream.below(4) > 0
-            }
-            Aim::Rare => {
-                let count = &mut self.counts[(fingerprint(&kind) % BUCKETS as u128) as usize];
-                *count += 1;
-                let timeouts = now.as_nanoseconds() / self.timeout + 1;
-                stream.below(self.one_in * (*count / (2 * timeouts)).max(1)) == 0
-            }
-        };
-        let Fate::Arrives { after, .. } = is_hit.then(fate)? else { return None };
+        let hash = fingerprint(&kind) as u64;
 
-        let permits = |change| self.allowed.permits_edit(address.from, address.to, change);
-        let may_be_lost = permits(Change::Drop);
-        let change = match self.late.filter(|_| permits(Change::Delay(Duration::MAX))) {
-            Some(late) if !may_be_lost || stream.below(2) < late => {
-                let by = magnitude(stream, self.timeout / 8 + 1, 3 * self.timeout);
-                Change::Delay(Duration::from_nanos(after.saturating_add(by)))
-            }
-            _ if may_be_lost => Change::Drop,
-            _ => return None,
+        let count = self.counts.entry(hash).or_default();
+        *count += 1;
+
+        // Rare kinds get as many edits as frequent ones.
+        let is_hit = stream.chance(density)
+            && stream.below(*count) < 4 * (now.as_nanoseconds() / self.style.timeout + 1);
+        let [is_lost, is_late, is_copied] = [(0, lost), (1, late), (2, copied)]
+            .map(|(edit, chance)| is_hit && (fingerprint(&(salt, hash, edit)) as u64) % 100 < chance);
+        let is_inner = !self.has_server_traffic || self.allowed.is_server(from) && self.allowed.is_server(to);
+        let has_jitter = jitter > 0 && stream.chance(density * 4 / 3) && is_inner && from != to;
+        if !(is_lost || is_late || is_copied || has_jitter) {
+            return None;
+        }
+
+        let Fate::Arrives { after, .. } = fate() else { return None };
+        let max_delay = self.allowed.max_delay(from, to, self.reads_clock);
+        let mut delay =
+            |max: u64| Duration::from_nanos(after.saturating_add(stream.below(max.min(max_delay))));
+        // Where no message may be late, a loss has a similar effect, and a copy comes at once.
+        let change = match max_delay {
+            _ if is_lost => Change::Drop,
+            0 if is_late => Change::Drop,
+            _ if is_late => Change::Delay(delay(horizon)),
+            _ if is_copied => Change::Duplicate(delay(horizon)),
+            0 => return None,
+            _ => Change::Delay(delay(jitter)),
         };
+        if !self.allowed.permits_edit(from, to, change.clone()) {
+            return None;
+        }
         self.edits.push(Edit { address, kind: Some(kind), change });
         self.edits.last().cloned()
     }

@@ -19,6 +19,7 @@ mod lookups;
 mod mishaps;
 mod reactive;
 mod stalls;
+mod style;
 pub(crate) mod table;
 
 pub(crate) use allowed::AllowedFaults;
@@ -28,8 +29,9 @@ pub use kind::Kind;
 pub(crate) use kind::{SLOWEST, magnitude};
 pub use lookups::{missing_names, slow_lookups, unanswered_lookups};
 pub(crate) use mishaps::Mishaps;
-pub(crate) use reactive::{Occasion, Reactive};
+pub(crate) use reactive::{Reactive, Step};
 pub use stalls::stalls;
+pub(crate) use style::Style;
 
 use crate::base::node::NodeId;
 use crate::base::random::{Random, Stream};
@@ -54,6 +56,8 @@ pub struct Nemesis {
     has_end: bool,
     /// Whether servers send each other messages, so that faults of their links can have an effect.
     has_server_traffic: bool,
+    /// Whether a random walk may extend a crash of [`all`] to all servers.
+    pub(crate) may_cut_power: bool,
 }
 
 /// A kind of fault.
@@ -110,6 +114,8 @@ struct Victims {
 /// Errors of disks are left out, since a correct program may exit on them. [`Nemesis::without`] removes the faults that a protocol
 /// does not claim to tolerate.
 ///
+/// Its random walks also deliver duplicates late, and have [`power_failures`] if every server syncs its disk in a run without faults.
+///
 /// If a role has ten times as many servers as another, every third seed crashes, kills and pauses only the small roles.
 ///
 /// A sweep first observes the timers of up to 30 seconds that the nodes set without faults. Faults and delays then last up to three
@@ -137,6 +143,11 @@ pub fn partitions() -> Nemesis {
 /// Two such nemeses may choose the same node at the same time. It is then down until the later restart.
 pub fn crashes() -> Nemesis {
     Nemesis::of(Kind::Crashes)
+}
+
+/// Repeatedly crashes all servers at once, and restarts them together.
+pub fn power_failures() -> Nemesis {
+    Nemesis::of_any(AnyKind::PowerFailures)
 }
 
 /// Repeatedly kills the process of a random node and restarts it. See [`Fault::Kill`].
@@ -351,13 +362,20 @@ impl Nemesis {
             stays: false,
             companion: None,
         };
-        Nemesis { actions: vec![action], until: seconds(10), has_end: false, has_server_traffic: true }
+        Nemesis {
+            actions: vec![action],
+            until: seconds(10),
+            has_end: false,
+            has_server_traffic: true,
+            may_cut_power: true,
+        }
     }
 
     /// Combines two nemeses, which then act at the same time. The end is the later of those that [`until`](Self::until) has set.
     #[must_use]
     pub fn and(mut self, other: Nemesis) -> Self {
         self.actions.extend(other.actions);
+        self.may_cut_power &= other.may_cut_power;
         (self.has_end, self.until) = (self.has_end, self.until).max((other.has_end, other.until));
         self
     }
@@ -388,13 +406,15 @@ impl Nemesis {
             }
             kind => action.kind == kind && (unwanted.target.is_none() || action.target == unwanted.target),
         };
-        // The losses may have gone with the partitions.
+        // The losses may have gone with the partitions, and the power failures of `all` are a part of its crashes.
         let has = |it: &Action| {
-            it.kind == AnyKind::Losses && self.has_all() || self.actions.iter().any(|own| covers(it, own))
+            matches!(it.kind, AnyKind::Losses | AnyKind::PowerFailures) && self.has_all()
+                || self.actions.iter().any(|own| covers(it, own))
         };
         if let Some(absent) = other.actions.iter().find(|it| !has(it)) {
             return Err(format!("the nemesis has no {absent}"));
         }
+        self.may_cut_power &= other.actions.iter().all(|it| it.kind != AnyKind::PowerFailures);
         self.actions.retain(|own| !other.actions.iter().any(|it| covers(it, own)));
         if self.actions.is_empty() { Err("no kind of fault is left".to_string()) } else { Ok(self) }
     }
@@ -472,6 +492,10 @@ impl Nemesis {
                     "{kind:?} cannot be aimed at a target: they affect several nodes"
                 );
             }
+            assert!(
+                *kind != AnyKind::PowerFailures,
+                "{kind} cannot be aimed at a target: they affect all servers"
+            );
             *current = Some(target.to_string());
         }
         self
@@ -510,6 +534,11 @@ impl Nemesis {
     /// Returns the names of the targets.
     pub(crate) fn targets(&self) -> impl Iterator<Item = &str> {
         self.actions.iter().filter_map(|action| action.target.as_deref())
+    }
+
+    /// Returns whether the user has set the duration of some fault.
+    pub(crate) fn limits_durations(&self) -> bool {
+        self.actions.iter().any(|action| action.lasting.is_some())
     }
 
     pub(crate) fn end(&self) -> Duration {
@@ -661,6 +690,14 @@ impl Action {
         }
     }
 
+    /// Returns the shortest pause of a random walk. Without one, faults in succession would outlast the user's limit.
+    fn min_pause(&self, whole: u64) -> u64 {
+        if self.lasting.is_none() {
+            return 0;
+        }
+        self.every.map_or(whole, nanoseconds_of).min(whole / 200)
+    }
+
     /// Returns how long a fault lasts at least and at most.
     fn spans(&self, whole: u64) -> (u64, u64) {
         match self.lasting {
@@ -685,7 +722,7 @@ impl Action {
     fn faults(&self, stream: &mut Stream<'_>, nodes: &[NodeId]) -> Vec<Fault> {
         let mut faults = match &self.victims {
             None => self.kind.draw(stream, nodes, self.drifts),
-            Some(Victims { nodes, .. }) if self.splits_victims() => {
+            Some(Victims { nodes, .. }) if self.splits_victims() || self.kind == AnyKind::PowerFailures => {
                 self.kind.draw(stream, nodes, self.drifts)
             }
             Some(Victims { nodes, all, .. }) => {

@@ -1,117 +1,254 @@
-//! A nemesis that draws its faults during a run, right after events, instead of before it.
+//! The nemesis of a random walk, which generates its faults right after events. It knows nothing of the protocol.
 //!
-//! It keeps the bounds of the nemesis: its kinds, their nodes and durations, its end, and one fault of each kind at a time. So a seed could
-//! draw the same faults, but hardly ever does: they are dense, last about as long as a timeout, and hit the node that has just
-//! acted.
+//! - A **round** cuts off the busiest server, and releases the last one. It ends after some deliveries, so the next cut falls between
+//!   the steps of a takeover.
+//! - A **strike** restarts a server at once after a rare step, such as a vote.
+//!
+//! Both keep the limits of the nemesis: its kinds, their nodes, targets and durations, its end, and one fault of each kind at a time.
 
-use super::kind::AnyKind;
-use super::{Action, Kind, Nemesis, SHORTEST, magnitude};
+use super::kind::{AnyKind, one_of};
+use super::{Action, Group, Kind, Nemesis, Style, magnitude};
 use crate::base::node::NodeId;
 use crate::base::random::Stream;
 use crate::base::time::{Time, nanoseconds_of};
-use crate::faults::fault::Fault;
+use crate::faults::fault::{Fault, FaultPlan, LinkFault};
+use crate::network::links::Links;
 
-/// Rates are counted in faults for so many timeouts.
-const TIMEOUTS: u64 = 16;
-/// The lowest and the highest rate of a kind.
-const RATES: (u64, u64) = (4, 255);
+/// Returns the node of a target.
+type Find<'f> = &'f dyn Fn(&str) -> Option<NodeId>;
 
-/// A kind of fault in one run.
-struct Active<'n> {
-    action: &'n Action,
-    /// The number of faults in [`TIMEOUTS`] timeouts.
-    rate: u64,
-    /// The end of its last fault.
-    free: u64,
-}
-
-/// The state of a nemesis in one run. Times are nanoseconds.
-pub(crate) struct Reactive<'n> {
-    active: Vec<Active<'n>>,
-    /// The nodes that are not clients.
-    nodes: &'n [NodeId],
-    timeout: u64,
-    until: u64,
-}
-
-/// An event that a fault can follow.
-#[derive(Clone, Copy)]
-pub(crate) struct Occasion {
+/// The handling of one event.
+pub(crate) struct Step {
     pub(crate) node: NodeId,
-    /// The sender of the message, or the node itself.
-    pub(crate) peer: NodeId,
-    /// The number of events of its kind so far, times the number of kinds. Each kind of event gets the same share of the faults,
-    /// so that a vote gets as many as all heartbeats.
-    pub(crate) frequency: u64,
+    /// How often a node has handled this kind of event, and sent these kinds of message in reply.
+    pub(crate) count: u64,
+    /// The messages between servers that it has received and sent.
+    pub(crate) received: u64,
+    pub(crate) sent: u64,
+}
+
+/// Times are nanoseconds.
+#[derive(Default)]
+struct Round {
+    action: usize,
+    faults: Vec<Fault>,
+    victim: Option<NodeId>,
+    deliveries_left: u64,
+    earliest_end: u64,
+    latest_end: u64,
+}
+
+pub(crate) struct Reactive<'n> {
+    nemesis: &'n Nemesis,
+    servers: &'n [NodeId],
+    style: Style,
+    stream: Stream<'n>,
+    /// The indices of the actions of rounds and of strikes.
+    of_rounds: Vec<usize>,
+    of_strikes: Vec<usize>,
+    /// For each action, when its next fault may begin.
+    free: Vec<u64>,
+    /// For each server, the messages that it has sent in this round.
+    sent: Vec<u64>,
+    round: Round,
+    /// The faults and repairs that the walk has yet to schedule.
+    pub(crate) due: FaultPlan,
 }
 
 impl<'n> Reactive<'n> {
-    /// Draws which kinds a run has, and how often.
     pub(crate) fn new(
         nemesis: &'n Nemesis,
-        nodes: &'n [NodeId],
-        timeout: u64,
-        stream: &mut Stream<'_>,
+        servers: &'n [NodeId],
+        mut style: Style,
+        mut stream: Stream<'n>,
     ) -> Self {
-        let (until, count) = (nanoseconds_of(nemesis.until), nemesis.actions.len() as u64);
-        let mut active = Vec::new();
-        while active.is_empty() && until >= SHORTEST && !nodes.is_empty() {
-            for action in &nemesis.actions {
-                // Most runs have partitions and crashes, and one or two other kinds. With more, a protocol makes no progress.
-                let is_main = matches!(action.kind, AnyKind::Listed(Kind::Partitions | Kind::Crashes));
-                if stream.below(if is_main { 4 } else { (2 * count).max(4) }) < 3 {
-                    active.push(Active { action, rate: magnitude(stream, RATES.0, RATES.1), free: 0 });
-                }
-            }
+        if style.round == 0 {
+            style.end = style.end.min(style.length);
         }
-        active.retain(|it| !it.action.nodes(nodes).is_empty());
-        Reactive { active, nodes, timeout, until }
+
+        let count = nemesis.actions.len();
+        let mut choose = |usual: [Kind; 2]| {
+            let find = |kind| nemesis.actions.iter().position(|it| it.kind == AnyKind::Listed(kind));
+            let mut chosen = Vec::from_iter(usual.into_iter().find_map(find));
+            if style.is_mixed || chosen.is_empty() {
+                chosen.extend([(); 2].map(|()| stream.below(count as u64) as usize));
+            }
+            chosen
+        };
+
+        let of_rounds = choose([Kind::Partitions, Kind::Isolations]);
+        let mut of_strikes = choose([Kind::Crashes, Kind::Kills]);
+        if style.has_slow_disks {
+            of_strikes.extend(nemesis.actions.iter().position(|it| it.kind == AnyKind::SlowDisks));
+        }
+
+        Reactive {
+            of_rounds,
+            of_strikes,
+            nemesis,
+            servers,
+            style,
+            stream,
+            free: vec![0; count],
+            sent: vec![0; servers.len()],
+            round: Round { latest_end: style.end, ..Round::default() },
+            due: FaultPlan::default(),
+        }
     }
 
-    /// Draws the faults that follow an event at `now`, and passes each to `add` with its beginning and end. `find` returns the node
-    /// of a target.
-    pub(crate) fn react(
-        &mut self,
-        now: Time,
-        Occasion { node, peer, frequency }: Occasion,
-        stream: &mut Stream<'_>,
-        find: &dyn Fn(&str) -> Option<NodeId>,
-        add: &mut dyn FnMut(Time, Time, Fault),
-    ) {
-        // The next whole microsecond.
-        let at = (now.as_nanoseconds() / 1_000 + 1) * 1_000;
-        let timeouts = at / self.timeout + 1;
-        for Active { action, rate, free } in &mut self.active {
-            if at <= *free || at >= self.until || stream.below(frequency * TIMEOUTS) >= *rate * timeouts {
-                continue;
+    /// Returns when it must react even without an event.
+    pub(crate) fn deadline(&self) -> Time {
+        Time::from_nanoseconds(self.round.latest_end)
+    }
+
+    pub(crate) fn is_last_round(&self) -> bool {
+        self.round.latest_end == self.style.end
+    }
+
+    /// Generates the faults that follow a step, or the deadline.
+    pub(crate) fn react(&mut self, now: Time, step: Option<Step>, find: Find<'_>) {
+        // The next whole microsecond, so that a case replays the step first.
+        let at = ((now.as_nanoseconds() / 1_000 + 1) * 1_000).min(self.round.latest_end);
+        if at >= self.style.end {
+            return;
+        }
+
+        if let Some(Step { node, count, received, sent }) = step {
+            self.round.deliveries_left = self.round.deliveries_left.saturating_sub(received);
+            if let Ok(server) = self.servers.binary_search(&node) {
+                self.sent[server] += sent;
             }
-            let target = match &action.target {
-                Some(target) => find(target),
-                // One fault in four stays at the node that it is drawn for.
-                None => [node, node, peer].get(stream.below(4) as usize).copied(),
-            };
-            if action.target.is_some() && target.is_none() {
-                continue;
+            // A vote gets as many strikes as all heartbeats.
+            if self.stream.chance(self.style.strikes)
+                && self.stream.below(2 * count) <= at / self.style.timeout
+            {
+                self.strike(at, node, find);
             }
-            let (shortest, longest) = action.spans(self.until);
-            let (low, high) = match stream.below(3) {
-                0 => (shortest, self.timeout / 4),
-                _ => (self.timeout / 4, 2 * self.timeout),
-            };
-            let low = low.clamp(shortest, longest);
-            let span = magnitude(stream, low, high.clamp(low, longest));
-            *free = at.saturating_add(span).min(self.until);
-            let faults = action.faults(stream, self.nodes);
-            let target =
-                target.filter(|target| action.target.is_some() || action.nodes(self.nodes).contains(target));
-            let swap = faults.first().map(|fault| fault.nodes()[0]).zip(target);
-            for (from, to) in action.kind.phases(stream, at, *free) {
-                for fault in &faults {
-                    let fault = swap.map_or(fault.clone(), |(drawn, target)| fault.swapped(drawn, target));
-                    debug_assert!(action.target.is_some() || action.permits(&fault, self.nodes));
-                    add(Time::from_nanoseconds(from), Time::from_nanoseconds(to), fault.normalized());
-                }
+        }
+
+        let Round { deliveries_left, earliest_end, latest_end, .. } = self.round;
+        if self.style.round > 0 && (deliveries_left == 0 && at >= earliest_end || at == latest_end) {
+            if at >= self.style.length {
+                self.style.end = at;
+                self.round.latest_end = at;
+                return;
             }
+            // With few servers, the next cut would only prolong this one.
+            let is_idle = self.servers.len() < 3 && !self.round.faults.is_empty();
+            let busiest = self.end_round(at);
+            self.begin_round(at, busiest, is_idle, find);
+        }
+    }
+
+    /// Repairs the faults of the round. Returns the server that has taken over in it.
+    pub(crate) fn end_round(&mut self, at: u64) -> Option<NodeId> {
+        let Round { action, faults, victim, .. } = std::mem::take(&mut self.round);
+        self.repair(action, &faults, at);
+
+        let counts = self.servers.iter().zip(self.sent.iter_mut().map(std::mem::take));
+        let ranked = counts.map(|(node, sent)| (Some(*node) != victim, sent, self.stream.next(), *node));
+        Some(ranked.max()?.3)
+    }
+
+    fn begin_round(&mut self, at: u64, busiest: Option<NodeId>, is_idle: bool, find: Find<'_>) {
+        let Style { timeout, end, round, is_mixed, .. } = self.style;
+        let action = one_of(&self.of_rounds, &mut self.stream);
+        let victim = if is_idle || is_mixed && self.stream.chance(50) { None } else { busiest };
+        let faults = if is_idle { Vec::new() } else { self.begin(action, at, victim, find) };
+
+        let (shortest, longest) = if faults.is_empty() { (0, u64::MAX) } else { self.durations(action) };
+        let duration = self.stream.between(3 * timeout / 2, 9 * timeout / 2).clamp(shortest, longest);
+        let servers = self.servers.len().max(1) as u64;
+        self.round = Round {
+            action,
+            faults,
+            victim,
+            deliveries_left: magnitude(&mut self.stream, servers, servers * round),
+            earliest_end: at.saturating_add(shortest),
+            latest_end: at.saturating_add(duration).min(end),
+        };
+    }
+
+    /// Returns the bounds on the duration of an action's faults. Of flapping, a walk has single cuts.
+    fn durations(&self, index: usize) -> (u64, u64) {
+        let action = &self.nemesis.actions[index];
+        let (shortest, longest) = action.spans(nanoseconds_of(self.nemesis.until));
+        let cuts = if action.kind == AnyKind::Listed(Kind::Flapping) { 10 } else { 1 };
+        (shortest.div_ceil(cuts), longest.div_ceil(cuts))
+    }
+
+    fn strike(&mut self, at: u64, node: NodeId, find: Find<'_>) {
+        let index = one_of(&self.of_strikes, &mut self.stream);
+        let action = &self.nemesis.actions[index];
+        if !self.style.is_mixed && !action.nodes(self.servers).contains(&node) {
+            return;
+        }
+
+        let is_restart = matches!(action.kind, AnyKind::Listed(Kind::Crashes | Kind::Kills));
+        let is_instant = is_restart && self.stream.chance(if self.style.is_mixed { 50 } else { 90 });
+        let duration = if is_instant { 0 } else { self.stream.below(2 * self.style.timeout) };
+        let (shortest, longest) = self.durations(index);
+
+        let faults = self.begin(index, at, Some(node), find);
+        self.repair(index, &faults, at.saturating_add(duration.clamp(shortest, longest)));
+    }
+
+    /// Begins the faults of an action, at `victim` if the action allows that. Returns none if it is not free.
+    fn begin(&mut self, index: usize, at: u64, victim: Option<NodeId>, find: Find<'_>) -> Vec<Fault> {
+        let action = &self.nemesis.actions[index];
+        let nodes = action.nodes(self.servers);
+        let victim = action.target.as_deref().map_or(victim.filter(|it| nodes.contains(it)), find);
+        let fits = at.saturating_add(self.durations(index).0) <= self.style.end;
+        if at < self.free[index] || !fits || nodes.is_empty() || action.target.is_some() && victim.is_none() {
+            return Vec::new();
+        }
+
+        let faults = self.draw(action, victim);
+        for fault in &faults {
+            self.due.add(Time::from_nanoseconds(at), fault.normalized());
+            self.free[index] = u64::MAX;
+        }
+        faults
+    }
+
+    fn draw(&mut self, action: &Action, victim: Option<NodeId>) -> Vec<Fault> {
+        let nodes = action.nodes(self.servers);
+        let is_crash_of_all = action.kind == AnyKind::Listed(Kind::Crashes) && action.group == Group::All;
+        if is_crash_of_all && self.nemesis.may_cut_power && action.target.is_none() && self.stream.chance(8) {
+            return nodes.iter().copied().map(Fault::Crash).collect();
+        }
+
+        let faults = action.faults(&mut self.stream, self.servers);
+        let (Some(first), Some(victim)) = (faults.first(), victim) else { return faults };
+        if action.kind == AnyKind::Listed(Kind::Partitions) && !self.style.is_mixed {
+            // The victim is in a minority, with half of the clients if the action has them.
+            let company = self.stream.below(self.servers.len() as u64 / 2);
+            let company = Vec::from_iter((0..company).map(|_| one_of(self.servers, &mut self.stream)));
+            let (from, to): (_, Vec<_>) = nodes.iter().partition(|node| {
+                **node == victim
+                    || company.contains(node)
+                    || self.servers.binary_search(node).is_err() && self.stream.chance(50)
+            });
+            if !to.is_empty() {
+                let links = Links::between(from, to);
+                let loss = Fault::Link { links: links.clone(), fault: LinkFault::TOTAL_LOSS };
+                let permits = |it: &Action| {
+                    it.target.is_none() && it.lasting.is_none() && it.permits(&loss, self.servers)
+                };
+                let is_leaky = self.style.is_leaky && self.nemesis.actions.iter().any(permits);
+                return vec![if is_leaky { loss } else { Fault::Partition(links) }];
+            }
+        }
+        faults.iter().map(|fault| fault.swapped(first.nodes()[0], victim)).collect()
+    }
+
+    fn repair(&mut self, index: usize, faults: &[Fault], at: u64) {
+        let at = at.min(self.style.end);
+        for fault in faults {
+            if let Some(repair) = fault.normalized().repair() {
+                self.due.add(Time::from_nanoseconds(at), repair);
+            }
+            self.free[index] = at + self.nemesis.actions[index].min_pause(nanoseconds_of(self.nemesis.until));
         }
     }
 }

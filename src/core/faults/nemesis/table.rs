@@ -28,7 +28,7 @@ const fn row(number: u64, kind: AnyKind, name: &'static str, fault: Of, hits_one
     Row { kind, name, number, fault, hits_one_node }
 }
 
-pub(super) static KINDS: [Row; 29] = [
+pub(super) static KINDS: [Row; 30] = [
     row(0, Listed(Partitions), "partitions", Of::Partition, SEVERAL),
     row(1, Listed(Crashes), "crashes", Of::Crash, ONE),
     row(2, Listed(Pauses), "pauses", Of::Pause, ONE),
@@ -58,6 +58,7 @@ pub(super) static KINDS: [Row; 29] = [
     row(31, SlowLookups, "slow_lookups", Of::Dns, ONE),
     row(32, UnansweredLookups, "unanswered_lookups", Of::Dns, ONE),
     row(33, NewAddresses, "new_addresses", Of::Readdress, ONE),
+    row(35, PowerFailures, "power_failures", Of::Crash, SEVERAL),
 ];
 
 /// The kinds of [`all`](super::all).
@@ -116,6 +117,8 @@ pub(crate) enum Use {
     Companions,
     Perturbation,
     Walk,
+    Style,
+    Thinning,
 }
 
 /// Returns the place of a kind that a nemesis has so many times before.
@@ -138,6 +141,8 @@ impl Use {
             Use::LastingFaults => HALF - 3,
             Use::Aims => HALF - 16,
             Use::Companions => HALF - 30,
+            Use::Thinning => u64::MAX - 3,
+            Use::Style => u64::MAX - 2,
             Use::Perturbation => u64::MAX - 1,
             Use::Walk => u64::MAX,
         }
@@ -168,11 +173,6 @@ pub(crate) fn focuses_on_small_roles(seed: u64) -> bool {
 /// that the smallest sweep does.
 pub(crate) fn has_lasting_faults(seed: u64, are_repaired_later: bool) -> bool {
     is_last_of(5, seed) || seed == 0 && are_repaired_later
-}
-
-/// Returns whether a walk that goes on for liveness ends with faults that last.
-pub(crate) fn walks_into_lasting_faults(walk: u64) -> bool {
-    !is_last_of(4, walk)
 }
 
 /// Returns whether the partitions of [`all`](super::all) split clients and servers alike. Otherwise, their shapes are about quorums.
@@ -229,7 +229,7 @@ mod tests {
         let places = KINDS.iter().flat_map(|row| [place(row.kind, 0), place(row.kind, 1)]);
         let mut uses = Vec::from_iter(places.flat_map(|place| [Use::Faults(place), Use::Subset(place)]));
         uses.extend([Use::StartUp, Use::FewFaults, Use::LastingFaults, Use::Aims]);
-        uses.extend([Use::Companions, Use::Perturbation, Use::Walk]);
+        uses.extend([Use::Companions, Use::Perturbation, Use::Walk, Use::Style, Use::Thinning]);
 
         assert_eq!(BTreeSet::from_iter(uses.iter().map(|it| it.address())).len(), uses.len());
     }

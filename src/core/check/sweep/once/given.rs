@@ -37,7 +37,7 @@ impl Sweep<'_> {
         let check = reported.check.as_deref().map(|check| self.full_name(check));
         let trial =
             Trial { stop: check.as_deref().map_or(Stop::AtFirst, Stop::At), ..Trial::case(&reported.case) };
-        let (run, tally) = match Tally::of_trial(&self.experiment, &trial, &mut Engine::detach_all) {
+        let (run, mut tally) = match Tally::of_trial(&self.experiment, &trial, &mut Engine::detach_all) {
             Ok(counted) => counted,
             Err(check) => panic!("netsplit: the case cannot begin: {}", Failure::of(&check).how),
         };
@@ -59,6 +59,10 @@ impl Sweep<'_> {
             panic!("netsplit: the case tests nothing: {why}");
         }
         self.assert_evidence(&tally, Extent::Sample, false);
+        // The run has ended with the verdict of its check.
+        if let Some(check) = &check {
+            tally.checks.retain(|it| it.name == *check);
+        }
         for warning in stale.into_iter().chain(self.warnings(&tally, Extent::Sample)) {
             warn(&warning);
         }

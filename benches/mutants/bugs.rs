@@ -1,0 +1,22 @@
+//! Switches one injected bug on for the whole process.
+
+use std::sync::OnceLock;
+
+/// The index of the bug among those of its protocol.
+pub static INJECTED: OnceLock<usize> = OnceLock::new();
+
+/// Declares the bugs of a protocol, their names `BUGS`, and the test `bug`.
+macro_rules! bugs {
+    ($($(#[$doc:meta])* $name:ident,)*) => {
+        #[derive(Clone, Copy)]
+        enum Bug { $($(#[$doc])* $name,)* }
+        use Bug::*;
+
+        pub const BUGS: &[&str] = &[$(stringify!($name)),*];
+
+        fn bug(bug: Bug) -> bool {
+            $crate::bugs::INJECTED.get() == Some(&(bug as usize))
+        }
+    };
+}
+pub(crate) use bugs;

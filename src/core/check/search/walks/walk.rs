@@ -1,0 +1,233 @@
+//! One random walk: its faults, and then a probe of liveness.
+
+use super::Walks;
+use super::steps::Steps;
+use crate::base::caught::caught;
+use crate::base::node::NodeId;
+use crate::base::random::Random;
+use crate::base::time::{Duration, Time};
+use crate::check::experiment::{NO_PANIC, OnEvent, Stop, Trial};
+use crate::check::faults::servers;
+use crate::check::pulse::Pulse;
+use crate::check::run::{Judgement, Started, observe_promises};
+use crate::check::search::runs::{Seen, Watchdog, is_unsafe};
+use crate::check::shrink::{Case, Spell};
+use crate::check::tally::Coverage;
+use crate::faults::fault::{Change, Fault, FaultPlan};
+use crate::faults::nemesis::table::Use;
+use crate::faults::nemesis::{AllowedFaults, Mishaps, Reactive, Style};
+use crate::judging::judge::{Checked, Haste, Judge, first_violated};
+use crate::judging::promise::Promise;
+use crate::judging::property::{Phase, When};
+use crate::network::links::Links;
+use crate::simulation::{Engine, Observed};
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+
+/// A fault and the set-up of a node take about as long as so many events. An edit takes half an event.
+const EVENTS_PER_FAULT: u64 = 6;
+const EVENTS_PER_NODE: u64 = 18;
+
+#[derive(Default)]
+pub(crate) struct Walked {
+    /// The effort.
+    pub(crate) events: u64,
+    pub(crate) coverage: Coverage,
+    pub(crate) seen: Option<Seen>,
+}
+
+/// A walk in progress.
+struct Walk<'w> {
+    walks: &'w Walks<'w>,
+    watchdog: &'w Watchdog<'w>,
+    sim: Engine,
+    judge: Judge<'w>,
+    steps: Observed<Steps>,
+    /// The faults and repairs that it has generated.
+    plan: FaultPlan,
+}
+
+impl Walks<'_> {
+    /// Takes a walk in the simulation of `seed`, with the faults of `random`. Returns `None` if it cannot be set up.
+    pub(crate) fn take(
+        &self,
+        seed: u64,
+        mut style: Style,
+        random: &Random,
+        watchdog: &Watchdog<'_>,
+    ) -> Option<Walked> {
+        let experiment = self.experiment;
+        let mut case = Case::new(seed, &experiment.faults.plan, &[]);
+        let Started { mut sim, healed, .. } =
+            Started::new(experiment, &Trial::case(&case), &mut Engine::detach_all).ok()?;
+        let end_of_faults = experiment.end.of_faults(&sim, healed);
+        let servers = servers(sim.world());
+
+        let mut nemesis = experiment.faults.nemesis_in(sim.world(), seed)?;
+        nemesis.may_cut_power &= self.is_durable;
+        style.end = style.end.min(end_of_faults.as_nanoseconds());
+
+        let mut stream = Use::Walk.stream(random);
+        // All phases take about as long as a seed, so a walk with few events seldom gets them.
+        let price_of_phases = if self.has_safety { stream.below(self.events_of_seed) } else { 0 };
+        let has_lasting_faults = experiment.has_phase(Phase::Faults) && stream.chance(75);
+        sim.mishaps = Some(Box::new(Mishaps {
+            random: random.clone(),
+            style,
+            allowed: AllowedFaults::new(Some(&nemesis), servers.clone()),
+            reads_clock: self.reads_clock,
+            has_server_traffic: self.has_server_traffic,
+            counts: Default::default(),
+            edits: Vec::new(),
+        }));
+        let mut reactive = Reactive::new(&nemesis, &servers, style, stream);
+        if style.is_quiet && self.has_server_traffic && !nemesis.limits_durations() {
+            let end = Time::from_nanoseconds(style.length.min(style.end));
+            self.cut_off_clients(&sim, end.max(sim.now()), &mut reactive.due);
+        }
+
+        let mut steps = Steps::default();
+        let is_inner = |node| !self.has_server_traffic || !sim.world().is_client(node);
+        steps.is_inner = sim.world().ids().map(is_inner).collect();
+        let steps = sim.observe(steps);
+        let seen = observe_promises(experiment, &mut sim);
+        let pulse = Pulse::of_run(&sim, &Trial::case(&case), end_of_faults);
+        let judge = Judge::new(&experiment.properties, healed);
+        let mut walk = Walk { walks: self, watchdog, sim, judge, steps, plan: FaultPlan::default() };
+        let walked = caught(|| walk.disturb(&mut reactive, pulse.as_deref()));
+        drop(pulse);
+
+        // As under a seed, a repair could rescue a system that is stuck.
+        let end = reactive.deadline().max(walk.sim.now());
+        let victim = reactive.end_round(end.as_nanoseconds());
+        if walked == Ok(true) && has_lasting_faults {
+            for planned in experiment.faults.draw_lasting(&walk.sim, random.seed(), victim).iter() {
+                reactive.due.add(end, planned.fault.clone());
+            }
+        }
+        walk.schedule(&mut reactive);
+        case.faults.extend(Spell::of(&walk.plan));
+        case.edits = walk.sim.mishaps.take()?.edits;
+
+        let checks = match walked {
+            Err(panic) => vec![Checked::violated(NO_PANIC, When::Always.word(), panic, walk.sim.now())],
+            Ok(_) => {
+                let healed = case.faults.iter().map(|it| it.until.unwrap_or(it.at)).fold(end, Time::max);
+                let is_whole = watchdog.events() * style.liveness / 100 >= price_of_phases;
+                let patience = if is_whole { None } else { Some(2 * style.timeout) };
+                walk.probe(&case, &seen, end, healed.min(end_of_faults), patience)
+            }
+        };
+        Some(walk.conclude(case, checks))
+    }
+
+    /// Async clients are spared, because their code may unwrap a result after a few attempts.
+    fn cut_off_clients(&self, sim: &Engine, end: Time, plan: &mut FaultPlan) {
+        let world = sim.world();
+        let clients = Vec::from_iter(world.ids().filter(|it| world.is_client(*it) && !world.is_async(*it)));
+        let links = Links::between(clients.clone(), servers(world)).normalized();
+        let cut = Fault::Partition(links.clone());
+        if !clients.is_empty() && self.experiment.faults.allowed(world).permits(&cut) {
+            plan.add(sim.now(), cut);
+            plan.add(sim.now() + (end - sim.now()) * 3 / 4, Fault::HealPartition(links));
+        }
+    }
+}
+
+impl Walk<'_> {
+    /// Handles events, with the faults that follow them. Returns whether the last round has ended.
+    fn disturb(&mut self, reactive: &mut Reactive<'_>, pulse: Option<&Pulse>) -> bool {
+        let mut edits = 0;
+        self.sim.become_ready();
+        loop {
+            if let (Some(pulse), Some(mishaps)) = (pulse, &self.sim.mishaps) {
+                if edits < mishaps.edits.len() || !reactive.due.is_empty() {
+                    pulse.follow(&reactive.due, &mishaps.edits);
+                    edits = mishaps.edits.len();
+                }
+                pulse.begin_step(self.sim.now());
+            }
+            self.schedule(reactive);
+
+            // The events at the deadline come after its faults.
+            let mut now = Time::from_nanoseconds(reactive.deadline().as_nanoseconds().saturating_sub(1));
+            if self.sim.step_before(now) {
+                now = self.sim.now();
+                if self.watchdog.tick() || self.judge.ask(self.sim.world(), now) {
+                    return false;
+                }
+                self.sim.become_ready();
+            } else if reactive.is_last_round() {
+                return true;
+            }
+
+            let step = self.sim.observer_mut(self.steps).take();
+            let targets = &self.walks.experiment.faults.targets;
+            reactive.react(now, step, &|name| self.sim.target(name, targets)?(self.sim.world()));
+        }
+    }
+
+    fn conclude(&self, case: Case, mut checks: Vec<Checked>) -> Walked {
+        let mut coverage = Coverage::of(&self.sim.observer(self.steps).kinds);
+        let reached = checks.iter().filter(|it| it.reached && it.must_hold(When::Reachable));
+        coverage.reached.extend(reached.map(|check| check.name.clone()));
+
+        // Late messages may be to blame for a missed deadline.
+        if case.edits.iter().any(|edit| matches!(edit.change, Change::Delay(_))) {
+            checks.retain(|check| self.walks.timeless.contains(check));
+        }
+
+        let of_case = EVENTS_PER_FAULT * case.faults.len() as u64 + case.edits.len() as u64 / 2;
+        let events = self.watchdog.events() + of_case + EVENTS_PER_NODE * self.sim.world().count() as u64;
+        Walked { events, coverage, seen: first_violated(&checks).map(|violated| (case, violated.clone())) }
+    }
+
+    fn schedule(&mut self, reactive: &mut Reactive<'_>) {
+        if !reactive.due.is_empty() {
+            self.sim.schedule_plan(&reactive.due);
+            self.plan.extend(&std::mem::take(&mut reactive.due));
+        }
+    }
+
+    /// Runs on until each client is served after `end`, or is idle for `patience`. Only a walk that seems stuck, or has no such limit,
+    /// goes through all phases. These are short, since a complete run confirms a violation anyway.
+    fn probe(
+        &mut self,
+        case: &Case,
+        seen: &[usize],
+        end: Time,
+        healed: Time,
+        patience: Option<u64>,
+    ) -> Vec<Checked> {
+        let Walk { walks: Walks { experiment, .. }, watchdog, .. } = *self;
+        let world = self.sim.world();
+        let clients: Vec<NodeId> = world.ids().filter(|node| world.is_client(*node)).collect();
+
+        let is_cut = AtomicBool::new(self.judge.has_violation());
+        let on_event = |sim: &Engine, _: &Judge<'_>| {
+            let Some(patience) = patience else { return };
+            let has_waited = sim.now() > end + Duration::from_nanos(patience);
+            let is_done = match &sim.operations {
+                Some(operations) if !clients.is_empty() => {
+                    clients.iter().all(|client| operations.is_served(*client, end, has_waited))
+                }
+                _ => has_waited,
+            };
+            if is_done {
+                is_cut.store(true, Relaxed);
+            }
+        };
+        let interrupted = || watchdog.tick() || is_cut.load(Relaxed);
+        let trial = Trial { stop: Stop::AtFirst, interrupted: Some(&interrupted), ..Trial::case(case) };
+
+        let mut judge = self.judge.healed_at(healed);
+        judge.haste = Haste::ToHold;
+        let on_event = Some(OnEvent(&on_event));
+        let mut checks =
+            Judgement::with_ids(experiment, &mut self.sim, &trial, healed, judge, seen, on_event).checks;
+        // Some guarantees need the rest of the run.
+        if is_cut.load(Relaxed) {
+            checks.retain(|check| check.when != Promise::WHEN || is_unsafe(experiment, check));
+        }
+        checks
+    }
+}

@@ -1,0 +1,134 @@
+//! The faults that only random walks have, and the limits that they keep.
+
+use netsplit::check::{Sweep, Way};
+use netsplit::fault::{Fault, FaultKind};
+use netsplit::nemesis::{self, Nemesis};
+use netsplit::prelude::*;
+
+#[derive(Clone, Debug, Hash)]
+struct Deposit(u64);
+
+/// Sends numbered deposits to the next node, and notes how far back a duplicate has come.
+#[derive(Clone, Debug, Default, Hash)]
+struct Bank {
+    has_disk: bool,
+    reads_clock: bool,
+    sent: u64,
+    received: Vec<u64>,
+    oldest_duplicate: usize,
+}
+
+impl Process for Bank {
+    type Message = Deposit;
+    type Timer = ();
+
+    fn on_start(&mut self, ctx: &mut Context<Self>) {
+        if self.has_disk {
+            ctx.write("started", &true);
+            ctx.sync();
+        }
+        ctx.set_timer((), milliseconds(400));
+    }
+
+    fn on_timer(&mut self, (): (), ctx: &mut Context<Self>) {
+        if self.reads_clock {
+            ctx.now();
+        }
+        self.sent += 1;
+        ctx.send(NodeId::new((ctx.id().index() + 1) % 3), Deposit(self.sent));
+        ctx.set_timer((), milliseconds(400));
+    }
+
+    fn on_message(&mut self, _: NodeId, Deposit(id): Deposit, _: &mut Context<Self>) {
+        match self.received.iter().rev().position(|old| *old == id) {
+            Some(age) => self.oldest_duplicate = self.oldest_duplicate.max(age),
+            None => self.received.push(id),
+        }
+    }
+}
+
+fn banks(bank: &Bank, nemesis: Nemesis) -> Sweep<'_> {
+    let cluster = |seed| {
+        let mut sim = Simulation::new(seed);
+        sim.add_group("bank", 3, |_, _| bank.clone());
+        sim
+    };
+    netsplit::check(cluster).faults(nemesis)
+}
+
+#[test]
+fn a_duplicate_is_as_late_as_the_bound_on_delays_allows() {
+    let way = |reads_clock, nemesis| {
+        let bank = Bank { reads_clock, ..Bank::default() };
+        let sweep =
+            banks(&bank, nemesis).always_of_each("three ids suffice", |it: &Bank| it.oldest_duplicate < 3);
+        sweep.report().violation.map(|it| it.way)
+    };
+    let both = || nemesis::duplicates().and(nemesis::slow_links());
+
+    assert_eq!(way(false, both()), Some(Way::Walk));
+    assert_eq!(way(true, both()), None);
+    assert_eq!(way(false, nemesis::duplicates()), None);
+    assert_eq!(way(false, nemesis::slow_links()), None);
+}
+
+#[test]
+fn all_servers_lose_power_if_they_have_disks_or_on_request() {
+    let are_all_down = |has_disk, nemesis| {
+        let bank = Bank { has_disk, ..Bank::default() };
+        let sweep =
+            banks(&bank, nemesis).reachable("all are down", |world| world.ids().all(|id| !world.is_up(id)));
+        sweep.report().unreached.is_empty()
+    };
+
+    assert!(are_all_down(true, nemesis::all()));
+    assert!(are_all_down(false, nemesis::power_failures()));
+    assert!(!are_all_down(false, nemesis::all()));
+    assert!(!are_all_down(true, nemesis::crashes()));
+    assert!(!are_all_down(true, nemesis::all().without(nemesis::power_failures())));
+    assert!(!are_all_down(true, nemesis::all().without(nemesis::crashes())));
+}
+
+#[test]
+fn rounds_and_restarts_keep_the_nodes_and_durations_of_the_nemesis() {
+    use netsplit::check::experiment::{End, Experiment};
+    use netsplit::check::{Property, faults::FaultSchedule};
+
+    let nodes = [0, 1, 2].map(NodeId::new);
+    let lasting = milliseconds(100)..=milliseconds(300);
+    let crashes = nemesis::crashes().among("first", &nodes[..1], &nodes);
+    let nemesis = nemesis::partitions().and(crashes).lasting(lasting.clone());
+    let experiment = Experiment {
+        scenario: Box::new(|seed| {
+            let mut sim = Simulation::new(seed);
+            sim.add_group("bank", 3, |_, _| Bank::default());
+            sim.into()
+        }),
+        faults: FaultSchedule { nemesis: Some(nemesis), ..FaultSchedule::default() },
+        // Most walks violate this, and so return their faults.
+        properties: vec![Property::always("it is early", |world| world.each::<Bank>().all(|it| it.sent < 7))],
+        promises: Vec::new(),
+        end: End::At(netsplit::time::Time::ZERO + seconds(10)),
+    };
+
+    let mut kinds = std::collections::BTreeSet::new();
+    for (case, _) in (0..200).filter_map(|walk| experiment.walk(walk..walk + 1, 1, &|| true)) {
+        assert_eq!(case.edits, []);
+        for spell in &case.faults {
+            assert!(lasting.contains(&(spell.until.expect("a repair") - spell.at)), "{spell}");
+            assert!(
+                spell.fault == Fault::Crash(nodes[0]) || matches!(spell.fault, Fault::Partition(_)),
+                "{spell}"
+            );
+            kinds.extend(spell.fault.kind());
+        }
+
+        for (one, next) in case.faults.iter().zip(case.faults.iter().skip(1)) {
+            assert!(
+                one.fault.kind() != next.fault.kind() || one.until < Some(next.at),
+                "{next} prolongs {one}"
+            );
+        }
+    }
+    assert_eq!(kinds, [FaultKind::Crash, FaultKind::Partition].into());
+}
