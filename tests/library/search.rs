@@ -184,6 +184,8 @@ fn walks_lose_the_messages_of_one_kind_if_partitions_can_be_short() {
     let way = |nemesis| {
         let senders = |seed| {
             let mut sim = Simulation::new(seed);
+            // All eight messages arrive at once, so no partition can begin between them.
+            sim.set_delay(milliseconds(5));
             sim.add_group("sender", 2, |_, _| Sender::default());
             sim
         };
