@@ -247,7 +247,8 @@ impl Server {
     }
 
     fn replicate(&self, to: NodeId, ctx: &mut Context<Self>) {
-        let (term, round, prev) = (self.term, self.round, (self.peers[&to].next - 1).min(self.last_index()));
+        let Server { term, round, .. } = *self;
+        let prev = (self.peers[&to].next - 1).min(self.last_index());
         let Some(prev_term) = self.term_at(prev) else {
             return ctx.send(to, Install { term, round, snapshot: self.snapshot.clone() });
         };
@@ -485,7 +486,8 @@ impl Process for Server {
                 if !matches {
                     return ctx.send(from, Appended { term, round, ok: false, index: self.commit });
                 }
-                let (last_new, before) = (prev + entries.len() as u64, self.log.clone());
+                let last_new = prev + entries.len() as u64;
+                let before = self.log.clone();
                 if bug(AlwaysTruncate) && prev >= self.snapshot.index {
                     self.log.truncate((prev - self.snapshot.index) as usize);
                 }

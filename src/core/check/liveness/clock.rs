@@ -12,6 +12,8 @@ const FEW_EVENTS: usize = 5_000;
 const LONG_WAIT: Duration = Duration::from_secs(3_600);
 /// A wait lets the longest timer expire this often.
 const ROUNDS: u32 = 3;
+/// A sweep has many more walks than seeds, so they meet rarer runs that are only slow. They wait so many times as long.
+const WAITS_OF_WALK: u32 = 3;
 
 /// A state counts as stable after this time, or after so many events and some for each node.
 const STABLE_TIME: Duration = Duration::from_secs(10);
@@ -125,7 +127,10 @@ impl Clock {
             FEW_EVENTS..MANY_EVENTS => USUAL_WAIT,
             _ => Duration::ZERO,
         };
-        let wait = self.haste.shorten(enough.max(self.length_of_run));
+        let mut wait = self.haste.shorten(enough.max(self.length_of_run));
+        if self.haste == Haste::ToHold {
+            wait *= WAITS_OF_WALK;
+        }
         self.is_at_rest() || self.now.time - since.time >= wait + ROUNDS * self.longest
     }
 

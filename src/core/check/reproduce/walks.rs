@@ -83,7 +83,8 @@ impl Reproduction<'_> {
         let stream = &mut Use::Thinning.stream(&random);
         let mut best_style = walks.style(&random);
         let mut best: Option<Case> = None;
-        let (mut taken, mut events) = (0, 0);
+        let mut taken = 0;
+        let mut events = 0;
         while taken < shrinking.options.runs && events < shrinking.events && goes_on() {
             let random = Random::new(stream.next());
             let is_new = stream.chance(if best.is_some() { 15 } else { 50 });
