@@ -10,7 +10,10 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 #[track_caller]
 fn fails<T>(words: &[&str], test: impl FnOnce() -> T) -> String {
     let Err(panic) = catch_unwind(AssertUnwindSafe(test)) else { panic!("it passes; expected {words:?}") };
-    let report = *panic.downcast::<String>().unwrap();
+    let report = match panic.downcast_ref::<&str>() {
+        Some(text) => text.to_string(),
+        None => *panic.downcast::<String>().unwrap(),
+    };
     assert!(words.iter().all(|word| report.contains(word)), "expected {words:?} in:\n{report}");
     report
 }

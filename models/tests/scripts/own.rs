@@ -119,3 +119,22 @@ fn a_scenario_and_a_figure_of_the_library_have_the_same_measures() {
         assert_eq!(sweep.settings[0].value(&measure).unwrap().median as f64 / 1e9, measured.value(measure));
     }
 }
+
+#[test]
+fn the_set_up_of_a_figure_may_replace_its_simulation() {
+    let mean = |replaces: bool, wait| {
+        let sweep =
+            netsplit::plot::Sweep::over("work", [milliseconds(30)]).run(0..1, seconds(2), |work, sim| {
+                if replaces {
+                    *sim = Simulation::new(sim.seed());
+                }
+                add_service(sim, work);
+                if let Some(wait) = wait {
+                    sim.run_for(wait);
+                }
+            });
+        sweep.settings[0].value(&Measure::Mean).unwrap().median
+    };
+    assert_eq!(mean(true, None), mean(false, None));
+    fails(&["replaces its simulation"], || mean(true, Some(seconds(1))));
+}

@@ -48,6 +48,11 @@ impl Engine {
         self.observer_at(observed.index).downcast_ref().expect("the observer is attached to this simulation")
     }
 
+    #[cfg(feature = "plot")]
+    pub(crate) fn has_observer<O: Observer>(&self, observed: Observed<O>) -> bool {
+        observed.index < self.observers.len() && self.observer_at(observed.index).is::<O>()
+    }
+
     #[track_caller]
     pub(crate) fn observer_mut<O: Observer>(&mut self, observed: Observed<O>) -> &mut O {
         let observer = self.observers.get_mut(observed.index).map(|observer| &mut **observer as &mut dyn Any);

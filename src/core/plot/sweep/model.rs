@@ -225,8 +225,16 @@ impl Options {
         set_up: impl FnOnce(&mut Simulation<M>),
     ) -> (Metrics, Duration) {
         let mut sim = Simulation::new(seed);
-        let observed = sim.observe(self.metrics.clone());
+        let mut observed = sim.observe(self.metrics.clone());
         set_up(&mut sim);
+        if !sim.has_observer(observed) {
+            assert!(
+                !sim.stepped,
+                "the set-up replaces its simulation, so it must not run it: those events would not be measured"
+            );
+            observed = sim.observe(self.metrics.clone());
+        }
+
         let (now, end) = (sim.now(), Time::ZERO + duration);
         assert!(now <= end, "the set-up has run until {now}, but the sweep ends at {end}");
 
