@@ -397,7 +397,7 @@ impl<'a> Exploration<'a> {
                 }
 
                 let (world, now, healed) = (&World::new(), Time::ZERO, Time::ZERO);
-                promise.judge(&*observer, &Ended { world, now, healed }) == Ok(None)
+                promise.judge(&*observer, &Ended { world, now, healed, is_hasty: true }) == Ok(None)
             });
         }
         self

@@ -2,7 +2,7 @@
 
 use super::inconclusive::Lack;
 use super::judge::Breach;
-use super::promise::{Decision, HasEnough, Promise, copy_of};
+use super::promise::{Decision, Ended, HasEnough, Promise, copy_of};
 use super::source;
 use crate::base::node::NodeId;
 use crate::base::time::{Duration, Time};
@@ -11,9 +11,7 @@ use crate::consistency::checker::sessions::{self, Guarantee};
 use crate::consistency::checker::specification::has_observation;
 use crate::consistency::checker::specifications::Store;
 use crate::consistency::checker::transactions::{self, Isolation, TransactionHistory};
-use crate::consistency::checker::{
-    Bar, Budget, HistoryOf, MapCalls, Specification, Verdict, linearizable, sequentially_consistent,
-};
+use crate::consistency::checker::{Bar, MapCalls, Order, Specification, Verdict, check_run};
 use crate::consistency::history::History;
 use crate::observe::record::Observer;
 use crate::protocol::client::{KeyValueOperation, KeyValueResponse};
@@ -28,7 +26,7 @@ impl<'a> Promise<'a> {
         S: Specification<Operation: Value, Response: Value> + Send + Sync + 'a,
     {
         let call = format!("linearizable({})", source::specification::<S>());
-        Self::of_specification("the history is linearizable", call, specification, linearizable)
+        Self::of_specification("the history is linearizable", call, specification, Order::RealTime)
     }
 
     /// Promises that the [built-in requests](crate::service::map) with keys `K` and values `V` are linearizable.
@@ -62,20 +60,10 @@ impl<'a> Promise<'a> {
         S: Specification<Operation: Value, Response: Value> + Send + Sync + 'a,
     {
         let call = format!("sequentially_consistent({})", source::specification::<S>());
-        Self::of_specification(
-            "the history is sequentially consistent",
-            call,
-            specification,
-            sequentially_consistent,
-        )
+        Self::of_specification("the history is sequentially consistent", call, specification, Order::Program)
     }
 
-    fn of_specification<S>(
-        name: &str,
-        call: String,
-        specification: S,
-        check: fn(&S, &HistoryOf<S>, &Budget<'_>) -> Verdict,
-    ) -> Self
+    fn of_specification<S>(name: &str, call: String, specification: S, order: Order) -> Self
     where
         S: Specification<Operation: Value, Response: Value> + Send + Sync + 'a,
     {
@@ -83,8 +71,8 @@ impl<'a> Promise<'a> {
         let shared = specification.clone();
         Promise {
             has_enough: of_history(move |history, _| has_observation(&*shared, history)),
-            ..Self::of_every_moment(name, call, move |history, _| {
-                check(&specification, history, &Budget::default())
+            ..Self::of_every_moment(name, call, move |history, is_hasty| {
+                check_run(&*specification, history, order, is_hasty)
             })
         }
     }
@@ -146,7 +134,7 @@ impl<'a> Promise<'a> {
         judge: impl Fn(&History<O, R>, Time) -> Verdict + Send + Sync + 'a,
     ) -> Self {
         let judges = source::function(std::any::type_name_of_val(&judge));
-        Self::of_named(name, judges, move |history, healed, _| Ok(judge(history, healed)))
+        Self::of_named(name, judges, move |history, ended| Ok(judge(history, ended.healed)))
     }
 
     /// Counts a run as evidence only if its history `has_enough` for the promise to compare. `needs` names that, as in "completed
@@ -170,7 +158,7 @@ impl<'a> Promise<'a> {
         name: &str,
         judge: impl Fn(&History<O, R>, Time, Time) -> Verdict + Send + Sync + 'a,
     ) -> Self {
-        Self::of_named(name, None, move |history, healed, now| Ok(judge(history, healed, now)))
+        Self::of_named(name, None, move |history, ended| Ok(judge(history, ended.healed, ended.now)))
     }
 
     /// Like [`of`](Self::of), for a history that programs print. `judge` fails with the reason if it cannot read the history.
@@ -184,7 +172,7 @@ impl<'a> Promise<'a> {
             has_enough: of_history(|history: &History<O, R>, _| {
                 history.operations().iter().any(|it| it.response.is_some())
             }),
-            ..Self::of_named(name, None, move |history, _, _| judge(history))
+            ..Self::of_named(name, None, move |history, _| judge(history))
         }
     }
 
@@ -192,7 +180,7 @@ impl<'a> Promise<'a> {
     fn of_named<O: Value, R: Value>(
         name: &str,
         judges: Option<&str>,
-        judge: impl Fn(&History<O, R>, Time, Time) -> Result<Verdict, String> + Send + Sync + 'a,
+        judge: impl Fn(&History<O, R>, &Ended<'_>) -> Result<Verdict, String> + Send + Sync + 'a,
     ) -> Self {
         let judges = judges.unwrap_or("todo!(\"as in the check\")");
         Promise {
@@ -210,7 +198,7 @@ impl<'a> Promise<'a> {
             copy: copy_of::<History<O, R>>,
             verdict: Box::new(move |seen, ended| {
                 let history = seen.downcast_ref().expect("a history of these types was observed");
-                let verdict = judge(history, ended.healed, ended.now);
+                let verdict = judge(history, ended);
                 breach(verdict.map_err(|why| Lack::Readable.because(why))?, ended.now)
             }),
             needs: format!("operation of type `{}`", type_name::<O>()),
@@ -220,17 +208,19 @@ impl<'a> Promise<'a> {
         }
     }
 
+    /// `judge` is also told whether the run [is hasty](Ended::is_hasty).
     fn of_every_moment<O: Value, R: Value>(
         name: &str,
         call: String,
-        judge: impl Fn(&History<O, R>, Time) -> Verdict + Send + Sync + 'a,
+        judge: impl Fn(&History<O, R>, bool) -> Verdict + Send + Sync + 'a,
     ) -> Self {
         let needs = format!(
             "operation of type `{}` with a response of type `{}` that shows the state, as a read does",
             type_name::<O>(),
             type_name::<R>()
         );
-        Promise { call, holds_before: true, watch: Duration::ZERO, needs, ..Self::of(name, judge) }
+        let promise = Self::of_named(name, None, move |history, ended| Ok(judge(history, ended.is_hasty)));
+        Promise { call, holds_before: true, watch: Duration::ZERO, needs, ..promise }
     }
 }
 

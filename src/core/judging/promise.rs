@@ -24,6 +24,8 @@ pub(crate) struct Ended<'e> {
     pub(crate) now: Time,
     /// When all faults were repaired.
     pub(crate) healed: Time,
+    /// Whether a rough reason for a violation will do. Reducing a witness may take much longer than the run.
+    pub(crate) is_hasty: bool,
 }
 
 /// A condition on the history of a run, judged when the run is over.

@@ -9,7 +9,7 @@ use crate::check::experiment::{
     BECOMES_READY, End, Experiment, NO_PANIC, NO_SPIN, OnEvent, PANICS, Reporting, SCRIPT_PASSES, Stop, Trial,
 };
 use crate::judging::inconclusive::{Inconclusive, Lack};
-use crate::judging::judge::{CUT, Checked, Judge, NAMES_LIMIT};
+use crate::judging::judge::{CUT, Checked, Haste, Judge, NAMES_LIMIT};
 use crate::judging::promise::{Ended, Promise};
 use crate::judging::property::{Property, When};
 use crate::simulation::Engine;
@@ -150,6 +150,7 @@ impl Ending<'_> {
 
         let lookups = judge.lookups();
         let is_deserted = judge.is_deserted();
+        let is_hasty = judge.haste != Haste::None;
         let undecided = judge.inconclusive();
         let expects_faults = is_starting || sim.keeps_failing() || last_cued > Some(now);
         let is_cut = self.is_stopped || self.panic.is_some() || expects_faults;
@@ -160,7 +161,7 @@ impl Ending<'_> {
         let mut evidence = Evidence::of_properties(&checks, &lookups, &undecided, is_deserted, sim);
         let healed = experiment.end.for_promises(sim, healed);
         for (promise, seen) in experiment.promises.iter().zip(seen) {
-            let (check, inconclusive) = judge_promise(promise, sim.observer_at(*seen), sim, healed);
+            let (check, inconclusive) = judge_promise(promise, sim.observer_at(*seen), sim, healed, is_hasty);
             checks.push(check);
             evidence.inconclusive.push(inconclusive);
         }
@@ -238,9 +239,10 @@ fn judge_promise(
     seen: &dyn Any,
     sim: &Engine,
     healed: Time,
+    is_hasty: bool,
 ) -> (Checked, Option<Inconclusive>) {
     let (world, now) = (sim.world(), sim.now());
-    let judge = |healed| promise.judge(seen, &Ended { world, now, healed });
+    let judge = |healed| promise.judge(seen, &Ended { world, now, healed, is_hasty });
     let verdict = |breach| Checked::new(promise.name(), Promise::WHEN, breach);
     let unjudged = |why| (Checked { reached: false, ..verdict(None) }, Some(why));
 

@@ -14,7 +14,21 @@ const QUICK_STEPS: u64 = 100_000;
 
 /// Checks whether `history` is linearizable.
 pub fn linearizable<S: Specification>(spec: &S, history: &HistoryOf<S>, budget: &Budget<'_>) -> Verdict {
-    check_real_time(&Typed { specification: spec, history }, budget)
+    check_real_time(&Typed { specification: spec, history }, budget, false)
+}
+
+/// Checks the history of a run. If it `is_hasty`, a witness is not reduced.
+pub(crate) fn check_run<S: Specification>(
+    spec: &S,
+    history: &HistoryOf<S>,
+    order: Order,
+    is_hasty: bool,
+) -> Verdict {
+    let object = &Typed { specification: spec, history };
+    match order {
+        Order::RealTime => check_real_time(object, &Budget::default(), is_hasty),
+        Order::Program => check_program(object, &Budget::default(), is_hasty),
+    }
 }
 
 /// Returns whether `history` is linearizable, or `None` if that is unknown. Faster than [`linearizable`] because it
@@ -39,15 +53,15 @@ pub fn sequentially_consistent<S: Specification>(
     history: &HistoryOf<S>,
     budget: &Budget<'_>,
 ) -> Verdict {
-    check_program(&Typed { specification: spec, history }, budget)
+    check_program(&Typed { specification: spec, history }, budget, false)
 }
 
-fn check_real_time(object: &dyn Object, budget: &Budget<'_>) -> Verdict {
+fn check_real_time(object: &dyn Object, budget: &Budget<'_>, is_hasty: bool) -> Verdict {
     let (decision, operations) = decide_all(object, budget);
-    verdict(object, &operations, decision, Order::RealTime, budget)
+    verdict(object, &operations, decision, Order::RealTime, budget, is_hasty)
 }
 
-fn check_program(object: &dyn Object, budget: &Budget<'_>) -> Verdict {
+fn check_program(object: &dyn Object, budget: &Budget<'_>, is_hasty: bool) -> Verdict {
     let search =
         |operations: &[Interval], budget: &Budget<'_>| sequential::run(object, operations, budget, None);
     let parts = by_key(object);
@@ -60,12 +74,12 @@ fn check_program(object: &dyn Object, budget: &Budget<'_>) -> Verdict {
             decision,
             Decision::Violated(_) | Decision::Unknown(Progress { spent: Spent::Patience, .. })
         ) {
-            return verdict(object, &operations, decision, Order::Program, budget);
+            return verdict(object, &operations, decision, Order::Program, budget, is_hasty);
         }
     }
     let operations = object.operations();
     let (decision, _) = search(&operations, budget);
-    verdict(object, &operations, decision, Order::Program, budget)
+    verdict(object, &operations, decision, Order::Program, budget, is_hasty)
 }
 
 fn verdict(
@@ -74,11 +88,12 @@ fn verdict(
     decision: Decision,
     order: Order,
     budget: &Budget<'_>,
+    is_hasty: bool,
 ) -> Verdict {
     match decision {
         Decision::Holds => Verdict::Holds,
         Decision::Violated(explained) => {
-            Verdict::Violated(Box::new(minimize(object, operations, explained, order, budget)))
+            Verdict::Violated(Box::new(minimize(object, operations, explained, order, budget, is_hasty)))
         }
         Decision::Unknown(progress) => Verdict::Unknown(progress),
     }

@@ -96,8 +96,10 @@ mod verdict;
 mod witness;
 
 pub use super::history;
+pub(crate) use check::check_run;
 pub use check::{is_linearizable, linearizable, sequentially_consistent};
 pub use map_calls::{MapAccess, MapCalls};
+pub(crate) use minimize::Order;
 pub use specification::{Entry, EntryOf, HistoryOf, Specification};
 pub use verdict::{Budget, Progress, Spent, Verdict};
 pub use witness::{Bar, Witness};
