@@ -199,12 +199,15 @@ async fn bank(node: Node<Bank>) {
     if bug(LockNotRestored) {
         node.state(|bank| bank.lock = None);
     }
-    for tx in node.state(|bank| bank.prepared.clone()).into_keys().filter(|_| !bug(NoInquiryAfterRestart)) {
-        node.spawn(resolve(node, tx));
+    if !bug(NoInquiryAfterRestart) {
+        for tx in node.state(|bank| bank.prepared.clone()).into_keys() {
+            node.spawn(resolve(node, tx));
+        }
     }
     node.spawn(node.server(async move |Decide { tx, commit }| finish(node, tx, commit).await));
     node.server(async move |Prepare { tx, change }| {
-        if let Some(commit) = node.state(|bank| bank.finished.get(&tx).copied()).filter(|_| !bug(LatePrepare))
+        if let Some(commit) = node.state(|bank| bank.finished.get(&tx).copied())
+            && !bug(LatePrepare)
         {
             return commit;
         }

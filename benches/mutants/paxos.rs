@@ -1,4 +1,4 @@
-//! A counter on Multi-Paxos with five servers. The search is not tuned on it, so that it shows how well the tuning carries over.
+//! A counter on Multi-Paxos with five servers.
 
 use crate::bugs::bugs;
 use netsplit::check::Sweep;

@@ -595,7 +595,8 @@ fn cluster(seed: u64) -> Simulation<Message> {
 
 fn one_leader(leaders: &mut BTreeMap<u64, NodeId>, world: &World) -> Result<(), String> {
     for server in world.each::<Server>().filter(|server| server.role == Role::Leader) {
-        let (term, id) = (server.term, server.leader.unwrap());
+        let term = server.term;
+        let id = server.leader.unwrap();
         let first = *leaders.entry(term).or_insert(id);
         if first != id {
             return Err(format!("{first:?} and {id:?} both lead term {term}"));

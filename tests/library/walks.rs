@@ -4,6 +4,8 @@ use netsplit::check::{Sweep, Way};
 use netsplit::fault::{Fault, FaultKind};
 use netsplit::nemesis::{self, Nemesis};
 use netsplit::prelude::*;
+use std::collections::BTreeSet;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 
 #[derive(Clone, Debug, Hash)]
 struct Deposit(u64);
@@ -111,7 +113,7 @@ fn rounds_and_restarts_keep_the_nodes_and_durations_of_the_nemesis() {
         end: End::At(netsplit::time::Time::ZERO + seconds(10)),
     };
 
-    let mut kinds = std::collections::BTreeSet::new();
+    let mut kinds = BTreeSet::new();
     for (case, _) in (0..200).filter_map(|walk| experiment.walk(walk..walk + 1, 1, &|| true)) {
         assert_eq!(case.edits, []);
         for spell in &case.faults {
@@ -131,4 +133,57 @@ fn rounds_and_restarts_keep_the_nodes_and_durations_of_the_nemesis() {
         }
     }
     assert_eq!(kinds, [FaultKind::Crash, FaultKind::Partition].into());
+}
+
+#[test]
+fn shrinking_finds_a_small_case_that_is_no_part_of_the_large_one() {
+    let bank = Bank::default();
+    let crashes = nemesis::crashes().every(milliseconds(100)).lasting(milliseconds(10)..=milliseconds(20));
+    let nemesis = crashes.and(nemesis::duplicates()).and(nemesis::slow_links());
+    // Seed 0 needs a dozen crashes. One late copy would do, or one late restart, after which ids repeat.
+    let is_sound = |(changes, was_whole): &mut (u32, bool), world: &World| {
+        let is_whole = world.ids().all(|id| world.is_up(id));
+        *changes += u32::from(std::mem::replace(was_whole, is_whole) != is_whole);
+        *changes < 24 && world.each::<Bank>().all(|it| it.oldest_duplicate < 3)
+    };
+
+    let sweep = banks(&bank, nemesis).always_remembering("it is sound", (0, true), is_sound);
+    let panic = catch_unwind(AssertUnwindSafe(|| sweep.run())).expect_err("a violation");
+    let report = panic.downcast_ref::<String>().expect("a report");
+    assert!(report.contains("shrunk to 1 "), "{report}");
+}
+
+/// Tells a random node all that it knows, once in ten minutes.
+#[derive(Clone, Debug, Default, Hash)]
+struct Gossip(BTreeSet<NodeId>);
+
+impl Process for Gossip {
+    type Message = BTreeSet<NodeId>;
+    type Timer = ();
+
+    fn on_start(&mut self, ctx: &mut Context<Self>) {
+        self.0.insert(ctx.id());
+        ctx.set_timer((), minutes(10));
+    }
+
+    fn on_timer(&mut self, (): (), ctx: &mut Context<Self>) {
+        let peer = (ctx.id().index() + 1 + ctx.choose(4) as usize) % 5;
+        ctx.send(NodeId::new(peer), self.0.clone());
+        self.on_start(ctx);
+    }
+
+    fn on_message(&mut self, _: NodeId, known: BTreeSet<NodeId>, _: &mut Context<Self>) {
+        self.0.extend(known);
+    }
+}
+
+#[test]
+fn a_walk_in_which_gossip_is_unlucky_is_not_stuck() {
+    let cluster = |seed| {
+        let mut sim = Simulation::new(seed);
+        sim.add_group("node", 5, |_, _| Gossip::default());
+        sim
+    };
+    let agree = |world: &World| world.each::<Gossip>().all(|it| it.0.len() == 5);
+    netsplit::check(cluster).faults(nemesis::all()).converges_to("all know all", agree).run();
 }

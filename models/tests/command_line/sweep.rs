@@ -451,3 +451,16 @@ fn the_table_accounts_for_operations_that_are_not_served() {
         assert!(expected.split(" .. ").all(|part| words.contains(part)), "{expected}: {printed}");
     }
 }
+
+#[test]
+fn the_terminal_and_json_agree_on_the_rarest_message() {
+    let here = folder("rarest");
+    let sweep = ["sweep", "paxos_nemesis", "--seeds", "20", "--search-states", "1"];
+    let printed = netsplit(&here, &sweep).stdout;
+    let json = netsplit(&here, &[&sweep[..], &["--json"]].concat()).stdout;
+
+    let json: Json = serde_json::from_str(&json).expect("JSON");
+    let messages = json["rows"][0]["handled"]["messages"].as_object().expect("counts");
+    let (kind, count) = messages.iter().min_by_key(|(_, count)| count.as_u64()).expect("a kind");
+    assert!(printed.contains(&format!("rarest messages: {kind} ({count})")), "{printed}");
+}

@@ -429,7 +429,7 @@ impl<'a> Sweep<'a> {
     /// Sets how many states the first exhaustive search may visit, with the feature `explorer`. 10,000 by default.
     ///
     /// Zero runs the seeds alone: it leaves out exhaustive search, random walks and delay perturbation, each of which otherwise
-    /// takes about as long as the seeds of a sweep with a nemesis.
+    /// can take as long as the seeds of a sweep with a nemesis.
     #[must_use]
     pub fn search_states(mut self, states: usize) -> Self {
         self.search_states = states;

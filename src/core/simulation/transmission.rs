@@ -52,7 +52,7 @@ impl Engine {
         if !self.observers.is_empty() {
             let what = What::Sent { address, message: self.mail.message(letter) };
             Self::notify(&mut self.observers, Record { time: self.now, what });
-            if self.mishaps.is_some() {
+            if self.mishaps.as_ref().is_some_and(|it| it.style.has_edits()) {
                 self.draw_mishap(address, letter);
             }
             if self.cues.are_waiting() {

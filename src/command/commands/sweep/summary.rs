@@ -121,6 +121,11 @@ fn row_json(sweep: &SweepResults, row: &Row, stated: &[Stated]) -> Json {
     if !tally.assertions.is_empty() {
         json["assertions"] = crate::results::assertions::json(&tally.assertions);
     }
+    for (noun, counts) in tally.handled() {
+        for (kind, count) in counts {
+            json["handled"][noun][kind] = json!(count);
+        }
+    }
     if !tally.caveats.is_empty() {
         json["caveats"] = json!(tally.caveats);
     }

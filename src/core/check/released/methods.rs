@@ -12,7 +12,7 @@ use crate::check::report::Cause;
 use crate::check::reproduce::Reproduction;
 use crate::check::search::perturbation::Spread;
 use crate::check::search::rounds::Found;
-use crate::check::search::{Habits, Walks};
+use crate::check::search::{Habits, Phases, Walks};
 use crate::check::shrink::{Case, Failure, Options, Progress, Shrinking, Shrunk};
 use crate::check::twice::Difference;
 #[cfg(feature = "explorer")]
@@ -63,12 +63,12 @@ impl Experiment<'_> {
         goes_on: &(dyn Fn() -> bool + Sync),
     ) -> Option<(Case, Checked)> {
         let habits = Habits::of_seed(self, walks.start, goes_on)?;
-        Walks::new(self, &habits, u64::MAX)?.search(walks, threads, goes_on)
+        Walks::new(self, &habits, Phases::IfStuck)?.search(walks, threads, goes_on)
     }
 
     /// Runs a seed to see how far its delays can be spread. Returns `None` unless the nemesis makes links slow.
     pub fn spread(&self, seed: u64) -> Option<Spread<'_>> {
-        Spread::new(self, &Habits::of_seed(self, seed, &|| true)?)
+        Spread::new(self, Habits::of_seed(self, seed, &|| true)?)
     }
 
     /// Searches at most `states` states, and returns a run that violates a property and that could have been one of the sweep.

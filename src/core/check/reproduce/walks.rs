@@ -5,15 +5,11 @@
 
 use super::Reproduction;
 use crate::base::random::Random;
-use crate::base::time::Time;
-use crate::check::experiment::Trial;
 use crate::check::memo::Memo;
-use crate::check::search::{Habits, Walks, Watchdog};
-use crate::check::shrink::{Case, Failure, Options, Shrinking, Shrunk};
+use crate::check::search::{Habits, Phases, Walks, Watchdog, violated_by};
+use crate::check::shrink::{Case, Failure, Options, Progress, Shrinking, Shrunk};
 use crate::faults::nemesis::table::Use;
-use crate::judging::judge::violation_of;
 use crate::judging::property::When;
-use crate::simulation::Engine;
 
 /// A case with so many faults and edits is small enough to read.
 const READABLE: usize = 10;
@@ -48,16 +44,16 @@ impl Reproduction<'_> {
             self.sparsest_walk(shrunk, &with((left / 2).min(MAX_WALKS), BUDGETS_FOR_WALKS))?;
 
         // The runs of shrinking end soon after the violation, which now has another time.
-        let (_, checks) = self
-            .experiment
-            .run_with_ids(&Trial { limit: Time::MAX, ..self.trial(&case) }, &mut Engine::detach_all)
-            .ok()?;
-        let violated = violation_of(&checks, &self.violated.name)?;
-        let smaller = Reproduction::new(self.experiment, violated).shrink(
-            &case,
-            &with(left - walks, BUDGETS_FOR_SHRINKING),
-            memo,
-        )?;
+        let violated =
+            violated_by(self.experiment, &case, &self.violated.name, &|| !(shrinking.is_stopped)())?;
+
+        let progress = &|Progress { runs, items }, case: &Case| {
+            let best = if items < shrunk.case.items() { case } else { &shrunk.case };
+            let runs = shrunk.runs + walks + runs;
+            (shrinking.progress)(Progress { runs, items: items.min(shrunk.case.items()) }, best);
+        };
+        let again = Shrinking { progress, ..with(left - walks, BUDGETS_FOR_SHRINKING) };
+        let smaller = Reproduction::new(self.experiment, &violated).shrink(&case, &again, memo)?;
         if smaller.case.items() >= shrunk.case.items() {
             return None;
         }
@@ -74,9 +70,9 @@ impl Reproduction<'_> {
 
         let goes_on = || !(shrinking.is_stopped)();
         let habits = Habits::of_seed(self.experiment, seed, &goes_on)?;
-        // The shorter a seed, the more walks go through all phases.
-        let events_of_seed = if self.violated.must_hold(When::EventuallyAfterHeal) { 0 } else { u64::MAX };
-        let walks = Walks::new(self.experiment, &habits, events_of_seed)?;
+        let phases =
+            if self.violated.must_hold(When::EventuallyAfterHeal) { Phases::Always } else { Phases::IfStuck };
+        let walks = Walks::new(self.experiment, &habits, phases)?;
         let target = self.repeat(&shrunk.case, false).0?;
 
         let random = Random::new(seed);
@@ -92,6 +88,9 @@ impl Reproduction<'_> {
             let walked = walks.take(seed, style, &random, &Watchdog::new(&goes_on))?;
             taken += 1;
             events += walked.events;
+
+            let progress = Progress { runs: shrunk.runs + taken, items: shrunk.case.items() };
+            (shrinking.progress)(progress, &shrunk.case);
 
             let Some((case, violated)) = walked.seen else { continue };
             if best.as_ref().is_none_or(|best| case.items() < best.items())

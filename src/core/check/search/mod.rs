@@ -16,5 +16,5 @@ pub use profile::fit_nemesis;
 pub use remark::Remark;
 #[cfg(feature = "explorer")]
 pub use remark::Untimed;
-pub(super) use runs::{Watchdog, is_unsafe};
-pub(super) use walks::Walks;
+pub(super) use runs::{Watchdog, is_unsafe, violated_by};
+pub(super) use walks::{Phases, Walks};

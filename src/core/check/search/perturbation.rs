@@ -7,6 +7,7 @@
 
 use super::goal::Goal;
 use super::profile::Habits;
+use super::remark::Remark;
 use super::runs::{GoesOn, Sampler, Seen, Timeless, Watchdog, is_patient, is_unsafe, violated_by};
 use crate::base::caught::caught;
 use crate::base::node::NodeId;
@@ -26,8 +27,10 @@ use crate::simulation::Engine;
 use std::ops::{Range, RangeInclusive};
 use std::time::Duration;
 
-/// Programs get one run for so many seeds. Each run starts them anew, and most of their seeds have slow links already.
-const SEEDS_PER_RUN_OF_PROGRAMS: u64 = 4;
+/// A scenario with long seeds gets one run for so many of them, because walks find more in that time. So do programs: each run starts
+/// them anew, and most of their seeds have slow links already.
+const SEEDS_PER_COSTLY_RUN: u64 = 4;
+const EVENTS_OF_LONG_SEED: u64 = 2_000;
 /// A run with slow links through all phases takes about as long as so many seeds.
 const SEEDS_PER_WHOLE_RUN: u64 = 4;
 /// The most runs that look for an earlier violation.
@@ -46,19 +49,13 @@ const MESSAGES: RangeInclusive<u64> = 12..=256;
 /// The delays of a scenario, and what must hold under them. Times are nanoseconds.
 pub struct Spread<'e> {
     experiment: &'e Experiment<'e>,
-    /// The nodes that are not clients.
-    nodes: Vec<NodeId>,
+    habits: Habits,
     /// The end of the faults.
     until: u64,
     /// The longest timeout.
     timeout: u64,
-    /// How many of the first messages of a link can be late.
-    messages: u64,
-    reads_clock: bool,
-    is_costly: bool,
     /// The links that carry messages, with those of clients.
     busy_links: Vec<(NodeId, NodeId)>,
-    has_server_traffic: bool,
     /// The timers of all nodes that may be timeouts, of which there is at least one.
     timers: Vec<u64>,
     allowed: AllowedFaults,
@@ -67,11 +64,9 @@ pub struct Spread<'e> {
 
 impl<'e> Spread<'e> {
     /// Returns `None` unless the nemesis makes links slow.
-    pub(crate) fn new(experiment: &'e Experiment<'e>, habits: &Habits) -> Option<Self> {
-        let Habits { timeout, messages, reads_clock, is_costly, .. } = *habits;
-        let nodes = habits.nodes.clone();
+    pub(crate) fn new(experiment: &'e Experiment<'e>, habits: Habits) -> Option<Self> {
         let nemesis = experiment.faults.nemesis.as_ref();
-        let allowed = AllowedFaults::new(nemesis, nodes.clone());
+        let allowed = AllowedFaults::new(nemesis, habits.nodes.clone());
         let end = nemesis.filter(|_| allowed.has_delays())?.end();
         let sim = caught(|| (experiment.scenario)(0)).ok()?;
         // These faults and delays count from time zero, so they would hit the start-up.
@@ -80,21 +75,16 @@ impl<'e> Spread<'e> {
         }
 
         // A link does not change its delay more than a few hundred times.
-        let timeout = nanoseconds_of(timeout.unwrap_or(end / 20).max(end / 200)).max(RANGE);
+        let timeout = nanoseconds_of(habits.timeout.unwrap_or(end / 20).max(end / 200)).max(RANGE);
         let mut timers =
             Vec::from_iter(habits.timeouts().filter(|it| *it >= nanoseconds_of(end / 200).max(RANGE)));
         timers.extend(timers.is_empty().then_some(timeout));
-        let messages = messages.clamp(*MESSAGES.start(), *MESSAGES.end());
         Some(Spread {
             experiment,
-            nodes,
             until: nanoseconds_of(end),
             timeout,
-            messages,
-            reads_clock,
-            is_costly,
             busy_links: habits.links.iter().copied().collect(),
-            has_server_traffic: habits.has_server_traffic(),
+            habits,
             timers,
             allowed,
             timeless: Timeless::of(experiment)?,
@@ -111,15 +101,26 @@ impl<'e> Spread<'e> {
         self.until(Time::MAX).first_violation(seeds, threads, goes_on, &|why| eprintln!("netsplit: {why}"))
     }
 
-    /// Runs the seeds after that of a finding, up to `end`, and returns the finding that comes earliest in its run. Each late message
-    /// changes all later ones, so a late violation keeps dozens of delays when it is shrunk.
-    pub(crate) fn earliest(
+    /// Takes the runs that the `seeds` of a round earn. The seeds of the sweep stop at `end`.
+    pub(super) fn spend(
         &self,
-        mut found: (Case, Checked),
+        seeds: Range<u64>,
+        events_of_seed: u64,
         end: u64,
         threads: usize,
-        goes_on: &(dyn Fn() -> bool + Sync),
-    ) -> (Case, Checked) {
+        goes_on: GoesOn<'_>,
+        say: &dyn Fn(Remark),
+    ) -> Option<Seen> {
+        let for_safety = self.part_of(seeds.clone(), events_of_seed, Goal::Safety);
+        if let Some(found) = self.until(Time::MAX).first_violation(for_safety, threads, goes_on, say) {
+            return Some(self.earliest(found, end, threads, goes_on));
+        }
+        self.first_violation(self.part_of(seeds, events_of_seed, Goal::Liveness), threads, goes_on, say)
+    }
+
+    /// Runs the seeds after that of a finding, up to `end`, and returns the finding that comes earliest in its run. Each late message
+    /// changes all later ones, so a late violation keeps dozens of delays when it is shrunk.
+    fn earliest(&self, mut found: Seen, end: u64, threads: usize, goes_on: GoesOn<'_>) -> Seen {
         let end = end.min(found.0.seed.saturating_add(MOST_RUNS));
         while let Some(breach) = found.1.breach.as_ref().filter(|_| found.0.edits.len() > FEW_EDITS) {
             let limit = Time::from_nanoseconds(breach.at.as_nanoseconds() / 4 * 3);
@@ -133,12 +134,12 @@ impl<'e> Spread<'e> {
     }
 
     /// Returns the seeds of a round that get a run.
-    pub(super) fn part_of(&self, seeds: Range<u64>, goal: Goal) -> Range<u64> {
+    fn part_of(&self, seeds: Range<u64>, events_of_seed: u64, goal: Goal) -> Range<u64> {
         let per_run = match goal {
             Goal::Liveness if !self.experiment.properties.iter().any(is_patient) => {
                 return seeds.start..seeds.start;
             }
-            _ if self.is_costly => SEEDS_PER_RUN_OF_PROGRAMS,
+            _ if self.habits.is_costly || events_of_seed > EVENTS_OF_LONG_SEED => SEEDS_PER_COSTLY_RUN,
             Goal::Liveness => SEEDS_PER_WHOLE_RUN,
             Goal::Safety => 1,
         };
@@ -146,13 +147,8 @@ impl<'e> Spread<'e> {
         seeds.start..seeds.start + goal.share(runs, self.experiment)
     }
 
-    /// Returns its runs for liveness.
-    pub(super) fn whole(&self) -> impl Sampler {
-        Whole { spread: self }
-    }
-
     /// Returns its runs, cut at `limit`.
-    pub(super) fn until(&self, limit: Time) -> impl Sampler {
+    fn until(&self, limit: Time) -> impl Sampler {
         Cut { spread: self, limit }
     }
 
@@ -161,7 +157,7 @@ impl<'e> Spread<'e> {
         let faults = &self.experiment.faults;
         let (random, mut plan) = (Random::new(seed), faults.plan.clone());
         if let Some(nemesis) = faults.nemesis.as_ref().filter(|_| table::perturbs_under_faults(seed)) {
-            plan.extend(&nemesis.draw(&random, &self.nodes).plan);
+            plan.extend(&nemesis.draw(&random, &self.habits.nodes).plan);
         }
         let mut case = Case::new(seed, &plan, &[]);
         let stream = &mut Use::Perturbation.stream(&random);
@@ -177,12 +173,12 @@ impl<'e> Spread<'e> {
     /// Returns the most that a message is later than usual.
     fn longest(&self, timeout: u64) -> u64 {
         // Protocols with clocks may rely on a bound of the delay, so that of the nemesis holds for them.
-        (TIMEOUTS * timeout).min(if self.reads_clock { SLOWEST } else { u64::MAX })
+        (TIMEOUTS * timeout).min(if self.habits.reads_clock { SLOWEST } else { u64::MAX })
     }
 
     /// Returns the timeout that the delays of a run outlast. The timers of clients are often pauses, so each run tries another one.
     fn timeout(&self, goal: Goal, stream: &mut Stream<'_>) -> u64 {
-        match goal == Goal::Liveness || !self.has_server_traffic {
+        match goal == Goal::Liveness || !self.habits.has_server_traffic() {
             true => self.timers[stream.below(self.timers.len() as u64) as usize],
             false => self.timeout,
         }
@@ -214,18 +210,19 @@ impl<'e> Spread<'e> {
         let Ok(sim) = caught(|| (self.experiment.scenario)(seed)) else { return Vec::new() };
         // Other seeds may have fewer nodes than the first.
         let linked = self.busy_links.iter().flat_map(|(from, to)| [from, to]);
-        if self.nodes.iter().chain(linked).any(|node| node.index() >= sim.world().count()) {
+        if self.habits.nodes.iter().chain(linked).any(|node| node.index() >= sim.world().count()) {
             return Vec::new();
         }
         let longest = self.longest(self.timeout(Goal::Safety, stream));
         let allowed = self.experiment.faults.allowed(sim.world());
+        let messages = self.habits.messages.clamp(*MESSAGES.start(), *MESSAGES.end());
         let mut edits = Vec::new();
         for (from, to) in self.links(stream, Goal::Safety) {
             // A client that collects a quorum repeats its requests, and the first copy counts. Losing most of them gives every order.
-            let loses = !self.has_server_traffic
+            let loses = !self.habits.has_server_traffic()
                 && table::perturbs_by_losses(seed)
                 && allowed.permits_edit(from, to, Change::Drop);
-            for address in (1..=self.messages).map(|number| Address { from, to, number }) {
+            for address in (1..=messages).map(|number| Address { from, to, number }) {
                 if loses {
                     edits.extend((stream.below(4) > 0).then_some(Edit {
                         address,
@@ -250,19 +247,19 @@ impl<'e> Spread<'e> {
             Goal::Liveness => {
                 some_of(self.busy_links.len(), stream).map(|number| self.busy_links[number]).collect()
             }
-            Goal::Safety if self.has_server_traffic => {
-                let count = self.nodes.len();
+            Goal::Safety if self.habits.has_server_traffic() => {
+                let count = self.habits.nodes.len();
                 let link = |number: usize| {
                     let from = number / (count - 1);
                     let to = (from + 1 + number % (count - 1)) % count;
-                    (self.nodes[from], self.nodes[to])
+                    (self.habits.nodes[from], self.habits.nodes[to])
                 };
                 some_of(count * (count - 1), stream).map(link).collect()
             }
             // Servers that only answer clients differ only by the order of their requests.
             Goal::Safety => {
                 let to_servers = Vec::from_iter(
-                    self.busy_links.iter().filter(|(_, to)| self.nodes.binary_search(to).is_ok()),
+                    self.busy_links.iter().filter(|(_, to)| self.habits.nodes.binary_search(to).is_ok()),
                 );
                 Set::from_iter(some_of(to_servers.len(), stream).map(|number| *to_servers[number]))
             }
@@ -340,14 +337,10 @@ impl Sampler for Cut<'_> {
 }
 
 /// The runs with spread delays, through all phases.
-struct Whole<'s> {
-    spread: &'s Spread<'s>,
-}
-
-impl Sampler for Whole<'_> {
+impl Sampler for Spread<'_> {
     fn sample(&self, seed: u64, goes_on: GoesOn<'_>) -> Option<Seen> {
-        let Spread { experiment, timeless, .. } = self.spread;
-        let case = self.spread.case(seed, Goal::Liveness);
+        let Spread { experiment, timeless, .. } = self;
+        let case = self.case(seed, Goal::Liveness);
         let trial = Trial { stop: Stop::AtFirst, ..Trial::case(&case) };
         let run = Watchdog::new(goes_on).run(experiment, &trial, &mut Engine::detach_all)?;
 
@@ -356,6 +349,6 @@ impl Sampler for Whole<'_> {
     }
 
     fn confirm(&self, (case, violated): &Seen, goes_on: GoesOn<'_>) -> Option<Seen> {
-        Some((case.clone(), violated_by(self.spread.experiment, case, &violated.name, goes_on)?))
+        Some((case.clone(), violated_by(self.experiment, case, &violated.name, goes_on)?))
     }
 }

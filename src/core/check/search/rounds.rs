@@ -1,18 +1,16 @@
 //! The search strategies beside the seeds, and how they share the effort of a sweep.
 //!
-//! A sweep runs in rounds of growing size. Each has some seeds, and then about as many events of random walks, of delay
+//! A sweep runs in rounds of growing size. Each has some seeds, and then a proportional effort of random walks, of delay
 //! perturbation and of exhaustive search. So a bug that one strategy finds quickly does not wait for the others. Effort is counted in events,
 //! never in time, so the result is the same on every machine and for any number of threads.
 
-use super::goal::Goal;
 use super::perturbation::Spread;
 use super::profile::{Habits, confirm_profile};
 use super::remark::Remark;
-use super::runs::{GoesOn, Sampler, Seen, Watchdog, is_flaky, is_unsafe};
+use super::runs::{GoesOn, Seen, Watchdog, is_flaky, is_unsafe};
 use super::stalls::Stalls;
-use super::walks::Walks;
+use super::walks::{Phases, Walks};
 use crate::base::caught::caught;
-use crate::base::time::Time;
 use crate::check::Way;
 use crate::check::experiment::{Experiment, Stop, Trial};
 use crate::check::shrink::Case;
@@ -60,8 +58,6 @@ pub struct Rounds<'e> {
     spares_start_up: bool,
     #[cfg(feature = "explorer")]
     exhaustive: Option<super::exhaustive::Exhaustive<'e>>,
-    /// The events of all seeds so far.
-    earned: u64,
     /// A violation in the profile, with its seed.
     in_profile: Option<(u64, Checked)>,
     /// A violation in a seed whose events were counted.
@@ -93,8 +89,9 @@ impl<'e> Rounds<'e> {
         };
         // Sweeps of other seeds take other walks.
         let first = seeds.start.wrapping_mul(1 << 10) & (u64::MAX >> 1);
-        let walks =
-            habits.as_ref().and_then(|habits| Some((Walks::new(experiment, habits, events)?, first..first)));
+        let walks = habits.as_ref().and_then(|habits| {
+            Some((Walks::new(experiment, habits, Phases::Sampled(events))?, first..first))
+        });
 
         Rounds {
             experiment,
@@ -110,11 +107,10 @@ impl<'e> Rounds<'e> {
             events,
             walks,
             stalls,
-            spread: habits.and_then(|habits| Spread::new(experiment, &habits)),
+            spread: habits.and_then(|habits| Spread::new(experiment, habits)),
             spares_start_up,
             #[cfg(feature = "explorer")]
             exhaustive: Some(super::exhaustive::Exhaustive::new(experiment, states)),
-            earned: 0,
         }
     }
 
@@ -160,7 +156,7 @@ impl<'e> Rounds<'e> {
     pub fn search(&mut self, goes_on: &(dyn Fn() -> bool + Sync), say: &dyn Fn(Remark)) -> Option<Found> {
         let (seeds, threads) = (self.seeds()?, self.threads);
         self.left.start = seeds.end;
-        self.earned = self.earned.saturating_add(self.events.saturating_mul(seeds.end - seeds.start));
+        let so_far = seeds.end - self.first_seed;
         self.size = match self.events {
             0 => u64::MAX,
             events => (2 * self.size).min((MAX_EVENTS / events).max(MAX_SEEDS)),
@@ -168,12 +164,12 @@ impl<'e> Rounds<'e> {
         let found = |way| move |(case, violated)| Found { case, violated, way };
         #[cfg(feature = "explorer")]
         if let Some(exhaustive) = &mut self.exhaustive
-            && let Some(run) = exhaustive.search(self.earned, threads, goes_on, say)
+            && let Some(run) = exhaustive.search(self.events.saturating_mul(so_far), threads, goes_on, say)
         {
             return Some(found(Way::Search)(run));
         }
         if let Some((walks, taken)) = &mut self.walks
-            && let Some(run) = walks.spend(seeds.end - self.first_seed, taken, threads, goes_on, say)
+            && let Some(run) = walks.spend(so_far, self.events, taken, threads, goes_on, say)
         {
             return Some(found(Way::Walk)(run));
         }
@@ -183,18 +179,7 @@ impl<'e> Rounds<'e> {
             return Some(found(Way::Spread)(run));
         }
         if let Some(spread) = &self.spread
-            && let Some(run) = spread.until(Time::MAX).first_violation(
-                spread.part_of(seeds.clone(), Goal::Safety),
-                threads,
-                goes_on,
-                say,
-            )
-        {
-            return Some(found(Way::Spread)(spread.earliest(run, self.left.end, threads, goes_on)));
-        }
-        if let Some(spread) = &self.spread
-            && let Some(run) =
-                spread.whole().first_violation(spread.part_of(seeds, Goal::Liveness), threads, goes_on, say)
+            && let Some(run) = spread.spend(seeds, self.events, self.left.end, threads, goes_on, say)
         {
             return Some(found(Way::Spread)(run));
         }

@@ -152,7 +152,7 @@ pub(super) fn first_unsafe(experiment: &Experiment<'_>, case: &Case, goes_on: Go
 }
 
 /// Returns the verdict on the check called `name`, if a run of this case violates it.
-pub(super) fn violated_by(
+pub(crate) fn violated_by(
     experiment: &Experiment<'_>,
     case: &Case,
     name: &str,

@@ -52,16 +52,22 @@ impl super::Tally {
         }
     }
 
-    /// Returns a line such as `rarest messages: Install (12), Vote (310)`, and one for timers.
-    pub fn describe_rarest(&self) -> Vec<String> {
+    /// Returns the kinds of `messages` and of `timers` with their counts, the rarest first.
+    pub fn handled(&self) -> [(&'static str, Vec<(String, u64)>); 2] {
         let mut all = self.coverage.clone();
         all.merge(&self.walked);
 
-        let mut lines = Vec::new();
-        for (noun, counts) in [("messages", all.messages), ("timers", all.timers)] {
+        [("messages", all.messages), ("timers", all.timers)].map(|(noun, counts)| {
             let mut counts = Vec::from_iter(counts);
             counts.cold_sort_by_key(|(_, count)| *count);
+            (noun, counts)
+        })
+    }
 
+    /// Returns a line such as `rarest messages: Install (12), Vote (310)`, and one for timers.
+    pub fn describe_rarest(&self) -> Vec<String> {
+        let mut lines = Vec::new();
+        for (noun, counts) in self.handled() {
             let rarest = counts.iter().take(RAREST).map(|(kind, count)| format!("{kind} ({count})"));
             if !counts.is_empty() {
                 lines.push(format!("rarest {noun}: {}", Vec::from_iter(rarest).join(", ")));

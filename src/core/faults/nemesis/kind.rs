@@ -115,6 +115,8 @@ const BANDWIDTHS: (u64, u64) = (1_000, 1_000_000);
 
 /// The percentages of messages that links lose or duplicate.
 const PERCENTAGES: [u32; 4] = [10, 25, 50, 90];
+/// The links of a flapping fault change their state at least so many times.
+pub(super) const FLAPS: u64 = 10;
 
 /// A [`Kind`], or one that was added later. Each has a row in the [table](super::table).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -210,7 +212,8 @@ impl AnyKind {
         if self != AnyKind::Listed(Kind::Flapping) {
             return vec![(from, end)];
         }
-        let (shortest, longest) = ((end - from) / 40 + 1, (end - from) / 10 + 1);
+        let shortest = (end - from) / (4 * FLAPS) + 1;
+        let longest = (end - from) / FLAPS + 1;
         let mut phases = Vec::new();
         let mut time = from;
         while time < end {

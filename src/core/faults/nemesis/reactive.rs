@@ -1,15 +1,16 @@
 //! The nemesis of a random walk, which generates its faults right after events. It knows nothing of the protocol.
 //!
-//! - A **round** cuts off the busiest server, and releases the last one. It ends after some deliveries, so the next cut falls between
-//!   the steps of a takeover.
+//! - A **round** cuts off the busiest server in a minority, and releases the last one. It ends after some deliveries, so the next
+//!   cut falls between the steps of a takeover.
 //! - A **strike** restarts a server at once after a rare step, such as a vote.
 //!
 //! Both keep the limits of the nemesis: its kinds, their nodes, targets and durations, its end, and one fault of each kind at a time.
 
-use super::kind::{AnyKind, one_of};
+use super::kind::{AnyKind, FLAPS, one_of};
 use super::{Action, Group, Kind, Nemesis, Style, magnitude};
 use crate::base::node::NodeId;
 use crate::base::random::Stream;
+use crate::base::sorted::Set;
 use crate::base::time::{Time, nanoseconds_of};
 use crate::faults::fault::{Fault, FaultPlan, LinkFault};
 use crate::network::links::Links;
@@ -22,8 +23,9 @@ pub(crate) struct Step {
     pub(crate) node: NodeId,
     /// How often a node has handled this kind of event, and sent these kinds of message in reply.
     pub(crate) count: u64,
-    /// The messages between servers that it has received and sent.
-    pub(crate) received: u64,
+    /// The server whose message it has handled.
+    pub(crate) sender: Option<NodeId>,
+    /// The messages that it has sent to other servers.
     pub(crate) sent: u64,
 }
 
@@ -32,7 +34,8 @@ pub(crate) struct Step {
 struct Round {
     action: usize,
     faults: Vec<Fault>,
-    victim: Option<NodeId>,
+    /// The victim, and the nodes on its side. Their messages to each other are no steps of a takeover.
+    minority: Vec<NodeId>,
     deliveries_left: u64,
     earliest_end: u64,
     latest_end: u64,
@@ -113,8 +116,11 @@ impl<'n> Reactive<'n> {
             return;
         }
 
-        if let Some(Step { node, count, received, sent }) = step {
-            self.round.deliveries_left = self.round.deliveries_left.saturating_sub(received);
+        if let Some(Step { node, count, sender, sent }) = step {
+            let Round { minority, deliveries_left, .. } = &mut self.round;
+            if sender.is_some_and(|sender| !minority.contains(&sender) || !minority.contains(&node)) {
+                *deliveries_left = deliveries_left.saturating_sub(1);
+            }
             if let Ok(server) = self.servers.binary_search(&node) {
                 self.sent[server] += sent;
             }
@@ -142,11 +148,11 @@ impl<'n> Reactive<'n> {
 
     /// Repairs the faults of the round. Returns the server that has taken over in it.
     pub(crate) fn end_round(&mut self, at: u64) -> Option<NodeId> {
-        let Round { action, faults, victim, .. } = std::mem::take(&mut self.round);
+        let Round { action, faults, minority, .. } = std::mem::take(&mut self.round);
         self.repair(action, &faults, at);
 
         let counts = self.servers.iter().zip(self.sent.iter_mut().map(std::mem::take));
-        let ranked = counts.map(|(node, sent)| (Some(*node) != victim, sent, self.stream.next(), *node));
+        let ranked = counts.map(|(node, sent)| (!minority.contains(node), sent, self.stream.next(), *node));
         Some(ranked.max()?.3)
     }
 
@@ -156,13 +162,18 @@ impl<'n> Reactive<'n> {
         let victim = if is_idle || is_mixed && self.stream.chance(50) { None } else { busiest };
         let faults = if is_idle { Vec::new() } else { self.begin(action, at, victim, find) };
 
+        let minority = match faults.first().and_then(Fault::links) {
+            Some(links) if self.cuts_off_minority(&self.nemesis.actions[action]) => links.from.clone(),
+            _ => Vec::from_iter(victim),
+        };
+
         let (shortest, longest) = if faults.is_empty() { (0, u64::MAX) } else { self.durations(action) };
         let duration = self.stream.between(3 * timeout / 2, 9 * timeout / 2).clamp(shortest, longest);
         let servers = self.servers.len().max(1) as u64;
         self.round = Round {
             action,
             faults,
-            victim,
+            minority,
             deliveries_left: magnitude(&mut self.stream, servers, servers * round),
             earliest_end: at.saturating_add(shortest),
             latest_end: at.saturating_add(duration).min(end),
@@ -173,7 +184,7 @@ impl<'n> Reactive<'n> {
     fn durations(&self, index: usize) -> (u64, u64) {
         let action = &self.nemesis.actions[index];
         let (shortest, longest) = action.spans(nanoseconds_of(self.nemesis.until));
-        let cuts = if action.kind == AnyKind::Listed(Kind::Flapping) { 10 } else { 1 };
+        let cuts = if action.kind == AnyKind::Listed(Kind::Flapping) { FLAPS } else { 1 };
         (shortest.div_ceil(cuts), longest.div_ceil(cuts))
     }
 
@@ -220,26 +231,43 @@ impl<'n> Reactive<'n> {
 
         let faults = action.faults(&mut self.stream, self.servers);
         let (Some(first), Some(victim)) = (faults.first(), victim) else { return faults };
-        if action.kind == AnyKind::Listed(Kind::Partitions) && !self.style.is_mixed {
-            // The victim is in a minority, with half of the clients if the action has them.
-            let company = self.stream.below(self.servers.len() as u64 / 2);
-            let company = Vec::from_iter((0..company).map(|_| one_of(self.servers, &mut self.stream)));
-            let (from, to): (_, Vec<_>) = nodes.iter().partition(|node| {
-                **node == victim
-                    || company.contains(node)
-                    || self.servers.binary_search(node).is_err() && self.stream.chance(50)
-            });
-            if !to.is_empty() {
-                let links = Links::between(from, to);
-                let loss = Fault::Link { links: links.clone(), fault: LinkFault::TOTAL_LOSS };
-                let permits = |it: &Action| {
-                    it.target.is_none() && it.lasting.is_none() && it.permits(&loss, self.servers)
-                };
-                let is_leaky = self.style.is_leaky && self.nemesis.actions.iter().any(permits);
-                return vec![if is_leaky { loss } else { Fault::Partition(links) }];
-            }
+        if self.cuts_off_minority(action)
+            && let Some(cut) = self.cut_off(victim, nodes)
+        {
+            return vec![cut];
         }
         faults.iter().map(|fault| fault.swapped(first.nodes()[0], victim)).collect()
+    }
+
+    fn cuts_off_minority(&self, action: &Action) -> bool {
+        action.kind == AnyKind::Listed(Kind::Partitions) && !self.style.is_mixed
+    }
+
+    /// Puts `victim` into a minority of the servers among `nodes`, with half of the clients. Returns `None` if no node is left.
+    fn cut_off(&mut self, victim: NodeId, nodes: &[NodeId]) -> Option<Fault> {
+        let is_client = |node: &NodeId| self.servers.binary_search(node).is_err();
+        let servers = Vec::from_iter(self.servers.iter().copied().filter(|node| nodes.contains(node)));
+
+        // Mostly the largest minority: one server that errs then gives it a quorum.
+        let size = if self.stream.chance(75) { servers.len().saturating_sub(1) / 2 } else { 1 };
+        let mut minority = Set::from_iter([victim]);
+        while minority.len() < size {
+            minority.insert(one_of(&servers, &mut self.stream));
+        }
+
+        let (from, to): (_, Vec<_>) = nodes
+            .iter()
+            .partition(|node| minority.contains(*node) || is_client(node) && self.stream.chance(50));
+        if to.is_empty() {
+            return None;
+        }
+
+        let links = Links::between(from, to);
+        let loss = Fault::Link { links: links.clone(), fault: LinkFault::TOTAL_LOSS };
+        let permits =
+            |it: &Action| it.target.is_none() && it.lasting.is_none() && it.permits(&loss, self.servers);
+        let is_leaky = self.style.is_leaky && self.nemesis.actions.iter().any(permits);
+        Some(if is_leaky { loss } else { Fault::Partition(links) })
     }
 
     fn repair(&mut self, index: usize, faults: &[Fault], at: u64) {

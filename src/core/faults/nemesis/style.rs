@@ -90,6 +90,10 @@ impl Style {
         }
     }
 
+    pub(crate) fn has_edits(&self) -> bool {
+        [self.lost, self.late, self.copied, self.jitter] != [0; 4]
+    }
+
     /// Returns a similar style whose walks have fewer faults and edits.
     pub(crate) fn thinned(mut self, stream: &mut Stream<'_>) -> Style {
         self.length = stream.between(self.length / 3, self.length).max(self.length.min(3 * self.timeout));

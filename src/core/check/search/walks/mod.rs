@@ -26,17 +26,23 @@ const EVENTS_OF_SET_UP: u64 = 250;
 /// The smallest sweep takes so many walks, so that it has most styles.
 const MIN_WALKS: u64 = 16;
 
+/// Which walks go through all liveness phases.
+#[derive(Clone, Copy)]
+pub(crate) enum Phases {
+    Always,
+    IfStuck,
+    /// Also a sample of the others. The phases take about so many events, so a short walk seldom gets them.
+    Sampled(u64),
+}
+
 /// The walks of a scenario.
 pub(crate) struct Walks<'e> {
     experiment: &'e Experiment<'e>,
     /// The durations that a walk may take for the timeout of the protocol, in nanoseconds, in ascending order.
     timeouts: Vec<u64>,
     timeless: Timeless,
-    reads_clock: bool,
-    is_durable: bool,
-    has_server_traffic: bool,
-    has_safety: bool,
-    events_of_seed: u64,
+    habits: Habits,
+    phases: Phases,
     /// The end of the nemesis.
     end: u64,
     /// The events of the walks before the current batch.
@@ -51,7 +57,7 @@ impl<'e> Walks<'e> {
     pub(in crate::check) fn new(
         experiment: &'e Experiment<'e>,
         habits: &Habits,
-        events_of_seed: u64,
+        phases: Phases,
     ) -> Option<Self> {
         if habits.is_costly {
             return None;
@@ -66,11 +72,8 @@ impl<'e> Walks<'e> {
             experiment,
             timeouts,
             timeless: Timeless::of(experiment)?,
-            reads_clock: habits.reads_clock,
-            is_durable: habits.is_durable(),
-            has_server_traffic: habits.has_server_traffic(),
-            has_safety: has_safety(experiment),
-            events_of_seed,
+            habits: habits.clone(),
+            phases: if has_safety(experiment) { phases } else { Phases::Always },
             end,
             spent: 0,
             coverage: Coverage::default(),
@@ -82,12 +85,13 @@ impl<'e> Walks<'e> {
     pub(super) fn spend(
         &mut self,
         seeds: u64,
+        events_of_seed: u64,
         taken: &mut Range<u64>,
         threads: usize,
         goes_on: GoesOn<'_>,
         say: &dyn Fn(Remark),
     ) -> Option<Seen> {
-        let events = self.effort(seeds);
+        let events = seeds.saturating_mul((events_of_seed + EVENTS_OF_SET_UP) * 4 / 3);
         while (self.spent < events || taken.end - taken.start < MIN_WALKS) && goes_on() {
             // Walks differ in length, so a batch is never larger than the sample that predicts its events.
             let count = taken.end - taken.start;
@@ -105,11 +109,6 @@ impl<'e> Walks<'e> {
             }
         }
         None
-    }
-
-    /// Returns the events that walks get for so many seeds.
-    fn effort(&self, seeds: u64) -> u64 {
-        seeds.saturating_mul((self.events_of_seed + EVENTS_OF_SET_UP) * 4 / 3)
     }
 
     pub(crate) fn style(&self, random: &Random) -> Style {

@@ -36,23 +36,23 @@ impl Observer for Steps {
     fn observe(&mut self, record: Record<'_>) {
         let is_inner =
             |Address { from, to, .. }| from != to && self.is_inner[from.index()] && self.is_inner[to.index()];
-        let begin = |node, received: bool, kind, is_synced: bool| {
+        let begin = |node, sender, kind, is_synced: bool| {
             Some((
-                Step { node, count: 0, received: received.into(), sent: 0 },
+                Step { node, count: 0, sender, sent: 0 },
                 (kind, is_synced, !is_synced && self.syncing.contains_key(&node), 0),
             ))
         };
 
         match (record.what, &mut self.latest) {
             (What::Delivered { address, message, copy }, latest) => {
-                *latest =
-                    begin(address.to, is_inner(address) && !copy, self.kinds.add(message, false, 1), false);
+                let sender = (is_inner(address) && !copy).then_some(address.from);
+                *latest = begin(address.to, sender, self.kinds.add(message, false, 1), false);
             }
             (What::Fired { node, timer }, latest) => {
-                *latest = begin(node, false, self.kinds.add(timer, true, 1), false)
+                *latest = begin(node, None, self.kinds.add(timer, true, 1), false)
             }
             (What::Synced { node }, latest) => {
-                *latest = begin(node, false, self.syncing.get(&node).copied().unwrap_or(0), true);
+                *latest = begin(node, None, self.syncing.get(&node).copied().unwrap_or(0), true);
                 self.syncing.remove(&node);
             }
             (What::Fault { fault: Fault::Restart(node), .. }, _) => _ = self.syncing.remove(node),

@@ -1,7 +1,7 @@
 //! One random walk: its faults, and then a probe of liveness.
 
-use super::Walks;
 use super::steps::Steps;
+use super::{Phases, Walks};
 use crate::base::caught::caught;
 use crate::base::node::NodeId;
 use crate::base::random::Random;
@@ -13,9 +13,9 @@ use crate::check::run::{Judgement, Started, observe_promises};
 use crate::check::search::runs::{Seen, Watchdog, is_unsafe};
 use crate::check::shrink::{Case, Spell};
 use crate::check::tally::Coverage;
-use crate::faults::fault::{Change, Fault, FaultPlan};
+use crate::faults::fault::{Change, Edit, Fault, FaultPlan};
 use crate::faults::nemesis::table::Use;
-use crate::faults::nemesis::{AllowedFaults, Mishaps, Reactive, Style};
+use crate::faults::nemesis::{AllowedFaults, Mishaps, Reactive, SLOWEST, Style};
 use crate::judging::judge::{Checked, Haste, Judge, first_violated};
 use crate::judging::promise::Promise;
 use crate::judging::property::{Phase, When};
@@ -61,32 +61,36 @@ impl Walks<'_> {
             Started::new(experiment, &Trial::case(&case), &mut Engine::detach_all).ok()?;
         let end_of_faults = experiment.end.of_faults(&sim, healed);
         let servers = servers(sim.world());
+        let has_server_traffic = self.habits.has_server_traffic();
 
         let mut nemesis = experiment.faults.nemesis_in(sim.world(), seed)?;
-        nemesis.may_cut_power &= self.is_durable;
+        nemesis.may_cut_power &= self.habits.is_durable();
         style.end = style.end.min(end_of_faults.as_nanoseconds());
 
         let mut stream = Use::Walk.stream(random);
-        // All phases take about as long as a seed, so a walk with few events seldom gets them.
-        let price_of_phases = if self.has_safety { stream.below(self.events_of_seed) } else { 0 };
+        let price_of_phases = match self.phases {
+            Phases::Always => 0,
+            Phases::IfStuck => u64::MAX,
+            Phases::Sampled(events) => stream.below(events),
+        };
         let has_lasting_faults = experiment.has_phase(Phase::Faults) && stream.chance(75);
         sim.mishaps = Some(Box::new(Mishaps {
             random: random.clone(),
             style,
             allowed: AllowedFaults::new(Some(&nemesis), servers.clone()),
-            reads_clock: self.reads_clock,
-            has_server_traffic: self.has_server_traffic,
+            reads_clock: self.habits.reads_clock,
+            has_server_traffic,
             counts: Default::default(),
             edits: Vec::new(),
         }));
         let mut reactive = Reactive::new(&nemesis, &servers, style, stream);
-        if style.is_quiet && self.has_server_traffic && !nemesis.limits_durations() {
+        if style.is_quiet && has_server_traffic && !nemesis.limits_durations() {
             let end = Time::from_nanoseconds(style.length.min(style.end));
             self.cut_off_clients(&sim, end.max(sim.now()), &mut reactive.due);
         }
 
         let mut steps = Steps::default();
-        let is_inner = |node| !self.has_server_traffic || !sim.world().is_client(node);
+        let is_inner = |node| !has_server_traffic || !sim.world().is_client(node);
         steps.is_inner = sim.world().ids().map(is_inner).collect();
         let steps = sim.observe(steps);
         let seen = observe_promises(experiment, &mut sim);
@@ -172,7 +176,12 @@ impl Walk<'_> {
         coverage.reached.extend(reached.map(|check| check.name.clone()));
 
         // Late messages may be to blame for a missed deadline.
-        if case.edits.iter().any(|edit| matches!(edit.change, Change::Delay(_))) {
+        let is_late = |edit: &Edit| match edit.change {
+            Change::Drop => false,
+            Change::Delay(_) => true,
+            Change::Duplicate(after) => after > Duration::from_nanos(SLOWEST),
+        };
+        if case.edits.iter().any(is_late) {
             checks.retain(|check| self.walks.timeless.contains(check));
         }
 
