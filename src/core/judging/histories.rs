@@ -50,7 +50,9 @@ impl<'a> Promise<'a> {
                 without_modules(&format!("{calls:?}"))
             ),
             has_enough: of_history(move |history, _| observed.is_observed(history)),
-            ..Self::of_every_moment("the calls are linearizable", call, move |it, _| calls.linearizable(it))
+            ..Self::of_every_moment("the calls are linearizable", call, move |it, is_hasty| {
+                calls.linearizable(it, is_hasty)
+            })
         }
     }
 

@@ -178,7 +178,7 @@ impl<'e> Spread<'e> {
 
     /// Returns the timeout that the delays of a run outlast. The timers of clients are often pauses, so each run tries another one.
     fn timeout(&self, goal: Goal, stream: &mut Stream<'_>) -> u64 {
-        match goal == Goal::Liveness || !self.habits.has_server_traffic() {
+        match goal == Goal::Liveness || !self.habits.has_server_traffic {
             true => self.timers[stream.below(self.timers.len() as u64) as usize],
             false => self.timeout,
         }
@@ -219,7 +219,7 @@ impl<'e> Spread<'e> {
         let mut edits = Vec::new();
         for (from, to) in self.links(stream, Goal::Safety) {
             // A client that collects a quorum repeats its requests, and the first copy counts. Losing most of them gives every order.
-            let loses = !self.habits.has_server_traffic()
+            let loses = !self.habits.has_server_traffic
                 && table::perturbs_by_losses(seed)
                 && allowed.permits_edit(from, to, Change::Drop);
             for address in (1..=messages).map(|number| Address { from, to, number }) {
@@ -247,7 +247,7 @@ impl<'e> Spread<'e> {
             Goal::Liveness => {
                 some_of(self.busy_links.len(), stream).map(|number| self.busy_links[number]).collect()
             }
-            Goal::Safety if self.habits.has_server_traffic() => {
+            Goal::Safety if self.habits.has_server_traffic => {
                 let count = self.habits.nodes.len();
                 let link = |number: usize| {
                     let from = number / (count - 1);

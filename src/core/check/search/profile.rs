@@ -36,6 +36,7 @@ pub(crate) struct Habits {
     syncing: LargeSet<NodeId>,
     /// The links that carry messages.
     pub(crate) links: LargeSet<(NodeId, NodeId)>,
+    pub(super) has_server_traffic: bool,
     /// See [`Programs::are_costly`](crate::simulation::programs::Programs::are_costly).
     pub(crate) is_costly: bool,
     /// A check that the run violates, and that must hold at every moment.
@@ -69,6 +70,8 @@ impl Observer for Habits {
                 self.messages = self.messages.max(address.number);
                 if address.number == 1 && address.from != address.to {
                     self.links.insert((address.from, address.to));
+                    self.has_server_traffic |=
+                        [address.from, address.to].iter().all(|node| self.nodes.binary_search(node).is_ok());
                 }
             }
             What::Syncing { node, .. } => _ = self.syncing.insert(node),
@@ -129,12 +132,6 @@ impl Habits {
 
     pub(super) fn is_durable(&self) -> bool {
         self.nodes.iter().all(|node| self.syncing.contains(node))
-    }
-
-    pub(super) fn has_server_traffic(&self) -> bool {
-        self.links
-            .iter()
-            .any(|(from, to)| [from, to].iter().all(|node| self.nodes.binary_search(node).is_ok()))
     }
 }
 

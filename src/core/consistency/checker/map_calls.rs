@@ -2,7 +2,7 @@
 
 use super::intern::Interner;
 use super::specifications::{Keyed, OnKey, Register, RegisterOperation, RegisterResponse};
-use super::{Budget, Verdict, is_linearizable, linearizable};
+use super::{Budget, Order, Verdict, check_run, is_linearizable};
 use crate::consistency::history::{Datum, History, Operation};
 use crate::protocol::exchange::Request;
 use crate::protocol::service::map::{CompareAndSet, Delete, Get, Put};
@@ -94,7 +94,7 @@ impl<K: Value + Eq, V: Value + Eq> MapCalls<K, V> {
             .any(|access| matches!(access, MapAccess::Read(..) | MapAccess::CompareAndSet(.., Some(_))))
     }
 
-    pub(crate) fn linearizable(&self, calls: &History<AnyMessage, AnyMessage>) -> Verdict {
+    pub(crate) fn linearizable(&self, calls: &History<AnyMessage, AnyMessage>, is_hasty: bool) -> Verdict {
         let (mut numbers, mut keys) = (Interner::new(), Vec::new());
         let history = calls.map(|call| {
             let (key, operation, response) = on_register(self.access(call)?);
@@ -114,7 +114,7 @@ impl<K: Value + Eq, V: Value + Eq> MapCalls<K, V> {
             let of_key = history.map(|Operation { operation: on, response, .. }| {
                 (on.key == number).then(|| (on.operation.clone(), response.clone()))
             });
-            match linearizable(&map.object, &of_key, &budget) {
+            match check_run(&map.object, &of_key, Order::RealTime, is_hasty) {
                 Verdict::Holds => {}
                 Verdict::Violated(mut witness) => {
                     if size_of::<K>() > 0 {

@@ -246,7 +246,7 @@ impl<'n> Reactive<'n> {
     /// Puts `victim` into a minority of the servers among `nodes`, with half of the clients. Returns `None` if no node is left.
     fn cut_off(&mut self, victim: NodeId, nodes: &[NodeId]) -> Option<Fault> {
         let is_client = |node: &NodeId| self.servers.binary_search(node).is_err();
-        let servers = Vec::from_iter(self.servers.iter().copied().filter(|node| nodes.contains(node)));
+        let servers = Vec::from_iter(Set::from_iter(nodes.iter().copied().filter(|node| !is_client(node))));
 
         // Mostly the largest minority: one server that errs then gives it a quorum.
         let size = if self.stream.chance(75) { servers.len().saturating_sub(1) / 2 } else { 1 };

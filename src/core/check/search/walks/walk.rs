@@ -61,7 +61,7 @@ impl Walks<'_> {
             Started::new(experiment, &Trial::case(&case), &mut Engine::detach_all).ok()?;
         let end_of_faults = experiment.end.of_faults(&sim, healed);
         let servers = servers(sim.world());
-        let has_server_traffic = self.habits.has_server_traffic();
+        let has_server_traffic = self.habits.has_server_traffic;
 
         let mut nemesis = experiment.faults.nemesis_in(sim.world(), seed)?;
         nemesis.may_cut_power &= self.habits.is_durable();
