@@ -127,7 +127,7 @@ fn the_reports_are_what_their_commands_write() {
     let regenerate = chosen.is_some();
     let is_chosen = |written: &Written| match chosen.as_deref() {
         None if std::env::var("SKIPPED_REPORT").is_ok_and(|skipped| skipped == written.directory) => false,
-        None => is_full() || !["sweep", "zoo"].contains(&&*written.arguments[0]),
+        None => is_full() || !["plot", "sweep", "zoo"].contains(&&*written.arguments[0]),
         Some(part) => part == "1" || written.directory.contains(part),
     };
     let linked: BTreeSet<String> = pages().iter().flat_map(|(_, page)| links(page)).collect();

@@ -77,6 +77,7 @@ netsplit is a deterministic simulator for distributed systems: one seed, one run
 Learn
   netsplit lab                       lessons in the browser: queues, two-phase commit, Paxos, CAP
   netsplit run paxos --loss 10%      runs a model on a bad network
+  netsplit plot mm1                  draws the latency of a queue
   netsplit list                      the built-in models and scenarios
 
 Simulate a scenario of your own
@@ -102,6 +103,11 @@ Example: netsplit run paxos_aws --seed 7 --out out")]
 Exit status: 3 if a check that you asked for was never judged, clients never got an answer, or a record was unreadable.
 Example: netsplit sweep paxos_duel --seeds 0..20 --vary backoff_high=5ms,50ms,100ms --out out")]
     Sweep(WithImages<sweep::Options>),
+    /// Draw latency and availability: a sweep that only measures
+    #[command(mut_args = sweep::plot::adapt, after_help = "\
+The numbers are those of `sweep` with the same seeds. Exit status: 1 only if a run panics or cannot start.
+Example: netsplit plot mm1 --vary utilization=0.1,0.3,0.5,0.7,0.9")]
+    Plot(WithImages<sweep::Options>),
     /// Run a saved failure again and compare, or run a seed again
     #[command(after_help = "\
 A failure file runs once, as it was saved: flags cannot change or shrink it, and --out writes figures only with --plot, and no summary.
@@ -236,6 +242,7 @@ pub fn main(models: Models) -> ExitCode {
         Command::Template { scenario } => template::template(&models, scenario.as_deref()),
         Command::Run(options) => run::run(&models, &options.apply()),
         Command::Sweep(options) => sweep::sweep(&models, &options.apply()),
+        Command::Plot(options) => sweep::plot::plot(&models, options.apply()),
         Command::Merge(options) => merge::merge(&models, &options.apply()),
         Command::Soak(options) => soak::soak(&models, &options.apply()),
         Command::Explore(options) => explore::run(&models, &options),

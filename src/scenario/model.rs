@@ -95,6 +95,13 @@ pub trait Model: Clone + Send + Sync + 'static {
         Vec::new()
     }
 
+    /// Returns the operations per second, if the parameters decide that. A run with too many is refused.
+    #[doc(hidden)]
+    #[allow(unused_variables)]
+    fn offered_load(&self, parameters: &Self::Parameters) -> Option<f64> {
+        None
+    }
+
     /// Returns the consistency guarantees for the history of its clients.
     fn promises(&self) -> Vec<Promise<'static>> {
         Vec::new()

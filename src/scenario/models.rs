@@ -117,6 +117,10 @@ pub trait AnyModel: Send + Sync {
     fn theory(&self, _: &Scenario) -> Vec<Prediction> {
         Vec::new()
     }
+    /// See [`Model::offered_load`].
+    fn offered_load(&self, _: &Scenario) -> Option<f64> {
+        None
+    }
     /// Returns whether the nodes are real programs, which cannot be copied.
     fn runs_programs(&self) -> bool {
         false
@@ -350,6 +354,9 @@ impl<M: Model> AnyModel for M {
             setup.link.delay = Duration::ZERO.into();
         }
         setup
+    }
+    fn offered_load(&self, scenario: &Scenario) -> Option<f64> {
+        Model::offered_load(self, &Values::<M>::read(Some(scenario)).ok()?.parameters)
     }
     fn theory(&self, scenario: &Scenario) -> Vec<Prediction> {
         let values = Values::<M>::read(Some(scenario)).ok().filter(|_| scenario.is_undisturbed());

@@ -6,7 +6,7 @@ use crate::file::FaultLine;
 use crate::file::file_fault::{FileFault, place};
 use crate::file::inputs;
 use crate::file::unused::UnusedKeys;
-use crate::file::{Scenario, roles_of};
+use crate::file::{Scenario, format_long, roles_of};
 use crate::model::{Count, Ended};
 use crate::models::{AnyModel, Models};
 use anyhow::{Result, anyhow, bail};
@@ -17,12 +17,13 @@ use netsplit::check::finding::Trace;
 use netsplit::check::search;
 use netsplit::check::shrink::{Case, Heard, Listener};
 use netsplit::check::tally::{Allowed, CheckTally, Extent, Lack, Policy, Tally, Verdict, Verdicts};
-use netsplit::fault::{Edit, FaultPlan};
+use netsplit::fault::{Edit, FaultKind, FaultPlan};
 use netsplit::impact::Impact;
 use netsplit::judge::{Checked, first_violated};
 use netsplit::metrics::Metrics;
 use netsplit::node::{Names, NodeId};
 use netsplit::page::Recording;
+use netsplit::plot::sweep::{Folded, Folding, Wanted};
 use netsplit::promise::Promise;
 use netsplit::property::{Property, When};
 use netsplit::simulation::programs::NO_CRASH_LOOP;
@@ -30,6 +31,10 @@ use netsplit::simulation::{Engine, Observed};
 use netsplit::time::Time;
 use netsplit::world::World;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
+
+/// The list of more operations would take over 20 GB.
+const MAX_OPERATIONS: f64 = 2e8;
 
 /// A scenario with its model, ready to run.
 pub struct Runner {
@@ -44,6 +49,11 @@ pub struct Runner {
     unused: Option<UnusedKeys>,
     /// An observer that has seen nothing yet.
     metrics: Metrics,
+    /// Whether [folded](Observe::fold) runs may forget their operations as they end. No result depends on it.
+    folds_early: AtomicBool,
+    /// The simulated nanoseconds of a recent run.
+    progress: Arc<AtomicU64>,
+    only_measures: bool,
 }
 
 /// The observers of a run, in addition to its metrics.
@@ -57,12 +67,15 @@ pub struct Observe {
     pub recording: Option<fn() -> Recording>,
     /// Whether the metrics follow the operations that are open at the end.
     pub drain: bool,
+    /// The sums for a sweep. The metrics may then lack operations, durations and gauges.
+    pub fold: Option<Wanted>,
 }
 
 impl Observe {
-    pub const METRICS: Observe = Observe { story: false, heard: false, recording: None, drain: false };
+    pub const METRICS: Observe =
+        Observe { story: false, heard: false, recording: None, drain: false, fold: None };
     pub const MEASURES: Observe = Observe { drain: true, ..Observe::METRICS };
-    pub const STORY: Observe = Observe { story: true, heard: false, recording: None, drain: false };
+    pub const STORY: Observe = Observe { story: true, ..Observe::METRICS };
     pub const PAGE: Observe = Observe { recording: Some(Recording::default), drain: true, ..Observe::STORY };
     /// For a page with many whole runs.
     pub const OVERVIEW: Observe = Observe { recording: Some(Recording::without_states), ..Observe::PAGE };
@@ -73,6 +86,8 @@ pub struct Finished {
     /// Empty without [`Observe::story`].
     pub digest: String,
     pub metrics: Metrics,
+    /// Empty without [`Observe::fold`].
+    pub folded: Folded,
     /// The end of the scenario, or earlier if something panicked.
     pub end: Time,
     /// The end of the start-up, from which the faults of the file count.
@@ -120,6 +135,7 @@ impl Runner {
             boundary.check(&model.reads(scenario)?)?;
         }
 
+        check_size(&**model, scenario)?;
         let (asked, others) = chosen(&**model, scenario)?;
         let has_others = !others.0.is_empty() || !others.1.is_empty();
         let others = has_others.then(|| Runner::with_checks(model, scenario, others)).transpose()?;
@@ -128,6 +144,25 @@ impl Runner {
         // A program that cannot be found reads nothing, and its run says so.
         inputs::record_of_nodes(&model.reads(scenario).unwrap_or_default(), &scenario.directory);
         Ok(runner)
+    }
+
+    /// Returns a runner whose runs have the same measures, and fail only by built-in checks, such as that for panics.
+    #[must_use]
+    pub fn without_checks(mut self) -> Runner {
+        // The checks of programs take part in their runs.
+        if !self.model.runs_programs() {
+            self.experiment.drop_checks();
+        }
+        Runner { others: None, only_measures: true, ..self }
+    }
+
+    /// Says how far a long run is: `at 20s of 1h`.
+    pub fn progress(&self) -> Option<String> {
+        let reached = netsplit::time::milliseconds(self.progress.load(Relaxed) / 1_000_000);
+        if reached.is_zero() {
+            return None;
+        }
+        Some(format!("at {} of {}", format_long(reached), format_long(self.scenario.content.duration)))
     }
 
     fn with_checks(model: &Arc<dyn AnyModel>, scenario: &Arc<Scenario>, checks: Checks) -> Result<Runner> {
@@ -196,6 +231,11 @@ impl Runner {
         if let Some(deadline) = content.deadline {
             metrics = metrics.with_deadline(deadline);
         }
+        // These runs would mostly have to be repeated, or their caller reads the list of operations.
+        let needs_list = model.runs_programs()
+            || experiment.faults.nemesis.is_some()
+            || file_faults.iter().any(|fault| fault.kind == Some(FaultKind::Partition))
+            || !scenario.shown_types().is_empty();
         let runner = Runner {
             model: model.clone(),
             scenario: scenario.clone(),
@@ -203,6 +243,9 @@ impl Runner {
             names: Names::of(sim.world()),
             others: None,
             counts: model.counts(),
+            folds_early: AtomicBool::new(!needs_list),
+            progress: Arc::default(),
+            only_measures: false,
             file_faults,
             unused: UnusedKeys::of(scenario, sim.world(), model.runs_programs(), has_liveness),
             // A program that is no client has operations only if it prints a history.
@@ -245,6 +288,9 @@ impl Runner {
     pub fn tally(&self) -> Tally {
         let mut tally = Tally::new(&self.experiment);
         tally.faults.extend(self.scenario.fault_kinds().into_iter().map(|kind| (kind, (0, 0))));
+        if self.only_measures {
+            tally.drop_checks();
+        }
         tally
     }
 
@@ -264,7 +310,10 @@ impl Runner {
         };
 
         let mut allowed = content.allow.clone();
-        if content.checks.as_ref().is_some_and(Vec::is_empty) {
+        if self.only_measures {
+            allowed.push(Allowed::InertFaults);
+        }
+        if self.only_measures || content.checks.as_ref().is_some_and(Vec::is_empty) {
             allowed.extend([Allowed::Inconclusive, Allowed::Unanswered, Allowed::Unreadable]);
         }
         if content.overload && content.checks.is_none() {
@@ -312,7 +361,9 @@ impl Runner {
         let mut attach = |sim: &mut Engine| {
             sim.detach_all();
             let listener = observe.heard.then(|| sim.observe(Listener::default()));
-            let (metrics, impact) = (sim.observe(self.metrics.clone()), sim.observe(Impact::default()));
+            let early = if self.folds_early.load(Relaxed) { observe.fold } else { None };
+            let metrics = Folding::attach(sim, self.metrics.clone(), early, self.progress.clone());
+            let impact = sim.observe(Impact::default());
             let digest = observe.story.then(|| sim.observe_digest());
             unused = self.unused.clone().map(|unused| sim.observe(unused));
             more(sim);
@@ -322,7 +373,11 @@ impl Runner {
         let (run, mut tally) = Tally::of_trial_reporting(&self.experiment, trial, reporting, &mut attach)
             .map_err(|check| anyhow!("{}", reason(&check)))?;
         let stale = run.stale();
-        let Run { mut sim, plan, drawn, checks, .. } = run;
+        let Run { mut sim, plan, drawn, mut checks, .. } = run;
+        if self.only_measures {
+            tally.drop_checks();
+            checks.retain(|check| tally.checks.iter().any(|kept| kept.name == check.name));
+        }
         let (listener, metrics, impact, digest, recording) = observers.expect("observers were attached");
         let impact = sim.observer(impact).clone();
         let end = sim.now();
@@ -346,7 +401,7 @@ impl Runner {
         let is_whole = end - ready >= self.scenario.content.duration && !has_panicked;
         let ended = Ended {
             sim: &sim,
-            metrics: sim.observer(metrics),
+            metrics: &sim.observer(metrics).metrics,
             experiment: &self.experiment,
             trial: Trial { faults, ..*trial },
         };
@@ -361,6 +416,7 @@ impl Runner {
         let mut finished = Finished {
             digest: digest.map(|digest| sim.observer(digest).to_string()).unwrap_or_default(),
             metrics: Metrics::default(),
+            folded: Folded::default(),
             end,
             ready,
             tally,
@@ -386,18 +442,32 @@ impl Runner {
         };
 
         // The drain comes last, since it changes the world. A run that has ended early has none.
-        let is_stopped =
-            || !(observe.drain && is_whole) || trial.interrupted.is_some_and(|interrupted| interrupted());
-        finished.metrics = sim.drain_unless(metrics, &is_stopped);
-        if self.model.runs_programs() {
-            finished.metrics.set_planned(ready..ready + self.scenario.content.duration);
+        let is_interrupted = || trial.interrupted.is_some_and(|interrupted| interrupted());
+        let folding = Folding::drain(&mut sim, metrics, &|| !(observe.drain && is_whole) || is_interrupted());
+        if self.add_measures(&mut finished, folding, observe).is_none() && !is_interrupted() {
+            self.folds_early.store(false, Relaxed);
+            return self.run_with(trial, observe, reporting, more);
         }
+        Ok(finished)
+    }
+
+    /// Returns `None` if the run was folded too early.
+    fn add_measures(&self, finished: &mut Finished, mut folding: Folding, observe: &Observe) -> Option<()> {
+        let ready = finished.ready;
+        if self.model.runs_programs() {
+            folding.metrics.set_planned(ready..ready + self.scenario.content.duration);
+        }
+        if let Some(wanted) = observe.fold {
+            finished.folded = folding.finish(wanted, ready - Time::ZERO, &finished.counts)?;
+        }
+
+        finished.metrics = folding.metrics;
         if observe.recording.is_some() {
             finished.metrics.set_leaders(finished.recording.leaders());
             finished.recording.set_metrics(finished.metrics.clone());
             finished.recording.set_inconclusive(finished.tally.reasons());
         }
-        Ok(finished)
+        Some(())
     }
 
     /// Repeats a trial that violates `check`, and adds to its recording what led to that.
@@ -532,6 +602,20 @@ pub fn names(properties: &[Property<'_>], promises: &[Promise<'_>]) -> Vec<(Stri
 /// Runs `work`, and turns a failure of the simulator into an error.
 pub fn or_aborted<T>(work: impl FnOnce() -> Result<T>) -> Result<T> {
     netsplit::check::catch_abort(work).map_err(anyhow::Error::msg)?
+}
+
+/// Refuses a run whose model knows that it has too many operations.
+fn check_size(model: &dyn AnyModel, scenario: &Scenario) -> Result<()> {
+    let operations = model.offered_load(scenario).unwrap_or(0.0) * scenario.content.duration.as_secs_f64();
+    if operations > MAX_OPERATIONS && scenario.content.requests.is_none() {
+        bail!(
+            "a run of {} has about {:.0} million operations: expected at most {} million; lower the load or the duration",
+            format_long(scenario.content.duration),
+            operations / 1e6,
+            MAX_OPERATIONS / 1e6
+        );
+    }
+    Ok(())
 }
 
 /// Checks that the nodes of a saved plan exist.

@@ -149,7 +149,8 @@ impl Process for Station {
     }
 
     fn status(&self) -> Option<Status> {
-        let waiting = self.jobs.waiting().len();
+        let shares = self.jobs.order() == station::Order::ProcessorSharing;
+        let waiting = if shares { 0 } else { self.jobs.queue_length() };
         Some(match (self.jobs.jobs() - waiting, waiting) {
             (0, _) => Status::routine("is idle"),
             (served, _) => Status::routine(format_args!("has {served} in service, {waiting} waiting")),

@@ -30,6 +30,7 @@ mod outputs;
 mod own_files;
 mod parts;
 mod placed_faults;
+mod plot;
 mod printed_faults;
 #[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
 mod programs;

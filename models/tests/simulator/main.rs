@@ -7,6 +7,7 @@ mod determinism;
 mod explorer_counts;
 mod explorer_reductions;
 mod explorer_walks;
+mod folding;
 mod ignored_syncs;
 mod inert_faults;
 mod late_findings;

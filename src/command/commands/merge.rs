@@ -71,20 +71,29 @@ pub(crate) fn merge(models: &Models, options: &Options) -> Result<Exit> {
     for (path, part) in parts.values() {
         part.add_runs(path, &mut rows)?;
     }
+    figures::check_windows(plan, &rows, &options.report.plots.plot)?;
     let is_missing = |part: &u64| !parts.get(part).is_some_and(|(_, progress)| progress.is_finished());
     let shared = Shared::new(plan, rows, directory);
     shared.lock().missing = ranges((1..=sample.part().of).filter(is_missing));
 
     let report = &options.report;
     let searched = plan.seeds.start..plan.seeds.end.min(plan.seeds.start.saturating_add(SEARCHED_SEEDS));
-    if searched != plan.seeds && report.search_states > 0 {
+    let search_states = if plan.only_measures { 0 } else { report.search_states };
+    if searched != plan.seeds && search_states > 0 {
         say_aside(&format!(
             "netsplit: the other search strategies run for as long as {SEARCHED_SEEDS} of the seeds take"
         ));
     }
+    if plan.only_measures && report.out.is_none() {
+        say_aside("note: add --out DIR to draw the figures");
+    }
     let page = OnceLock::new();
     let work = || {
-        running::run(&shared, &Driver { turns: Driver::NO_TURNS, ..report.driver() }, &searched)?;
+        running::run(
+            &shared,
+            &Driver { turns: Driver::NO_TURNS, search_states, ..report.driver() },
+            &searched,
+        )?;
         report.prepare(&shared, &page);
         Ok(())
     };
@@ -105,6 +114,7 @@ fn redraw(models: &Models, directory: &Path, finished: &Progress, options: &Opti
     let plots = PlotOptions { earlier: finished.plots.clone(), ..options.plots.clone() };
     let (ref plan, mut rows) = restore(models, &path, finished, consent, &plots)?;
     finished.add_runs(&path, &mut rows)?;
+    figures::check_windows(plan, &rows, &plots.plot)?;
 
     let target = options.out.as_deref().unwrap_or(directory);
     let mut out = figures::prepare(target, &[], plan, &rows)?;
@@ -122,8 +132,9 @@ fn redraw(models: &Models, directory: &Path, finished: &Progress, options: &Opti
     let page = target.join("index.html");
     if page.exists() {
         say_aside(&format!(
-            "note: {} keeps its figures; to change them, give --plot to `netsplit sweep`",
-            page.display()
+            "note: {} keeps its figures; to change them, give --plot to `netsplit {}`",
+            page.display(),
+            if plan.only_measures { "plot" } else { "sweep" }
         ));
     }
     Ok(Exit::Success)

@@ -43,9 +43,12 @@ pub(crate) fn watch_seed(
     };
     let reporting = Reporting { at_once: Some(&at_once), ..Reporting::AT_END };
 
-    let status = || match first.get() {
-        Some(check) => format!("running seed {seed}, which has violated `{check}`"),
-        None => format!("running seed {seed}"),
+    let status = || {
+        let reached = runner.progress().map(|reached| format!(" {reached}")).unwrap_or_default();
+        match first.get() {
+            Some(check) => format!("running seed {seed}{reached}, which has violated `{check}`"),
+            None => format!("running seed {seed}{reached}"),
+        }
     };
     let run = || runner.run_with(&Trial::of(seed), observe, reporting, attach);
     let finished = progress::show(ProgressLog::of_command(), status, run)?;

@@ -163,6 +163,13 @@ impl<'a> Experiment<'a> {
         self.properties.insert(place, property);
     }
 
+    /// Removes the checks on which no run depends. One that tolerates faults makes a nemesis leave some unrepaired.
+    #[doc(hidden)]
+    pub fn drop_checks(&mut self) {
+        self.promises.clear();
+        self.properties.retain(|it| self.faults.nemesis.is_some() && it.phase() == Some(Phase::Faults));
+    }
+
     /// Returns the phase of the check called `name`, if it is a liveness property.
     pub(super) fn phase_of(&self, name: &str) -> Option<Phase> {
         self.properties.iter().filter(|property| property.name == name).find_map(Property::phase)

@@ -5,6 +5,7 @@
 
 use crate::base::fingerprint::Fingerprinter;
 use crate::base::node::NodeId;
+use crate::base::sorted::LargeSet;
 use crate::base::time::Time;
 use crate::faults::fault::Fault;
 use crate::network::Address;
@@ -204,36 +205,39 @@ pub trait Observer: Any {
 #[doc(hidden)]
 pub struct ClientNumbers {
     /// Indexed by node.
-    numbers: Vec<Vec<Number>>,
+    numbers: Vec<Numbers>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Number {
-    Free,
-    /// Used by this operation.
-    Taken(u64),
-    Retired,
+#[derive(Clone, Debug, Default)]
+struct Numbers {
+    /// The lowest number that was never used.
+    next: u32,
+    free: LargeSet<u32>,
+    /// The open operations, each with its number.
+    taken: LargeSet<(u64, u32)>,
 }
 
 impl ClientNumbers {
     /// Returns the client number of an operation that is invoked now.
     pub fn invoked(&mut self, node: NodeId, operation: u64) -> u32 {
-        self.numbers.resize(self.numbers.len().max(node.index() + 1), Vec::new());
-        let numbers = &mut self.numbers[node.index()];
-        let lowest = numbers.iter().position(|number| *number == Number::Free).unwrap_or(numbers.len());
-        numbers.resize(numbers.len().max(lowest + 1), Number::Free);
-        numbers[lowest] = Number::Taken(operation);
-        lowest as u32
+        let Numbers { next, free, taken } = crate::observe::metrics::slot(&mut self.numbers, node.index());
+        let lowest = free.first().copied().unwrap_or(*next);
+        if !free.remove(&lowest) {
+            *next += 1;
+        }
+        taken.insert((operation, lowest));
+        lowest
     }
 
     /// Ends an operation. Late responses change nothing.
     pub fn responded(&mut self, node: NodeId, operation: u64, outcome: Outcome) {
         let Some(numbers) = self.numbers.get_mut(node.index()) else { return };
-        if let Some(number) = numbers.iter_mut().find(|number| **number == Number::Taken(operation)) {
-            *number = match outcome {
-                Outcome::Ok | Outcome::Failed => Number::Free,
-                Outcome::Unknown => Number::Retired,
-            };
+        let Some(&(_, number)) = numbers.taken.range((operation, 0)..=(operation, u32::MAX)).next() else {
+            return;
+        };
+        numbers.taken.remove(&(operation, number));
+        if outcome != Outcome::Unknown {
+            numbers.free.insert(number);
         }
     }
 }

@@ -68,6 +68,8 @@ struct Invocation {
 #[derive(Clone, Copy, Debug)]
 struct WriteState {
     invoked: u64,
+    #[cfg_attr(not(feature = "plot"), expect(dead_code))]
+    time: Time,
     took_place: Option<u64>,
 }
 
@@ -91,6 +93,22 @@ impl Staleness {
 
     pub(crate) fn retain_reads(&mut self, keeps: impl Fn(&Read) -> bool) {
         self.reads.retain(keeps);
+    }
+
+    /// Returns the client and the interval of the first write that a stale read has missed.
+    #[cfg(feature = "plot")]
+    pub(crate) fn missed_by(
+        &self,
+        client: NodeId,
+        read: std::ops::Range<Time>,
+    ) -> Option<(NodeId, std::ops::Range<Time>)> {
+        let later = &self.reads[self.reads.partition_point(|it| it.responded < read.end)..];
+        let stale = later.iter().find(|it| (it.client, it.invoked) == (client, read.start))?.stale?;
+        let invoked = self.writes.get(&stale.first)?.time;
+
+        // A client that has restarted may have written the value again.
+        let took = read.start.since(invoked).checked_sub(stale.age)?;
+        Some((stale.first.client, invoked..invoked + took))
     }
 
     /// Returns the share of reads that were stale, or `None` if there were no reads.
@@ -152,7 +170,10 @@ impl Observer for Staleness {
                 let Some(&value) = value.downcast_ref::<KeyValueOperation>() else { return };
                 let id = RequestId { client, operation };
                 if let KeyValueOperation::Write { value, .. } = value {
-                    self.writes.insert(value, WriteState { invoked: self.step, took_place: None });
+                    self.writes.insert(
+                        value,
+                        WriteState { invoked: self.step, time: record.time, took_place: None },
+                    );
                 }
                 self.open.insert(id, Invocation { operation: value, time: record.time, step: self.step });
             }

@@ -8,9 +8,8 @@ use crate::observe::metrics::{Metrics, percentile};
 const WINDOWS: u64 = 60;
 
 pub(super) fn write(json: &mut Json, metrics: &Metrics) {
-    let timeline = metrics.timeline(metrics.end());
-    let whole = timeline.measures(metrics.interval(timeline.end));
-    let window = timeline.end.as_nanoseconds().div_ceil(WINDOWS).max(1);
+    let whole = metrics.measures();
+    let window = metrics.end().as_nanoseconds().div_ceil(WINDOWS).max(1);
     let latency = |rank| percentile(&whole.latencies, rank).map(nanoseconds_of);
     json.object(&[
         ("invoked", &|json| json.plain(whole.invoked)),
@@ -25,7 +24,7 @@ pub(super) fn write(json: &mut Json, metrics: &Metrics) {
         ("max", &|json| json.or_null(latency(1.0))),
         ("window", &|json| json.plain(window)),
         ("windows", &|json| {
-            json.list(timeline.windows(Duration::from_nanos(window)), |json, it| {
+            json.list(metrics.measures_by_window(Duration::from_nanos(window), metrics.end()), |json, it| {
                 json.or_null(it.availability())
             });
         }),

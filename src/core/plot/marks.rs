@@ -106,11 +106,18 @@ impl Area<'_> {
         kept
     }
 
+    /// Returns NaN for a gap. A logarithmic axis has no place for zero, so no line leads towards it.
+    fn height(&self, point: &Point) -> f64 {
+        if self.y.is_log && point.y.middle <= 0.0 { f64::NAN } else { point.y.middle }
+    }
+
     /// Returns the parts of a line between its gaps. Gaps narrower than a pixel are closed.
     fn lines(&self, points: &[Point]) -> Vec<Vec<Position>> {
         let mut lines: Vec<Vec<Shares>> = Vec::new();
-        for part in
-            self.path(points, |point| point.y.middle).split(|at| !is_inside(at)).filter(|it| !it.is_empty())
+        for part in self
+            .path(points, |point| self.height(point))
+            .split(|at| !is_inside(at))
+            .filter(|it| !it.is_empty())
         {
             match lines.last_mut().filter(|line| self.pixel(line[line.len() - 1]).0 == self.pixel(part[0]).0)
             {
@@ -124,7 +131,7 @@ impl Area<'_> {
     /// Draws the confidence bands, then the series, and then the names of single points where they cover nothing.
     pub fn draw(&self, canvas: &mut Canvas, all: &[&Series]) {
         for series in all.iter().filter(|series| series.mark.is_line()) {
-            let parts = series.points.split(|point| point.y.middle.is_nan());
+            let parts = series.points.split(|point| self.height(point).is_nan());
             for part in parts.filter(|part| part.iter().any(|point| point.y.ends[0] != point.y.ends[1])) {
                 let [low, high] = [0, 1].map(|end| self.reduced(&self.path(part, |point| point.y.ends[end])));
                 canvas.shapes.push((

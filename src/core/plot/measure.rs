@@ -195,7 +195,7 @@ impl Measure {
     /// Returns the start of each window of a run in which the measure has a value, with that value. Latencies are in seconds.
     pub(super) fn by_window(&self, metrics: &Metrics, end: Time, window: Duration) -> Vec<(Time, f64)> {
         if matches!(self, SmallerSide | LargerSide) {
-            let Some((_, sides)) = metrics.sides().into_iter().next() else { return Vec::new() };
+            let Some((_, sides)) = metrics.each_sides().next() else { return Vec::new() };
             let side = metrics.of_clients(&sides[usize::from(*self == LargerSide)].clients);
             return Availability.by_window(&side, end, window);
         }
@@ -212,7 +212,7 @@ impl Measure {
                 Some(part as f64 * if self.quantity() == "rate" { 1e9 } else { 1.0 } / whole as f64)
             }
         };
-        let windows = (0..).zip(metrics.timeline(end).windows(window));
+        let windows = (0..).zip(metrics.measures_by_window(window, end));
         windows.filter_map(|(index, run)| Some((Time::ZERO + window * index, value(&run)?))).collect()
     }
 }

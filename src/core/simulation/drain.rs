@@ -2,6 +2,8 @@
 
 use super::{Engine, Observed};
 use crate::base::caught::caught;
+use crate::base::node::NodeId;
+use crate::base::sorted::Map;
 use crate::observe::metrics::{Drain, Metrics};
 use std::any::Any;
 
@@ -16,22 +18,20 @@ impl Engine {
     /// Panics if `metrics` is not attached to this simulation.
     #[track_caller]
     pub fn drain(&mut self, metrics: Observed<Metrics>) -> Metrics {
-        self.follow(self.observer(metrics).clone(), &|| false)
+        self.drain_unless(self.observer(metrics).clone(), &|| false)
     }
 
-    /// Like [`drain`](Self::drain), but stops early once `is_stopped` returns true, and leaves the observer empty.
-    #[doc(hidden)]
-    #[track_caller]
-    pub fn drain_unless(&mut self, metrics: Observed<Metrics>, is_stopped: &dyn Fn() -> bool) -> Metrics {
-        let metrics = std::mem::take(self.observer_mut(metrics));
-        self.follow(metrics, is_stopped)
+    /// Returns the region of each node that has one.
+    pub(crate) fn regions_of_nodes(&self) -> Map<NodeId, String> {
+        let region = |node| Some((node, self.network.region(node)?.to_string()));
+        self.world.ids().filter_map(region).collect()
     }
 
-    fn follow(&mut self, mut metrics: Metrics, is_stopped: &dyn Fn() -> bool) -> Metrics {
+    /// Like [`drain`](Self::drain), but stops early once `is_stopped` returns true.
+    pub(crate) fn drain_unless(&mut self, mut metrics: Metrics, is_stopped: &dyn Fn() -> bool) -> Metrics {
         metrics.ended(self.now);
         metrics.drain = Some(Drain::default());
-        let region = |node| Some((node, self.network.region(node)?.to_string()));
-        metrics.regions = self.world.ids().filter_map(region).collect();
+        metrics.regions = self.regions_of_nodes();
         let mut count = metrics.operations().len();
 
         self.cues.close();

@@ -303,9 +303,26 @@ pub(super) fn two_sides<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Op
 
 impl FaultEntry {
     pub fn may_be_inert(&self) -> bool {
-        // A probability of zero is the baseline of a sweep.
-        let is_zero = self.loss.iter().chain(&self.duplication).any(|it| it.probability == Probability::ZERO);
-        self.inert == Some(Inert::Allowed) || is_zero
+        self.inert == Some(Inert::Allowed) || self.is_zero()
+    }
+
+    /// Returns whether its size is zero, as in the baseline of a sweep.
+    fn is_zero(&self) -> bool {
+        let is_zero_span =
+            |text: &Spanned<String>| netsplit::time::parse_span(text.get_ref()) == Ok(Duration::ZERO);
+        match self.actions()[..] {
+            _ if self.r#for.as_ref().is_some_and(is_zero_span) => true,
+            [Action::Unreliable(entry, _)] => entry.probability == Probability::ZERO,
+            [Action::Slow(slow)] => is_zero_span(&slow.by),
+            [Action::Disk(disk)] => {
+                disk.slow.as_ref().is_some_and(is_zero_span) && disk.errors().next().is_none()
+            }
+            [Action::Clock(ClockEntry { jump, drift, .. })] => {
+                jump.is_none_or(|jump| jump == Offset::default())
+                    && drift.as_ref().is_none_or(|drift| *drift.get_ref() == 0)
+            }
+            _ => false,
+        }
     }
 
     /// Returns `when`, unless there is a time. So `--set faults.0.at=1s` can move any fault.

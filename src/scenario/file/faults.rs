@@ -268,6 +268,7 @@ impl Scenario {
             return Err(self.error(node.span(), "clock: expected a `jump`, a `drift`, or both"));
         }
         let drifts = |node, parts_per_million| Fault::DriftClock { node, parts_per_million };
+        let drift = drift.as_ref().filter(|drift| *drift.get_ref() != 0);
         if let Some(drift) = drift
             && let Some(flaw) = drifts(NodeId::new(0), *drift.get_ref()).flaw()
         {
@@ -308,15 +309,15 @@ impl Scenario {
 
     fn disk_faults(&self, entry: &DiskEntry) -> Result<Vec<DiskFault>> {
         let slow = entry.slow.as_ref().map(|by| self.span(by)).transpose()?;
-        let faults: Vec<DiskFault> = slow.map(DiskFault::Slow).into_iter().chain(entry.errors()).collect();
-        let problem = if faults.is_empty() {
-            "disk: expected `slow`, or one of `write_errors`, `sync_errors` and `full` set to true"
-        } else if slow.is_some_and(|by| by.is_zero()) {
-            "disk: expected `slow` to be above 0s"
-        } else {
-            return Ok(faults);
-        };
-        Err(self.error(entry.node.span(), problem))
+        let mut faults: Vec<DiskFault> =
+            slow.map(DiskFault::Slow).into_iter().chain(entry.errors()).collect();
+        if faults.is_empty() {
+            let problem =
+                "disk: expected `slow`, or one of `write_errors`, `sync_errors` and `full` set to true";
+            return Err(self.error(entry.node.span(), problem));
+        }
+        faults.retain(|fault| *fault != DiskFault::Slow(Duration::ZERO));
+        Ok(faults)
     }
 
     /// Returns what makes the fault of a node's threads.

@@ -27,11 +27,6 @@ pub struct Plots {
 }
 
 impl Plots {
-    /// Returns whether a sweep over `keys` may draw a figure over time.
-    pub fn may_be_over_time(&self, keys: &[Key]) -> bool {
-        self.listed.is_empty() || self.listed.iter().any(|(_, plot)| plot.is_over_time(keys))
-    }
-
     /// Replaces the listed figures by those `given`. Descriptions without data apply to all figures instead.
     pub fn choose(&mut self, given: Vec<(String, Plot)>) {
         let (styles, figures): (Vec<_>, Vec<_>) = given.into_iter().partition(|(_, plot)| plot.is_style());

@@ -6,8 +6,7 @@ use netsplit::check::experiment::Trial;
 use netsplit::check::seeds::in_parallel;
 use netsplit::check::tally::{Extent, Status, Tally};
 use netsplit::plot::Measure;
-use netsplit::plot::sweep::Runs;
-use netsplit::time::Time;
+use netsplit::plot::sweep::{Runs, Wanted};
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Mutex;
@@ -53,14 +52,15 @@ impl Scenario {
 impl Measured {
     fn of(runner: &Runner, seeds: &Range<u64>) -> (Measured, Tally) {
         let runs = Runs::new(&[], runner.scenario.content.duration, None);
+        let observe = Observe { fold: Some(Wanted::by(&runs)), ..Observe::MEASURES };
         let sums = Mutex::new((runs, BTreeMap::<String, u64>::new(), runner.tally()));
         let threads = std::thread::available_parallelism().map_or(1, usize::from);
         in_parallel(seeds.end.saturating_sub(seeds.start), threads, &|_| true, &|index| {
-            let finished = runner.run(&Trial::of(seeds.start + index), &Observe::MEASURES);
+            let finished = runner.run(&Trial::of(seeds.start + index), &observe);
             let finished = finished.unwrap_or_else(|error| panic!("netsplit: {error:#}"));
 
             let (runs, counts, tally) = &mut *sums.lock().expect("adding a run does not panic");
-            runs.add_longer(&finished.metrics, None, finished.ready - Time::ZERO);
+            runs.merge(&finished.folded.runs);
             tally.merge(&finished.tally);
             for (name, count) in finished.counts {
                 *counts.entry(name.to_string()).or_default() += count;

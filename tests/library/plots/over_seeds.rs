@@ -237,14 +237,14 @@ fn latencies_are_hollow_where_many_operations_did_not_take_place() {
 }
 
 #[test]
-fn latency_against_load_is_suitable_if_loads_differ() {
-    let keys = [key("back_off", &["1", "3"])];
-    let suits = |loads: [u64; 2]| {
-        let settings = [runs(&["1"], loads[0], true, 0..2), runs(&["3"], loads[1], true, 0..2)];
+fn latency_against_load_is_suitable_if_the_key_sets_the_load() {
+    let suits = |name: &str| {
+        let keys = [key(name, &["1", "3"])];
+        let settings = [runs(&["1"], 20, true, 0..2), runs(&["3"], 40, true, 0..2)];
         let sweep = SweepData { title: "Title", keys: &keys, settings: settings.iter().collect() };
         sweep::suitable(&sweep).contains(&"latency-against-load")
     };
-    assert_eq!([[40, 40], [40, 42], [43, 40]].map(suits), [false, false, true]);
+    assert_eq!(["back_off", "clients", "client.arrivals.open"].map(suits), [false, true, true]);
 }
 
 #[test]

@@ -248,6 +248,13 @@ impl Model for Mm1 {
         if is_alone && parameters.station().is_ok() { theory::of(parameters) } else { Vec::new() }
     }
 
+    fn offered_load(&self, parameters: &Parameters) -> Option<f64> {
+        if parameters.system == System::Closed || parameters.validate().is_err() {
+            return None;
+        }
+        Some(parameters.clients as f64 / parameters.interval())
+    }
+
     fn label(message: &Message) -> Option<String> {
         let Message::Request(id, _) = message else { return None };
         Some(format!("Request({id:?})"))

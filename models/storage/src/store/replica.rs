@@ -1,11 +1,14 @@
 //! A replica: stores values, and coordinates the operations of clients.
 
+mod seen;
 mod status;
+
+use seen::Seen;
 
 use super::{AfterRead, Contact, Message, Mistake, Numbered, Numbers, Options};
 use netsplit::client::{KeyValueOperation, KeyValueResponse, RequestId};
 use netsplit::prelude::*;
-use netsplit::sorted::{LargeSet, Map, Set};
+use netsplit::sorted::{Map, Set};
 use netsplit::storage::StorageError;
 
 /// The timers of a coordinator.
@@ -43,7 +46,7 @@ pub struct Replica {
     stored: Map<u64, Numbered>,
     calls: Map<RequestId, Call>,
     /// All requests since its start, to recognise copies. After a restart, the writes that it stores.
-    seen: LargeSet<RequestId>,
+    seen: Seen,
 }
 
 fn key_of(operation: KeyValueOperation) -> u64 {
@@ -53,10 +56,7 @@ fn key_of(operation: KeyValueOperation) -> u64 {
 }
 
 /// Adds an entry of the log to the stored values and their writes. A torn entry was never acknowledged, so it is skipped.
-fn replay(
-    (stored, writes): &mut (Map<u64, Numbered>, LargeSet<RequestId>),
-    entry: Result<(u64, Numbered), StorageError>,
-) {
+fn replay((stored, writes): &mut (Map<u64, Numbered>, Seen), entry: Result<(u64, Numbered), StorageError>) {
     let Ok((key, value)) = entry else { return };
     writes.insert(value.value);
     let newest = stored.entry(key).or_insert(value);
@@ -72,7 +72,7 @@ impl Replica {
             is_member: replicas.contains(&id),
             stored: Map::new(),
             calls: Map::new(),
-            seen: LargeSet::new(),
+            seen: Seen::default(),
         }
     }
 

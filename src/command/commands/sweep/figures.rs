@@ -1,30 +1,36 @@
 //! The figures of a sweep, which `netsplit merge` can also draw again from its saved runs.
 
+use super::choice;
 use super::plan::Plan;
 use super::row::Row;
 use crate::system::output::Directory;
-use crate::system::terminal::report;
-use anyhow::{Context, Result};
+use crate::system::terminal::{program, quoted, report};
+use anyhow::{Context, Result, ensure};
 use netsplit::plot::sweep::{self, Key, Runs, SweepData};
-use netsplit::plot::{Drawing, Plot};
+use netsplit::plot::{Drawing, Measure, Plot};
 use netsplit::time::Time;
-use netsplit_scenario::file::Plots;
 use std::path::Path;
 
 /// Prepares a directory for these files, and for the figures of a sweep.
 pub(crate) fn prepare(out: &Path, files: &[&str], plan: &Plan, rows: &[Row]) -> Result<Directory> {
-    let (plots, keys) = (&rows[0].runner.scenario.plots, plan.free_keys());
-    let mut names = plots.check(Some(&keys))?;
+    let (scenario, keys) = (&rows[0].runner.scenario, plan.free_keys());
+    let mut names = scenario.plots.check(Some(&keys))?;
     let presets = if files.is_empty() && !names.is_empty() { Vec::new() } else { sweep::names() };
-    names.extend(against_key(plots, &keys).into_iter().map(|(name, _)| name));
+    names.extend(choice::added(plan, scenario, &keys).into_iter().map(|(name, _)| name));
     Directory::prepare(out, files, &Vec::from_iter(names.iter().map(String::as_str).chain(presets)))
 }
 
-/// Returns the figures against the varied key that a sweep adds, with their names.
-fn against_key(plots: &Plots, keys: &[Key]) -> Vec<(String, Plot)> {
-    let listed = Vec::from_iter(plots.listed.iter().map(|(_, plot)| plot));
-    let added = sweep::against_key(keys, &listed).into_iter().filter(|_| !plots.is_chosen);
-    added.filter_map(|plot| Some((plot.check(keys).ok()?, plot.or(&plots.style)))).collect()
+/// Fails with the command to run if a figure needs values over time, and the saved runs have none. `flags` are those of `--plot`.
+pub(crate) fn check_windows(plan: &Plan, rows: &[Row], flags: &[String]) -> Result<()> {
+    let is_needed =
+        plan.only_measures && choice::may_be_over_time(plan, &rows[0].runner.scenario, &plan.free_keys());
+    let flags: String = flags.iter().map(|flag| format!(" --plot {}", quoted(flag))).collect();
+    ensure!(
+        !is_needed || rows.iter().all(|row| row.measured.runs.has_windows()),
+        "the saved runs have no values over time, since their figures needed none; this command has them:\n  {}{flags}",
+        plan.plot_line(&program())
+    );
+    Ok(())
 }
 
 pub(crate) struct Figures {
@@ -39,26 +45,48 @@ pub(crate) fn draw(plan: &Plan, rows: &[Row]) -> Figures {
     let (scenario, keys) = (&rows[0].runner.scenario, plan.free_keys());
     let has_title =
         plan.others.is_empty() || rows.iter().all(|row| row.runner.scenario.title() == scenario.title());
-    let settings: Vec<Runs> = rows.iter().map(described).collect();
+    let mut settings: Vec<Runs> = rows.iter().map(described).collect();
+    for (key, words) in unlimited(&rows[0], &keys) {
+        settings.iter_mut().for_each(|runs| runs.set_unlimited(key, words));
+    }
+
     // A model that stands for a scenario gives it its name.
     let is_named_after = |row: &Row| row.runner.model.name() == scenario.title();
     let is_partial = rows.iter().any(is_named_after) && !rows.iter().all(is_named_after);
     let title = if has_title && !is_partial { scenario.title() } else { "" };
     let sweep = SweepData { title, keys: &keys, settings: settings.iter().collect() };
 
-    let mut chosen = against_key(&scenario.plots, &keys);
-    chosen.retain(|_| settings.iter().any(|runs| runs.operations() > 0));
-    let mut suitable = sweep::suitable(&sweep);
-    if scenario.plots.listed.is_empty() {
+    let mut chosen = choice::added(plan, scenario, &keys);
+    if !plan.only_measures && settings.iter().all(|runs| runs.operations() == 0) {
+        chosen.clear();
+    }
+    // A flat line at 100 % is not worth a figure, unless it shows that faults do no harm.
+    if plan.only_measures && rows.iter().all(is_undisturbed) {
+        chosen.truncate(1);
+    }
+    let mut suitable = sweep::suitable_with_load(&sweep, choice::varies_load(rows));
+    if scenario.plots.listed.is_empty() && !plan.only_measures {
         chosen.extend(
             suitable.drain(..).map(|name| (name.to_string(), scenario.plots.style.clone().preset(name))),
         );
     }
     let chosen = chosen.into_iter().filter_map(|(name, plot)| Some((name, sweep.fitted(plot)?)));
 
+    let is_described = !title.is_empty() && !scenario.content.description.is_empty();
+    // The description of a built-in scenario is written for its own figures.
+    let is_foreign = plan.only_measures && choice::is_built_in(scenario) && scenario.plots.listed.is_empty();
+    let draw = |plot: &Plot| {
+        if is_described && !is_foreign {
+            return sweep.draw(plot);
+        }
+        let title =
+            sweep.title_of(plot, if title.is_empty() { "" } else { &scenario.name }).unwrap_or_default();
+        SweepData { title: &title, ..sweep.clone() }.draw(plot)
+    };
+
     let mut figures: Vec<Drawing> = Vec::new();
     for (place, plot) in chosen.chain(scenario.plots.listed.clone()) {
-        match sweep.draw(&plot).context(place) {
+        match draw(&plot).context(place) {
             // A preset or a listed figure can have the name of a figure against the key, and then takes its place.
             Ok(figure) => match figures.iter_mut().find(|earlier| earlier.name == figure.name) {
                 Some(earlier) => *earlier = figure,
@@ -67,8 +95,39 @@ pub(crate) fn draw(plan: &Plan, rows: &[Row]) -> Figures {
             error => report(error),
         }
     }
+
+    let has_data = |figure: &Drawing| figure.why_empty.is_none();
+    if plan.only_measures
+        && !scenario.plots.is_chosen
+        && !figures.iter().any(has_data)
+        && let Some(substitute) = choice::substitutes(scenario).iter().flat_map(draw).find(has_data)
+    {
+        figures = vec![substitute];
+        suitable.retain(|name| name.starts_with("gauges"));
+    }
     suitable.retain(|name| figures.iter().all(|figure| figure.name != *name));
     Figures { drawn: figures, others: suitable }
+}
+
+/// Returns whether a row has no faults, loses no message, and is always available.
+fn is_undisturbed(Row { tally, measured, .. }: &Row) -> bool {
+    let is_available =
+        measured.runs.value(&Measure::Availability).is_none_or(|it| it.median == 1_000_000_000);
+    is_available && tally.faults.is_empty() && measured.dropped == 0
+}
+
+/// Returns the varied parameters whose help says that zero stands for infinity, with the words for that.
+fn unlimited<'k>(row: &Row, keys: &'k [Key]) -> Vec<(&'k str, &'static str)> {
+    let parameters = row.runner.model.parameters(None).unwrap_or_default();
+    let of_key = |key: &'k Key| {
+        let help = &parameters.iter().find(|it| it.name == key.name.trim_start_matches("parameters."))?.help;
+        let (_, meaning) = help.split_once("; 0: ").or(help.split_once("; 0s: "))?;
+        Some((
+            key.name.as_str(),
+            ["no limit", "no locks", "never"].into_iter().find(|words| meaning.starts_with(words))?,
+        ))
+    };
+    keys.iter().filter_map(of_key).collect()
 }
 
 /// Returns the runs of a row, with what figures need beyond their metrics.

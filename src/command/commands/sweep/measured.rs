@@ -2,7 +2,8 @@
 
 use crate::results::operations::Operations;
 use crate::results::received::Received;
-use netsplit::plot::sweep::Runs;
+use netsplit::metrics::Outcomes;
+use netsplit::plot::sweep::{Runs, Wanted};
 use netsplit::time::Time;
 use netsplit_scenario::runner::Finished;
 use serde::{Deserialize, Serialize};
@@ -39,8 +40,9 @@ impl Measured {
     }
 
     /// Adds a run. `types` are those of [`selected`](Self::selected).
-    pub(super) fn add(&mut self, finished: &Finished, types: &[String]) {
-        self.operations.add(Operations::of(&finished.metrics));
+    pub(super) fn add(&mut self, finished: &Finished, wanted: Wanted, types: &[String]) {
+        let Outcomes { ok, failed, unknown, open, .. } = finished.folded.outcomes;
+        self.operations.add(Operations { ok, failed, unknown, open });
         for (name, count) in &finished.counts {
             *self.counts.entry(name.to_string()).or_default() += count;
         }
@@ -51,10 +53,9 @@ impl Measured {
             received.add_run(&finished.metrics);
         }
 
-        let start_up = finished.ready - Time::ZERO;
-        self.runs.add_longer(&finished.metrics, None, start_up);
+        self.runs.merge(&finished.folded.runs);
         if let Some(selected) = &mut self.selected {
-            selected.add_longer(&finished.metrics.of_types(types), None, start_up);
+            selected.merge(&wanted.fold(&finished.metrics.of_types(types), finished.ready - Time::ZERO));
         }
     }
 

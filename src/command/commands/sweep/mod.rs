@@ -4,12 +4,14 @@
 //! its digest. The output is the same for any number of threads, and of [parts](part).
 
 mod cases;
+mod choice;
 mod failures;
 pub(crate) mod figures;
 mod measured;
 mod page;
 pub(crate) mod part;
 pub(crate) mod plan;
+pub(crate) mod plot;
 pub(crate) mod results;
 pub(crate) mod row;
 pub(crate) mod running;
@@ -87,7 +89,8 @@ pub(crate) fn sweep(models: &Models, options: &Options) -> Result<Exit> {
         None => report.directory(plan, &rows)?,
     };
     let mut progress = Progress::new(plan, &rows, part.unwrap_or(Part::WHOLE))?;
-    let saved = out.map(|out| Saved::open(out, &mut progress, &mut rows, *resume));
+    let saved = out.map(|out| Saved::open(out, &mut progress, &mut rows, *resume)).transpose()?;
+    figures::check_windows(plan, &rows, &report.plots.plot)?;
 
     let driver = Driver {
         turns: progress.left(),
@@ -98,7 +101,7 @@ pub(crate) fn sweep(models: &Models, options: &Options) -> Result<Exit> {
         ..report.driver()
     };
     let shared = Shared::new(plan, rows, directory);
-    shared.lock().checkpoint = saved.transpose()?.map(|saved| (saved, progress));
+    shared.lock().checkpoint = saved.map(|saved| (saved, progress));
     if options.fail_fast {
         shared.lock().search_flags.push("--fail-fast".to_string());
     }
@@ -141,8 +144,9 @@ fn conclude(results: &mut SweepResults, options: &ReportOptions, page: &OnceLock
 /// Saves a part for `netsplit merge`, which gives the verdicts.
 fn conclude_part(results: &mut SweepResults, part: Part) -> Exit {
     report(results.save());
-    let (name, runs, failing) = (&results.rows[0].runner.scenario.name, results.runs(), results.failing());
-    say(&format!("{name}  part {part}: {runs} runs finished, {failing} failing"));
+    let (name, runs, failing) =
+        (&results.rows[0].runner.scenario.name, results.runs(), results.and_failing());
+    say(&format!("{name}  part {part}: {runs} runs finished{failing}"));
 
     let (saved, progress) = results.checkpoint.as_ref().expect("--part requires --out");
     let failures = results.directory.take().map_or(Ok(Vec::new()), Directory::finish);

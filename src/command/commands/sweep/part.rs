@@ -168,6 +168,11 @@ impl Progress {
         };
         let Some(key) = this.as_object().and_then(|sweep| sweep.keys().find(differs)) else { return Ok(()) };
         let (path, this, other) = (path.display(), &this[key], &other[key]);
+        if key == "only_measures" {
+            bail!(
+                "{path}: the runs of `netsplit plot` are not checked, so they cannot be mixed with those of `netsplit sweep`"
+            );
+        }
         if key == "scenario_fingerprint" {
             bail!("{path}: a part of another sweep: its scenario or a --set differs from {of}");
         }

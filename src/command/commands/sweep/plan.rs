@@ -1,8 +1,8 @@
 //! What `netsplit sweep` runs: a scenario, its seeds, and the values of the varied keys.
 
-use crate::arguments::ScenarioArguments;
+use crate::arguments::{ScenarioArguments, command_line};
 use crate::consent::Consent;
-use crate::system::terminal::warn_once;
+use crate::system::terminal::{quoted, warn_once};
 use crate::varied::{EXPECTED_VALUES, vary};
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use clap::builder::ArgPredicate;
@@ -41,6 +41,10 @@ pub(crate) struct Plan {
     #[arg(long, value_name = "KEY,KEY")]
     #[serde(default)]
     together: Vec<String>,
+    /// Whether it is that of `netsplit plot`.
+    #[arg(skip)]
+    #[serde(default)]
+    pub(crate) only_measures: bool,
 }
 
 impl Plan {
@@ -189,6 +193,17 @@ impl Plan {
             names.iter().skip(1).zip(&self.others).find(|(name, _)| scenario.iter().any(|it| it.1 == **name));
         other.into_iter().for_each(|(_, path)| input.scenario.clone_from(path));
         (input, varied)
+    }
+
+    /// Returns the command that measures all its runs again.
+    pub(super) fn plot_line(&self, program: &str) -> String {
+        let mut flags = Vec::from_iter(self.others.iter().map(|other| quoted(&other.to_string_lossy())));
+        flags.push(format!("--seeds {:?}{}", self.seeds, self.input.flags(&[])));
+        for Key { name, values } in &self.vary {
+            flags.push(format!("--vary {}", quoted(&format!("{name}={}", values.join(",")))));
+        }
+        flags.extend(self.together.iter().map(|keys| format!("--together {}", quoted(keys))));
+        command_line(program, "plot", &self.input.scenario, &flags.join(" "))
     }
 
     /// Returns the command that runs a seed of a row again.

@@ -52,6 +52,10 @@ impl ReportOptions {
     /// Prepares the directory of `--out`, and checks the file of `--junit`.
     pub(crate) fn directory(&self, plan: &Plan, rows: &[Row]) -> Result<Option<Directory>> {
         ensure!(self.plots.plot.is_empty() || self.out.is_some(), "--plot needs --out DIR");
+        ensure!(
+            self.junit.is_none() || !plan.only_measures,
+            "--junit: `netsplit plot` has no verdicts; use `netsplit sweep`"
+        );
         self.junit.as_deref().map(junit::check).transpose()?;
         let files = ["index.html", "summary.json", "sweep.csv", FINISHED];
         self.out.as_deref().map(|out| figures::prepare(out, &files, plan, rows)).transpose()

@@ -2,7 +2,7 @@
 
 use super::measured::Measured;
 use super::plan::Plan;
-use super::theory;
+use super::{choice, theory};
 use crate::arguments::PlotOptions;
 use crate::system::terminal::{quoted, say_aside};
 use anyhow::{Result, anyhow, bail};
@@ -14,7 +14,7 @@ use netsplit::check::shrink::Case;
 use netsplit::check::tally::Tally;
 use netsplit::judge::Checked;
 use netsplit::page;
-use netsplit::plot::sweep::{Examples, Key, Runs, Theory};
+use netsplit::plot::sweep::{Examples, Key, Runs, Theory, Wanted};
 use netsplit::property::When;
 use netsplit::time::Time;
 use netsplit_scenario::failure::Counterexample;
@@ -23,6 +23,7 @@ use netsplit_scenario::file::UnknownRole;
 use netsplit_scenario::file::overrides::path_of;
 use netsplit_scenario::models::Models;
 use netsplit_scenario::runner::{Finished, Runner};
+use std::cell::OnceCell;
 use std::collections::BTreeMap;
 
 pub(crate) struct Row {
@@ -34,6 +35,7 @@ pub(crate) struct Row {
     pub(crate) measured: Measured,
     /// The runs that the page leads to. `None` without `--out`.
     pub(super) examples: Option<Examples>,
+    first_seed: u64,
     /// Empty without `--out`.
     pub(super) theory: Theory,
     /// A warning for each type of operation that figures select, and the first run lacks.
@@ -87,12 +89,15 @@ impl Plan {
             }
         }
         let free = self.free_keys();
+        // The first row has the figures of all.
+        let is_over_time = OnceCell::new();
         let row = |index: usize, values: Vec<(String, String)>| -> Result<Row> {
             let (input, changes) = self.input_of(&values);
             let mut scenario = plots.apply(input.read(models, changes)?)?;
             if input.scenario != self.input.scenario {
                 scenario.plots.listed.clear();
             }
+            choice::fit(self, &mut scenario, &free, has_figures);
             scenario.plots.check(Some(&free))?;
             let runner = Runner::new(models, scenario).map_err(|error| match error.downcast_ref::<UnknownRole>() {
                 Some(text) if changes.iter().any(|(key, _)| key == "model") => {
@@ -100,18 +105,22 @@ impl Plan {
                 }
                 _ => error,
             })?;
+            let runner = if self.only_measures { runner.without_checks() } else { runner };
             let scenario = &runner.scenario;
             let content = &scenario.content;
             let window = has_figures.then(|| scenario.window()).transpose()?;
-            let is_over_time = figures == Figures::Later || scenario.plots.may_be_over_time(&free);
+            let is_over_time = figures == Figures::Later
+                || *is_over_time.get_or_init(|| choice::may_be_over_time(self, scenario, &free));
             let period =
                 window.map(|window| if is_over_time { window } else { content.duration.max(window) });
+            let window = if self.only_measures && !is_over_time { None } else { window };
             let runs = Runs::new(&Plan::free_values(&free, index), content.duration, window);
             Ok(Row {
                 values,
                 tally: runner.tally(),
                 measured: Measured::new(runs, has_figures && !scenario.shown_types().is_empty()),
                 examples: period.map(|period| Examples::new(content.duration, period)),
+                first_seed: self.seeds.start,
                 theory: Theory::default(),
                 absent_types: Vec::new(),
                 runner: Box::leak(Box::new(runner)),
@@ -140,14 +149,20 @@ impl Plan {
 }
 
 impl Row {
+    /// Returns what it needs of each further run.
+    pub(super) fn wanted(&self) -> Wanted {
+        let wanted = Wanted::by(&self.measured.runs);
+        self.examples.as_ref().map_or(wanted, |examples| wanted.with_examples(examples, self.first_seed))
+    }
+
     pub(super) fn add(&mut self, event: Event<Finished>) {
         match event {
-            Event::Ran { seed, run } => {
+            Event::Ran { seed, mut run } => {
                 self.pending.remove(&seed);
                 self.tally.merge(&run.tally);
-                self.measured.add(&run, self.runner.scenario.shown_types());
+                self.measured.add(&run, self.wanted(), self.runner.scenario.shown_types());
                 if let Some(examples) = &mut self.examples {
-                    examples.add(seed, &run.metrics, &run.counts);
+                    examples.merge(std::mem::take(&mut run.folded.examples));
                     if examples.runs() == 1 {
                         self.absent_types = self.runner.scenario.absent_types(&run.metrics);
                     }

@@ -13,8 +13,10 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
-/// The seconds between two checkpoints.
+/// The least seconds between two checkpoints.
 const SAVE_EVERY: u64 = 10;
+/// Large checkpoints are so far apart that they take about a hundredth of the time.
+const SAVED_BYTES_PER_SECOND: u64 = 250_000;
 /// A sweep of fewer seconds does not announce its first failure, since its summary follows.
 const SHORT: u64 = 2;
 /// The count of runs stands still during a search, which for programs can take minutes.
@@ -45,11 +47,12 @@ pub(crate) fn run(shared: &Shared, driver: &Driver<'_>, seeds: &Range<u64>) -> R
     let tick = || {
         let mut results = shared.lock();
         results.is_searching = is_searching.load(Relaxed);
-        let doing = if results.is_searching { SEARCHING } else { "" };
-        bar.set_message(doing.to_string());
-        watcher.tick(&mut results, doing);
+        let doing = doing(&results);
+        watcher.tick(&mut results, &doing);
+        bar.set_message(doing);
     };
 
+    let wanted = Vec::from_iter(shared.lock().rows.iter().map(Row::wanted));
     let run = |row: usize, trial: &Trial<'_>| {
         let reporting = Reporting {
             is_wanted: &|check| shared.lock().rows[row].lacks_seed_for(check),
@@ -58,7 +61,12 @@ pub(crate) fn run(shared: &Shared, driver: &Driver<'_>, seeds: &Range<u64>) -> R
             }),
             ..Reporting::AT_END
         };
-        runners[row].run_with(trial, &Observe::MEASURES, reporting, &|_| {})
+        runners[row].run_with(
+            trial,
+            &Observe { fold: Some(wanted[row]), ..Observe::MEASURES },
+            reporting,
+            &|_| {},
+        )
     };
     let mut add = |row: usize, event: Event<Finished>| {
         bar.inc(matches!(event, Event::Ran { .. }).into());
@@ -70,6 +78,19 @@ pub(crate) fn run(shared: &Shared, driver: &Driver<'_>, seeds: &Range<u64>) -> R
 
     end(&mut shared.lock(), ending?);
     Ok(())
+}
+
+/// Returns the end of a line of progress.
+fn doing(results: &SweepResults) -> String {
+    if results.is_searching {
+        return SEARCHING.to_string();
+    }
+
+    // Once each row has a run, their count shows the pace.
+    let row = results.rows.iter().find(|row| row.tally.seeds == 0);
+    row.and_then(|row| row.runner.progress())
+        .map(|reached| format!("; a run is {reached}"))
+        .unwrap_or_default()
 }
 
 /// Records the end of the driver. A time limit decides how many seeds the sweep has.
@@ -88,7 +109,8 @@ fn end(results: &mut SweepResults, ending: Ending) {
     absent_types.into_iter().for_each(|warning| warn(warning));
 
     // Shrinking can take long, and may be killed.
-    if results.checkpoint.as_ref().is_some_and(|(saved, _)| saved.path().is_some()) {
+    let has_failures = results.rows.iter().any(|row| !row.failures.is_empty());
+    if has_failures && results.checkpoint.as_ref().is_some_and(|(saved, _)| saved.path().is_some()) {
         report(results.save());
     }
 }
@@ -97,20 +119,25 @@ fn end(results: &mut SweepResults, ending: Ending) {
 struct Watcher {
     log: ProgressLog,
     has_announced: bool,
-    /// The second of the last checkpoint, and its number of runs.
-    saved_at: u64,
+    /// The second from which the next checkpoint is due, and the number of runs in the last one.
+    save_at: u64,
     saved_runs: u64,
 }
 
 impl Watcher {
     fn new(runs: u64) -> Watcher {
-        Watcher { log: ProgressLog::of_command(), has_announced: false, saved_at: 0, saved_runs: runs }
+        Watcher {
+            log: ProgressLog::of_command(),
+            has_announced: false,
+            save_at: SAVE_EVERY,
+            saved_runs: runs,
+        }
     }
 
     /// `doing` ends a line of progress.
     fn tick(&mut self, results: &mut SweepResults, doing: &str) {
         let runs = results.runs();
-        self.log.tick(|seconds| format!("{runs} runs in {seconds}s, {} failing{doing}", results.failing()));
+        self.log.tick(|seconds| format!("{runs} runs in {seconds}s{}{doing}", results.and_failing()));
 
         if !self.has_announced
             && self.log.seconds() >= SHORT
@@ -120,9 +147,11 @@ impl Watcher {
             self.has_announced = true;
         }
 
-        if self.log.seconds() >= self.saved_at + SAVE_EVERY && runs > self.saved_runs {
+        if self.log.seconds() >= self.save_at && runs > self.saved_runs {
             report(results.save());
-            (self.saved_at, self.saved_runs) = (self.log.seconds(), runs);
+            let bytes = results.checkpoint.as_ref().map_or(0, |(saved, _)| saved.bytes());
+            self.save_at = self.log.seconds() + SAVE_EVERY.max(bytes / SAVED_BYTES_PER_SECOND);
+            self.saved_runs = runs;
         }
     }
 }

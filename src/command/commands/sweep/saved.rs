@@ -79,6 +79,10 @@ impl Saved {
         self.is_current.then(|| self.path.display().to_string())
     }
 
+    pub(crate) fn bytes(&self) -> u64 {
+        fs::metadata(&self.path).map_or(0, |file| file.len())
+    }
+
     /// Says how to continue from the saved runs, if there are any.
     pub(crate) fn say_how_to_resume(&self, progress: &Progress) {
         if is_same(&self.path, progress) {

@@ -89,6 +89,14 @@ impl SweepResults {
         self.rows.iter().map(|row| row.tally.failing).sum()
     }
 
+    /// Returns `, 2 failing`, unless that would suggest that unchecked runs are correct.
+    pub(super) fn and_failing(&self) -> String {
+        match self.failing() {
+            0 if self.plan.only_measures => String::new(),
+            failing => format!(", {failing} failing"),
+        }
+    }
+
     pub(super) fn extent(&self) -> Extent {
         let is_complete =
             self.missing.is_empty() && self.rows.iter().all(|row| row.tally.seeds >= self.count());

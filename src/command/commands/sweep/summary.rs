@@ -53,6 +53,9 @@ pub(crate) fn json(sweep: &SweepResults) -> Json {
         "interrupted": sweep.extent() != Extent::Whole,
         "rows": sweep.rows.iter().map(|row| row_json(sweep, row, &stated)).collect::<Vec<_>>(),
     });
+    if sweep.plan.only_measures {
+        json["only_measures"] = json!(true);
+    }
     if !sweep.missing.is_empty() {
         json["missing_parts"] = json!(sweep.missing);
     }
@@ -331,7 +334,7 @@ pub(crate) fn print(sweep: &SweepResults, is_verbose: bool) {
     let has_measures = has_measures(sweep, is_verbose);
     match &rows[..] {
         _ if !has_measures => {}
-        [row] if row.values.is_empty() => print_metrics(row, is_verbose),
+        [row] if row.values.is_empty() => print_metrics(sweep, row, is_verbose),
         _ if is_verbose => table::print(rows),
         _ => table::print_brief(rows),
     }
@@ -359,10 +362,10 @@ pub(crate) fn print_written(sweep: &SweepResults, written: &[String], not_drawn:
     }
 }
 
-fn print_metrics(row: &Row, is_verbose: bool) {
+fn print_metrics(sweep: &SweepResults, row: &Row, is_verbose: bool) {
     let Row { tally, measured, .. } = row;
     let runs = &measured.runs;
-    say_under("seeds", [format!("{} finished, {} failing", tally.seeds, tally.failing)]);
+    say_under("seeds", [format!("{} finished{}", tally.seeds, sweep.and_failing())]);
     if measured.operations != Default::default() {
         say_under("operations", [format!("{}; {}", measured.operations, rate(ok_per_second(row)))]);
     }

@@ -133,9 +133,10 @@ fn measured(rows: &[Row]) -> Vec<Column> {
     let of_operations = |name: &str, cell: &dyn Fn(&Row) -> Option<String>| {
         column(name, &|row| cell(row).filter(|_| row.measured.operations != Default::default()))
     };
+    let has_checks = rows.iter().any(|row| !row.tally.checks.is_empty());
     let mut columns = vec![
         of_seeds("seeds", |row| row.tally.seeds),
-        of_seeds("failing", |row| row.tally.failing).of(VERDICT),
+        column("failing", &|row| has_checks.then(|| row.tally.failing.to_string())).of(VERDICT),
         column("inconclusive", &|row| {
             Some(row.tally.unjudged()).filter(|seeds| *seeds > 0).map(|seeds| seeds.to_string())
         })

@@ -25,8 +25,12 @@ pub(super) fn print(sweep: &SweepResults, told: &[&Failure], is_verbose: bool) {
         assertions::print(&row.tally.assertions, row.tally.seeds, &row.settings());
     }
 
-    print_common(sweep, is_verbose);
-    print_limits(sweep);
+    if sweep.plan.only_measures {
+        super::plot::print_limits(sweep);
+    } else {
+        print_common(sweep, is_verbose);
+        print_limits(sweep);
+    }
     sweep.shortfall().iter().for_each(|shortfall| say(&format!("\n{shortfall}")));
 }
 

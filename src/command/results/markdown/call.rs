@@ -23,7 +23,9 @@ pub(crate) struct Call {
 impl Call {
     /// Returns `None` for code that names no run.
     pub(crate) fn parse(code: &str) -> Result<Option<Call>> {
-        let ["netsplit", "lab" | "run" | "sweep", _, ..] = Vec::from_iter(code.split_whitespace())[..] else {
+        let ["netsplit", "lab" | "plot" | "run" | "sweep", _, ..] =
+            Vec::from_iter(code.split_whitespace())[..]
+        else {
             return Ok(None);
         };
 

@@ -148,8 +148,8 @@ impl<'t> Turns<'t> {
         let began = time.map(|time| time.elapsed());
         let goes_on = || !is_cancelled() && !self.is_overdue() && self.needed_seed(turn).is_some();
         let watchdog = Watchdog::new(&goes_on);
-        let result =
-            run(self.index(turn), &Trial { interrupted: Some(&|| watchdog.tick()), ..Trial::of(seed) });
+        let tick = watchdog.ticker();
+        let result = run(self.index(turn), &Trial { interrupted: Some(&*tick), ..Trial::of(seed) });
         if self.needed_seed(turn).is_none() {
             return Taken::Skipped;
         }

@@ -49,6 +49,12 @@ impl<'g> Watchdog<'g> {
         self.has_fired()
     }
 
+    /// Returns [`tick`](Self::tick) for a generic caller, whose own closure would be compiled in a crate that is not optimized.
+    #[inline(never)]
+    pub(crate) fn ticker(&self) -> Box<dyn Fn() -> bool + Sync + '_> {
+        Box::new(|| self.tick())
+    }
+
     pub(crate) fn events(&self) -> u64 {
         self.events.load(Relaxed)
     }

@@ -13,7 +13,7 @@ pub use requests::Requests;
 pub use verdicts::{Allowed, Extent, Gap, Policy, Status, Verdict, Verdicts};
 
 use crate::base::sorted::{Map, Set};
-use crate::check::experiment::Experiment;
+use crate::check::experiment::{Experiment, is_built_in};
 use crate::faults::nemesis::Nemesis;
 use crate::judging::assertions::Assertions;
 use crate::judging::judge::Checked;
@@ -153,6 +153,15 @@ impl Tally {
         self.caveats.merge(&other.caveats);
         self.assertions.merge(&other.assertions);
         self.absent_types.extend(other.absent_types.iter().copied());
+    }
+
+    /// Removes the checks of the scenario from the tally of at most one run. Built-in ones stay, such as that for panics.
+    pub fn drop_checks(&mut self) {
+        self.checks.retain(|check| is_built_in(&check.name));
+        self.planned = 0;
+        self.failing = u64::from(!self.checks.is_empty());
+        self.assertions = Assertions::default();
+        self.coverage = Coverage::default();
     }
 
     /// Adds a key of a scenario, with the reason if it had no effect. One run with an effect is enough.

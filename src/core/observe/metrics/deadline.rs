@@ -86,22 +86,18 @@ impl Metrics {
     }
 
     #[inline]
-    pub(super) fn deadline_of(&self, details: &Details) -> Duration {
+    pub(crate) fn deadline_of(&self, details: &Details) -> Duration {
         self.deadline.unwrap_or(details.timeout.max(DEFAULT_DEADLINE))
     }
 
-    /// Counts the measured operations that are served only because a timeout has extended their default deadline.
+    /// Returns whether a timeout has extended the default deadline of any operation.
     #[cfg(feature = "plot")]
-    pub(crate) fn tolerated(&self, timeline: &super::Timeline) -> u64 {
-        if self.deadline.is_some() || self.longest_timeout.is_zero() {
-            return 0;
-        }
-        let served = timeline.probes.iter().filter(|probe| probe.invoked >= self.start && probe.is_served());
-        served.filter(|probe| probe.ended - probe.invoked > DEFAULT_DEADLINE).count() as u64
+    pub(crate) fn has_extended_deadlines(&self) -> bool {
+        self.deadline.is_none() && !self.longest_timeout.is_zero()
     }
 
     pub(crate) fn add_timeout(&mut self, client: NodeId, reported: &AttemptTimeout) {
-        let Some(index) = self.indices.get(RequestId { client, operation: reported.operation }) else {
+        let Some(index) = self.indices.for_change(RequestId { client, operation: reported.operation }) else {
             return;
         };
         let timeout = or_unlimited(reported.timeout);

@@ -1,7 +1,6 @@
 //! Records the named durations that processes report.
 
-use super::operations::{Answer, Probe};
-use super::{Details, Measures, Metrics, Timeline};
+use super::{Answer, Details, Measures, Metrics, Probe, Windows};
 use crate::base::index::Index;
 use crate::base::node::NodeId;
 use crate::base::sorted::{Map, Set};
@@ -15,7 +14,7 @@ pub(crate) const PROCESSING: &str = "processing";
 
 /// One duration.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Lapse {
+pub(crate) struct Lapse {
     pub node: NodeId,
     pub start: Time,
     pub end: Option<Time>,
@@ -85,6 +84,16 @@ impl Durations {
         }
     }
 
+    /// Forgets the durations that are [settled](super::settled::settled_lapses).
+    #[cfg(feature = "plot")]
+    pub fn forget(&mut self, now: Time) {
+        for Series { lapses, running, .. } in self.series.values_mut() {
+            let count = super::settled::settled_lapses(lapses, now).len();
+            lapses.drain(..count);
+            running.values_mut().for_each(|index| *index -= count);
+        }
+    }
+
     #[cold]
     pub fn fault(&mut self, time: Time, fault: &Fault) {
         let Some(node) = fault.node() else { return };
@@ -110,34 +119,40 @@ impl Metrics {
     /// Returns the measures of each [named duration](crate::process::Context::start_duration), and for a queue those of `processing`.
     /// Their `latencies` are the durations that started after the warm-up.
     pub fn durations(&self) -> Vec<(&'static str, Measures)> {
-        let timelines = self.timelines_of_durations(self.end()).into_iter();
-        timelines.map(|(name, timeline)| (name, timeline.measures(self.start()..self.end()))).collect()
+        let mut all = Vec::from_iter(self.measures_of_processing().map(|measures| (PROCESSING, measures)));
+        for (name, lapses) in self.lapses() {
+            let mut window = Windows::single(self.start()..self.end(), self.end());
+            self.probes_of(lapses, self.end()).for_each(|probe| window.add(&probe));
+            all.push((name, window.counted.remove(0).into_measures()));
+        }
+        all
     }
 
-    /// Returns each named duration as operations that succeed at its end.
-    pub(crate) fn timelines_of_durations(&self, end: Time) -> Vec<(&'static str, Timeline)> {
+    /// Returns the durations of each name that has any.
+    pub(crate) fn lapses(&self) -> impl Iterator<Item = (&'static str, &Vec<Lapse>)> {
         let reported = self.durations.series.iter().map(|(name, series)| (*name, &series.lapses));
-        let reported = reported.chain([self.visibility.lapses()]).filter(|(_, lapses)| !lapses.is_empty());
+        reported.chain([self.visibility.lapses()]).filter(|(_, lapses)| !lapses.is_empty())
+    }
 
-        let mut timelines = Vec::from_iter(self.processing(end).map(|timeline| (PROCESSING, timeline)));
-        for (name, lapses) in reported {
-            let before_drain = &lapses[..lapses.partition_point(|lapse| lapse.start <= end)];
-            let probes = before_drain.iter().map(|lapse| self.probe_of(lapse)).collect();
-            timelines.push((name, Timeline { probes, end, has_repeats: true, closed_loops: 0 }));
-        }
-        timelines
+    /// Returns the durations that have started by `end`, as operations that succeed.
+    pub(crate) fn probes_of(&self, lapses: &[Lapse], end: Time) -> impl Iterator<Item = Probe> {
+        lapses.iter().take_while(move |lapse| lapse.start <= end).map(|lapse| self.probe_of(lapse))
     }
 
     /// Returns a copy that has the durations of one name as its operations. Those that still run are open.
     #[cfg(feature = "plot")]
     pub(crate) fn of_duration(&self, name: &str) -> Option<Metrics> {
-        let (_, timeline) =
-            self.timelines_of_durations(self.end()).into_iter().find(|(own, _)| *own == name)?;
+        let probes = if name == PROCESSING && self.details.iter().any(|details| details.is_queued) {
+            Vec::from_iter(self.probes().filter_map(|probe| self.until_processed(&probe)))
+        } else {
+            let (_, lapses) = self.lapses().find(|(own, _)| *own == name)?;
+            self.probes_of(lapses, self.end()).collect()
+        };
         let operation = |Probe { client, invoked, ended, outcome, details, .. }: Probe| {
             let responded = outcome.filter(|_| !details.is_unfinished).map(|outcome| (ended, outcome));
             (super::Operation { client, invoked, responded }, details)
         };
-        let (operations, details) = timeline.probes.into_iter().map(operation).unzip();
+        let (operations, details) = probes.into_iter().map(operation).unzip();
         Some(Metrics {
             operations,
             details,
@@ -159,7 +174,6 @@ impl Metrics {
             outcome: Some(Outcome::Ok),
             details: Details { is_unfinished: end.is_none(), ..Details::default() },
             answer: Answer::Ok,
-            until: start,
         }
     }
 }

@@ -31,6 +31,22 @@ pub struct Level {
     pub above_zero: Duration,
 }
 
+/// The sums behind a [`Level`]. Times are in nanoseconds.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Area {
+    sum: u128,
+    maximum: u64,
+    above_zero: u64,
+}
+
+impl Area {
+    pub fn level(self, span: &Range<Time>) -> Level {
+        let Area { sum, maximum, above_zero } = self;
+        let mean = if sum > 0 { sum as f64 / span.end.nanoseconds_since(span.start) as f64 } else { 0.0 };
+        Level { mean, maximum, above_zero: Duration::from_nanos(above_zero) }
+    }
+}
+
 impl Gauge {
     /// Returns the times at which the value changed, with the new values.
     pub fn steps(&self) -> &[(Time, u64)] {
@@ -44,14 +60,16 @@ impl Gauge {
 
     /// Returns statistics over `span`, which are all zero if the span is empty.
     pub fn over(&self, span: Range<Time>) -> Level {
+        self.added_to(Area::default(), &span).level(&span)
+    }
+
+    pub(crate) fn added_to(&self, area: Area, span: &Range<Time>) -> Area {
         // Earlier steps end before the span begins.
         let first = self.steps.partition_point(|&(time, _)| time <= span.start).saturating_sub(1);
         let last = self.steps.partition_point(|&(time, _)| time < span.end).max(first);
         let steps = &self.steps[first..last];
 
-        let mut sum = 0;
-        let mut maximum = 0;
-        let mut above_zero = 0;
+        let Area { mut sum, mut maximum, mut above_zero } = area;
         for (place, &(begin, value)) in steps.iter().enumerate() {
             let end = steps.get(place + 1).map_or(span.end, |&(time, _)| time);
             let length = end.min(span.end).nanoseconds_since(begin.max(span.start));
@@ -59,9 +77,14 @@ impl Gauge {
             maximum = maximum.max(if length > 0 { value } else { 0 });
             above_zero += if value > 0 { length } else { 0 };
         }
+        Area { sum, maximum, above_zero }
+    }
 
-        let mean = if sum > 0 { sum as f64 / span.end.nanoseconds_since(span.start) as f64 } else { 0.0 };
-        Level { mean, maximum, above_zero: Duration::from_nanos(above_zero) }
+    /// Forgets the values before the last one that was set before `now`.
+    #[cfg(feature = "plot")]
+    pub(super) fn forget(&mut self, now: Time) {
+        let earlier = self.steps.partition_point(|(time, _)| *time < now);
+        self.steps.drain(..earlier.saturating_sub(1));
     }
 
     /// Returns the sum of several gauges at each instant.

@@ -4,9 +4,16 @@ use crate::base::node::NodeId;
 use crate::base::sorted::Map;
 use crate::protocol::client::RequestId;
 
-/// The index of each operation. For each client, it has pairs of a number and an index, sorted.
+/// The index of each operation.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Indices(Map<NodeId, Vec<(u64, usize)>>);
+pub(super) struct Indices {
+    /// For each client, pairs of a number and an index, sorted.
+    pairs: Map<NodeId, Vec<(u64, usize)>>,
+    /// For each client, the highest number among its forgotten operations.
+    forgotten: Map<NodeId, u64>,
+    /// Whether a forgotten operation may have been meant to change.
+    pub has_missed_change: bool,
+}
 
 /// Returns the place of a number, or where it belongs. Most clients count without gaps, which needs no search.
 #[inline]
@@ -19,13 +26,22 @@ fn place(own: &[(u64, usize)], number: u64) -> Result<usize, usize> {
 impl Indices {
     #[inline]
     pub fn get(&self, id: RequestId) -> Option<usize> {
-        let own = self.0.get(&id.client)?;
+        let own = self.pairs.get(&id.client)?;
         Some(own[place(own, id.operation).ok()?].1)
     }
 
     #[inline]
+    pub fn for_change(&mut self, id: RequestId) -> Option<usize> {
+        let index = self.get(id);
+        if index.is_none() {
+            self.has_missed_change |= self.forgotten.get(&id.client) >= Some(&id.operation);
+        }
+        index
+    }
+
+    #[inline]
     pub fn insert(&mut self, id: RequestId, index: usize) {
-        let own = self.0.entry(id.client).or_default();
+        let own = self.pairs.entry(id.client).or_default();
         match place(own, id.operation) {
             Ok(place) => own[place].1 = index,
             Err(place) => own.insert(place, (id.operation, index)),
@@ -33,16 +49,34 @@ impl Indices {
     }
 
     pub fn remove(&mut self, id: RequestId) {
-        if let Some(own) = self.0.get_mut(&id.client)
+        if let Some(own) = self.pairs.get_mut(&id.client)
             && let Ok(place) = place(own, id.operation)
         {
             own.remove(place);
         }
     }
 
+    pub fn clear(&mut self) {
+        self.pairs.clear();
+        self.has_missed_change |= !self.forgotten.is_empty();
+    }
+
+    /// Forgets the first `count` operations.
+    #[cfg(feature = "plot")]
+    pub fn shift(&mut self, count: usize) {
+        for (client, own) in self.pairs.iter_mut() {
+            if let Some((number, _)) = own.iter().rfind(|(_, index)| *index < count) {
+                let highest = self.forgotten.entry(*client).or_default();
+                *highest = (*number).max(*highest);
+            }
+            own.retain(|(_, index)| *index >= count);
+            own.iter_mut().for_each(|(_, index)| *index -= count);
+        }
+    }
+
     /// Returns all, in the order of their ids.
     pub fn iter(&self) -> impl Iterator<Item = (RequestId, usize)> {
-        self.0.iter().flat_map(|(&client, own)| {
+        self.pairs.iter().flat_map(|(&client, own)| {
             own.iter().map(move |&(operation, index)| (RequestId { client, operation }, index))
         })
     }

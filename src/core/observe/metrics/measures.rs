@@ -1,6 +1,6 @@
 //! The measures of one run, which tables, figures, tasks and the trace viewer all read. `docs/measures.md` defines them.
 
-use super::Metrics;
+use super::{Metrics, Windows};
 use crate::base::time::{Duration, Time};
 use std::ops::Range;
 
@@ -102,12 +102,19 @@ impl Metrics {
 
     /// Returns the measures of an interval.
     pub fn measures_during(&self, interval: Range<Time>) -> Measures {
-        self.timeline(self.end()).measures(interval)
+        Windows::single(interval, self.end()).measure(&mut self.probes(), self).remove(0)
+    }
+
+    /// Returns the measures of each window of a run that lasts until `end`.
+    pub(crate) fn measures_by_window(&self, width: Duration, end: Time) -> Vec<Measures> {
+        Windows::new(Time::ZERO..end, width, end).measure(&mut self.probes(), self)
     }
 
     /// Returns the measures of a queue from publication to processing, if operations are
     /// [marked](crate::process::Mark::Queued) for that.
     pub fn measures_of_processing(&self) -> Option<Measures> {
-        Some(self.processing(self.end())?.measures(self.start()..self.end()))
+        let mut queued = self.probes().filter_map(|probe| self.until_processed(&probe)).peekable();
+        queued.peek()?;
+        Windows::single(self.start()..self.end(), self.end()).measure(&mut queued, self).pop()
     }
 }

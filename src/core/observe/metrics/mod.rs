@@ -12,11 +12,15 @@ mod measures;
 mod messages;
 mod operations;
 mod prediction;
+mod probe;
 mod selection;
+#[cfg(feature = "plot")]
+mod settled;
 mod sides;
 mod table;
 mod timeline;
 mod visibility;
+mod windows;
 
 pub use deadline::Deadlines;
 pub(crate) use gauge::GAUGE_LABELS;
@@ -24,13 +28,15 @@ pub use gauge::{Gauge, Level, gauge_label};
 pub use measures::{Fraction, Measures};
 pub(crate) use operations::{Details, Drain};
 pub use prediction::Prediction;
+pub(crate) use probe::{Answer, Probe};
 pub use selection::Limit;
 pub use sides::Side;
-pub(crate) use timeline::Timeline;
+pub(crate) use timeline::{Cover, Timeline};
+pub(crate) use windows::Windows;
 #[cfg(feature = "plot")]
 pub(crate) use {
-    durations::PROCESSING, operations::Answer, operations::Probe, timeline::Counted,
-    visibility::TIME_UNTIL_VISIBLE,
+    durations::PROCESSING, gauge::Area, settled::settled_lapses, visibility::TIME_UNTIL_VISIBLE,
+    windows::Counted,
 };
 
 use crate::base::node::NodeId;
@@ -148,7 +154,7 @@ pub struct Metrics {
     indices: indices::Indices,
     /// The number of calls of servers that are left out.
     pub(crate) ignored_calls: u64,
-    staleness: Staleness,
+    pub(crate) staleness: Staleness,
     durations: durations::Durations,
     visibility: visibility::Visibility,
     types: kinds::Kinds,
@@ -291,14 +297,10 @@ impl Metrics {
 
     /// Returns the latencies of the operations that succeeded, sorted.
     pub fn latencies(&self) -> Vec<Duration> {
-        self.latencies_in_nanoseconds().into_iter().map(Duration::from_nanos).collect()
-    }
-
-    pub(crate) fn latencies_in_nanoseconds(&self) -> Vec<u64> {
         let latencies = self.measured_operations().iter().filter_map(Operation::latency);
         let mut nanoseconds = Vec::from_iter(latencies.map(nanoseconds_of));
         nanoseconds.sort_unstable();
-        nanoseconds
+        nanoseconds.into_iter().map(Duration::from_nanos).collect()
     }
 
     /// Returns how long the client of an operation waited: until the outcome, or for as long as it was observed.
@@ -356,7 +358,14 @@ impl Metrics {
     }
 
     fn outcomes_of(&self, operations: impl Iterator<Item = (Operation, Details)>) -> Outcomes {
-        let mut outcomes = Outcomes::default();
+        self.added_to(Outcomes::default(), operations)
+    }
+
+    pub(crate) fn added_to(
+        &self,
+        mut outcomes: Outcomes,
+        operations: impl Iterator<Item = (Operation, Details)>,
+    ) -> Outcomes {
         for (operation, mut details) in operations {
             if !self.has_late_outcomes {
                 // This leaves only a deadline that was set.
@@ -519,7 +528,7 @@ impl Metrics {
 
 /// Returns an item of a list that grows as needed.
 #[inline]
-fn slot<T: Default>(list: &mut Vec<T>, index: usize) -> &mut T {
+pub(crate) fn slot<T: Default>(list: &mut Vec<T>, index: usize) -> &mut T {
     if index >= list.len() {
         list.resize_with(index + 1, T::default);
     }

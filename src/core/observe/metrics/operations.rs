@@ -24,7 +24,7 @@ pub(crate) struct Details {
     pub is_open_loop: bool,
     pub is_refused: bool,
     pub is_queued: bool,
-    pub(super) is_estimated: bool,
+    pub is_estimated: bool,
     pub is_conflicting: bool,
     /// Whether it is a named duration that still runs, or an operation whose client still waits after the drain.
     pub is_unfinished: bool,
@@ -36,53 +36,6 @@ pub(crate) struct Details {
     /// The number of messages that were under way or waited for a busy node when it was invoked.
     #[cfg_attr(not(feature = "plot"), expect(dead_code))]
     pub undelivered: u32,
-}
-
-/// How an operation was answered.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Answer {
-    Ok,
-    Refused,
-    Error,
-    /// It succeeded or was refused after the deadline.
-    Late,
-    /// None came before the client or the drain gave up.
-    Missing,
-    /// One may still come in time.
-    Pending,
-}
-
-/// An operation as a probe of the service.
-#[derive(Clone)]
-pub(crate) struct Probe {
-    pub client: NodeId,
-    pub invoked: Time,
-    /// The time of its outcome, or else up to which it was observed.
-    pub ended: Time,
-    pub outcome: Option<Outcome>,
-    pub details: Details,
-    pub answer: Answer,
-    /// The end of the time for which it stands.
-    pub until: Time,
-}
-
-impl Probe {
-    /// Returns for how many nanoseconds its client has waited.
-    #[inline]
-    pub fn waited(&self) -> u64 {
-        self.ended.nanoseconds_since(self.invoked)
-    }
-
-    /// Returns the same if it has succeeded.
-    #[inline]
-    pub fn latency(&self) -> Option<u64> {
-        (self.outcome == Some(Outcome::Ok)).then(|| self.waited())
-    }
-
-    #[inline]
-    pub fn is_served(&self) -> bool {
-        matches!(self.answer, Answer::Ok | Answer::Refused)
-    }
 }
 
 /// The time after the end of a run, in which only the outcomes of earlier operations are recorded.
@@ -97,18 +50,6 @@ pub(crate) struct Drain {
 impl Metrics {
     pub(crate) fn detailed(&self) -> impl Iterator<Item = (Operation, Details)> {
         self.operations.iter().cloned().zip(self.details.iter().copied())
-    }
-
-    /// Returns the first write that a stale read has missed.
-    #[cfg(feature = "plot")]
-    pub(crate) fn missed_by(&self, read: &Probe) -> Option<&Operation> {
-        let reads = self.staleness.reads();
-        let later = &reads[reads.partition_point(|it| it.responded < read.ended)..];
-        let stale = later.iter().find(|it| (it.client, it.invoked) == (read.client, read.invoked))?.stale?;
-
-        // A client that has restarted may have used the number again.
-        let write = &self.operations[self.indices.get(stale.first)?];
-        (write.responded?.0 + stale.age == read.invoked).then_some(write)
     }
 
     #[inline(never)]
@@ -148,7 +89,7 @@ impl Metrics {
     }
 
     pub(super) fn mark(&mut self, time: Time, operation: RequestId, mark: Mark) {
-        let Some(index) = self.indices.get(operation) else { return };
+        let Some(index) = self.indices.for_change(operation) else { return };
         let details = &mut self.details[index];
         match mark {
             Mark::OpenLoop => details.is_open_loop = true,
@@ -191,15 +132,15 @@ impl Metrics {
     pub(super) fn forget_server_calls(&mut self) {
         self.operations.clear();
         self.details.clear();
-        self.indices = Default::default();
+        self.indices.clear();
         self.staleness.retain_reads(|_| false);
     }
 
-    /// Returns when the client of an operation next crashed or paused.
+    /// Returns when a client first crashed or paused after a time.
     #[inline]
-    pub(super) fn next_halt(&self, operation: &Operation) -> Option<Time> {
-        let halts = self.halts.get(&operation.client)?;
-        halts.get(halts.partition_point(|halt| *halt <= operation.invoked)).copied()
+    pub(super) fn next_halt(&self, client: NodeId, after: Time) -> Option<Time> {
+        let halts = self.halts.get(&client)?;
+        halts.get(halts.partition_point(|halt| *halt <= after)).copied()
     }
 
     /// Returns for how long a drain follows an operation at least. It ignores the deadline, which must not change any latency.
@@ -219,14 +160,18 @@ impl Metrics {
         self.waited(operation) > self.deadline_of(details) || self.is_given_up(operation)
     }
 
+    /// Returns whether an operation waits for its outcome, or in a queue.
+    #[inline]
+    pub(super) fn is_unfinished(&self, index: usize) -> bool {
+        let Details { is_queued, times_processed, .. } = self.details[index];
+        let is_waiting = |(_, outcome)| is_queued && times_processed == 0 && outcome != Outcome::Failed;
+        self.operations[index].responded.is_none_or(is_waiting)
+    }
+
     /// Returns the index of the last unfinished one of the first `count` operations, and when a drain gives up on it.
     pub(crate) fn last_unfinished(&self, count: usize) -> Option<(usize, Time)> {
         // Some may have been withdrawn since they were counted.
-        let index = (0..count.min(self.operations.len())).rfind(|index| {
-            let Details { is_queued, times_processed, .. } = self.details[*index];
-            let is_waiting = |(_, outcome)| is_queued && times_processed == 0 && outcome != Outcome::Failed;
-            self.operations[*index].responded.is_none_or(is_waiting)
-        })?;
+        let index = (0..count.min(self.operations.len())).rfind(|index| self.is_unfinished(*index))?;
         let invoked = self.operations[index].invoked;
 
         // The drain also goes on while a backlog is being answered.

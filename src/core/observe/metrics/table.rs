@@ -37,7 +37,7 @@ impl Metrics {
                 cell(self.end_of(&operation)),
                 outcome.to_string(),
                 deadline,
-                self.next_halt(&operation).map(cell).unwrap_or_default(),
+                self.next_halt(operation.client, operation.invoked).map(cell).unwrap_or_default(),
                 cell(measured.start),
                 cell(measured.end),
             ];

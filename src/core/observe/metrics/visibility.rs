@@ -38,6 +38,17 @@ impl Visibility {
         (TIME_UNTIL_VISIBLE, &self.lapses)
     }
 
+    /// Forgets the durations that are [settled](super::settled::settled_lapses).
+    #[cfg(feature = "plot")]
+    pub fn forget(&mut self, now: Time) {
+        let count = super::settled::settled_lapses(&self.lapses, now).len();
+        if count == 0 {
+            return;
+        }
+        self.lapses.drain(..count);
+        self.copies.values_mut().flat_map(|copy| &mut copy.missing).for_each(|write| write.lapse -= count);
+    }
+
     /// Records a report of `node`, and returns the writes that it shows to conflict.
     pub fn report(&mut self, time: Time, node: NodeId, report: &Replication) -> Vec<RequestId> {
         match *report {

@@ -5,13 +5,17 @@ use crate::base::index::Index;
 use crate::base::node::NodeId;
 use crate::base::sort::ColdSort;
 use crate::base::time::Time;
-use crate::faults::fault::Fault;
+use crate::faults::fault::{Fault, InForce};
 use crate::network::Address;
 use crate::observe::record::{DropReason, Observer, Record, What};
 use crate::protocol::effect::WaitingTasks;
 use crate::protocol::process::{AnyValue, Status};
 use std::any::Any;
+use std::collections::VecDeque;
 use std::sync::Arc;
+
+/// An excerpt begins with so many repairs and their faults, beside the faults in force.
+const MAX_REPAIRS: usize = 32;
 
 /// Stands in for a message until it arrives. It prints as [`UNSEEN`].
 #[derive(Clone, Debug, Hash)]
@@ -71,6 +75,9 @@ pub(crate) struct Earlier {
     /// Each has its place in the run, and its time.
     records: Index<Topic, (u64, Time, Kept)>,
     pub(crate) count: u64,
+    in_force: InForce<u64>,
+    /// The places of each recent repair and of its faults.
+    repairs: VecDeque<Vec<u64>>,
 }
 
 /// A later record replaces an earlier one with the same topic.
@@ -87,7 +94,13 @@ enum Topic {
 
 impl Earlier {
     pub(crate) fn new() -> Earlier {
-        Earlier { blank: Trace::new(Detail::Statuses), records: Index::default(), count: 0 }
+        Earlier {
+            blank: Trace::new(Detail::Statuses),
+            records: Index::default(),
+            count: 0,
+            in_force: InForce::default(),
+            repairs: VecDeque::new(),
+        }
     }
 
     /// Returns a trace that begins with these records, unless they alone have `max_rows`.
@@ -109,6 +122,22 @@ impl Earlier {
             }
         }
         Some(trace)
+    }
+
+    fn follow_fault(&mut self, fault: &Fault) {
+        let mut ended = Vec::from_iter(self.in_force.happen(fault, self.count));
+        if ended.is_empty() {
+            return;
+        }
+        if fault.kind().is_none() {
+            ended.push(self.count);
+        }
+
+        self.repairs.push_back(ended);
+        let old = self.repairs.len().saturating_sub(MAX_REPAIRS);
+        for place in self.repairs.drain(..old).flatten() {
+            self.records.remove(&Topic::Fault(place));
+        }
     }
 
     fn end_waits(&mut self, node: NodeId) {
@@ -141,6 +170,7 @@ impl Observer for Earlier {
                 if let Fault::Resume(node) = *fault {
                     self.end_waits(node);
                 }
+                self.follow_fault(fault);
                 (Topic::Fault(self.count), Kept::Fault(Box::new(fault.clone()), lost_writes))
             }
             What::State { node, status, .. } => match (status, self.records.get(&Topic::Status(node))) {

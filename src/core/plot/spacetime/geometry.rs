@@ -17,7 +17,7 @@ impl Segment {
 
     pub fn length(self) -> i32 {
         let (x, y) = self.direction();
-        (x * x + y * y).isqrt()
+        f64::from(x * x + y * y).sqrt() as i32
     }
 
     pub fn reversed(self) -> Segment {
@@ -27,7 +27,8 @@ impl Segment {
     /// Returns the point at a distance along the segment and aside of it, which is below if it runs to the right.
     pub fn at(self, along: i32, aside: i32) -> Pixel {
         let (x, y) = self.direction();
-        let scaled = |product: i32| (f64::from(product) / f64::from(self.length())).round() as i32;
+        let length = self.length().max(1);
+        let scaled = |product: i32| (product + product.signum() * (length / 2)) / length;
         (self.0.0 + scaled(x * along - y * aside), self.0.1 + scaled(y * along + x * aside))
     }
 
@@ -53,13 +54,25 @@ impl Quad {
         Segment((x - across, y), (x + across, y)).widened(down)
     }
 
+    /// Returns the lowest and the highest product of a corner with a direction.
+    #[inline]
+    pub fn extent(&self, (x, y): Pixel) -> (i32, i32) {
+        let product = |corner: usize| self.0[corner].0 * x + self.0[corner].1 * y;
+        let (a, b, c, d) = (product(0), product(1), product(2), product(3));
+        (a.min(b).min(c).min(d), a.max(b).max(c).max(d))
+    }
+
     /// Applies the separating axis theorem.
     pub fn overlaps(&self, other: &Quad) -> bool {
-        let separates = |side: &[Pixel]| {
-            let (x, y) = Segment(side[0], side[1]).direction();
-            let [ours, theirs] = [self, other].map(|quad| quad.0.map(|corner| corner.1 * x - corner.0 * y));
-            ours.iter().max() < theirs.iter().min() || theirs.iter().max() < ours.iter().min()
-        };
-        !self.0.windows(2).chain(other.0.windows(2)).any(separates)
+        for Quad(corners) in [self, other] {
+            for side in 0..3 {
+                let (x, y) = Segment(corners[side], corners[side + 1]).direction();
+                let (ours, theirs) = (self.extent((-y, x)), other.extent((-y, x)));
+                if ours.1 < theirs.0 || theirs.1 < ours.0 {
+                    return false;
+                }
+            }
+        }
+        true
     }
 }

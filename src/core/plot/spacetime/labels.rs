@@ -7,7 +7,7 @@ use super::words::{LINE, Wording};
 use crate::base::sort::ColdSort;
 use crate::page::sequence::{Fate, Mark, Message, Sequence};
 use crate::plot::canvas::Pixel;
-use crate::plot::text::{EM, text_width};
+use crate::plot::text::EM;
 
 /// The distance between the positions that are tried.
 const STRIDE: usize = 12;
@@ -72,12 +72,14 @@ pub(super) fn place<'t>(layout: &Layout<'_>, fans: &[Vec<usize>], texts: &'t [Wo
 
     // Short arrows have the fewest positions, so they choose first.
     let mut order = Vec::from_iter(0..fans.len());
-    let room = |message: &usize| layout.arrows[*message].length() - text_width(&texts[*message].long, EM);
+    let room = |message: &usize| layout.arrows[*message].length() - texts[*message].widths[0];
     order.cold_sort_by_key(|fan| fans[*fan].iter().map(room).max());
 
+    let arrows = Vec::from_iter(layout.arrows.iter().map(|arrow| [arrow.widened(1), arrow.widened(9)]));
     let mut labels = Vec::new();
     for fan in order {
-        let label = cheapest(layout, &fans[fan], &texts[fans[fan][0]], &taken);
+        let obstacles = obstacles(layout, &fans[fan], &taken, &arrows);
+        let label = cheapest(layout, &fans[fan], &texts[fans[fan][0]], &obstacles);
         taken.push(label.quad);
         labels.push((fan, label));
     }
@@ -85,23 +87,30 @@ pub(super) fn place<'t>(layout: &Layout<'_>, fans: &[Vec<usize>], texts: &'t [Wo
     labels.into_iter().map(|(_, label)| label).collect()
 }
 
-fn cheapest<'t>(layout: &Layout<'_>, fan: &[usize], text: &'t Wording, taken: &[Quad]) -> Label<'t> {
+fn cheapest<'t>(
+    layout: &Layout<'_>,
+    fan: &[usize],
+    text: &'t Wording,
+    obstacles: &[(Quad, i32)],
+) -> Label<'t> {
     let mut free = Vec::new();
     for message in fan {
-        free.extend(positions(layout, *message, &text.long, 0));
-        free.extend(positions(layout, *message, &text.short, SHORTENED));
+        free.extend(positions(layout, *message, &text.long, text.widths[0], 0));
+        free.extend(positions(layout, *message, &text.short, text.widths[1], SHORTENED));
     }
     free.cold_sort_by_key(|label| label.cost);
 
-    let obstacles = obstacles(layout, fan, taken);
     let mut best: Option<Label<'t>> = None;
     for mut label in free {
         let limit = best.as_ref().map_or(i32::MAX, |best| best.cost);
         if label.cost >= limit {
             break;
         }
-        let hit = obstacles.iter().filter(|(quad, _)| quad.overlaps(&label.quad));
-        label.cost += hit.map(|(_, cost)| cost).sum::<i32>();
+        for (quad, cost) in obstacles {
+            if label.cost < limit && quad.overlaps(&label.quad) {
+                label.cost += cost;
+            }
+        }
         if label.cost < limit {
             best = Some(label);
         }
@@ -109,28 +118,37 @@ fn cheapest<'t>(layout: &Layout<'_>, fan: &[usize], text: &'t Wording, taken: &[
     best.expect("each arrow has a position")
 }
 
-/// Returns what the label of a fan should avoid, with the costs.
-fn obstacles(layout: &Layout<'_>, fan: &[usize], taken: &[Quad]) -> Vec<(Quad, i32)> {
+/// Returns what the label of a fan should avoid, with the costs. Each of the `arrows` is its line, and the area near it.
+fn obstacles(layout: &Layout<'_>, fan: &[usize], taken: &[Quad], arrows: &[[Quad; 2]]) -> Vec<(Quad, i32)> {
     let mut obstacles = Vec::from_iter(taken.iter().map(|quad| (*quad, HIDES_TEXT)));
-    for (message, arrow) in layout.arrows.iter().enumerate() {
-        obstacles.push((arrow.widened(1), HIDES_ARROW));
-        obstacles.extend((!fan.contains(&message)).then(|| (arrow.widened(9), NEAR_ARROW)));
+    for (message, [line, near]) in arrows.iter().enumerate() {
+        obstacles.push((*line, HIDES_ARROW));
+        if !fan.contains(&message) {
+            obstacles.push((*near, NEAR_ARROW));
+        }
     }
     let lanes = layout.lanes.all.iter().map(|lane| Segment((lane.x, TOP), (lane.x, layout.bottom)));
     obstacles.extend(lanes.map(|lane| (lane.widened(8), HIDES_LANE)));
 
     let (first, last) = (layout.arrows[fan[0]], layout.arrows[fan[fan.len() - 1]]);
     let (top, bottom) = (first.0.1.min(last.0.1) - 4 * LINE, first.1.1.max(last.1.1) + 4 * LINE);
-    obstacles.retain(|(Quad(corners), _)| {
-        corners.iter().any(|(_, y)| *y > top) && corners.iter().any(|(_, y)| *y < bottom)
+    obstacles.retain(|(quad, _)| {
+        let (highest, lowest) = quad.extent((0, 1));
+        lowest > top && highest < bottom
     });
     obstacles
 }
 
 /// Returns the positions of a label, with at least the cost `base`.
-fn positions<'t>(layout: &Layout<'_>, message: usize, text: &'t str, base: i32) -> Vec<Label<'t>> {
+fn positions<'t>(
+    layout: &Layout<'_>,
+    message: usize,
+    text: &'t str,
+    width: i32,
+    base: i32,
+) -> Vec<Label<'t>> {
     let arrow @ Segment(start, end) = layout.arrows[message];
-    let width = text_width(text, EM) + 4;
+    let width = width + 4;
     let label = |line: Segment, along: i32, top: i32, cost: i32| {
         let quad = line.strip([along, along + width], [top, top + LINE - 2]);
         let is_outside =

@@ -24,6 +24,8 @@ pub(super) struct Wording {
     pub long: String,
     /// For an arrow without room for that.
     pub short: String,
+    /// The widths of both. Each layout needs them, and measuring takes long.
+    pub widths: [i32; 2],
 }
 
 pub(super) fn wording(message: &Message<'_>) -> Wording {
@@ -45,7 +47,8 @@ pub(super) fn wording(message: &Message<'_>) -> Wording {
         true => shorten(&long, EM, MAX_LABEL / 2),
         false => shorten(&format!("{copy}{kind}(…)"), EM, MAX_LABEL),
     };
-    Wording { long: shorten(&long, EM, MAX_LABEL), short }
+    let long = shorten(&long, EM, MAX_LABEL);
+    Wording { widths: [text_width(&long, EM), text_width(&short, EM)], long, short }
 }
 
 /// Breaks the text of a note into lines.

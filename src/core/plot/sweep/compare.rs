@@ -107,7 +107,7 @@ fn ordered<'a>(
 ) -> Vec<&'a Runs> {
     let mut settings = sweep.settings.clone();
     let Some(key) = along else { return settings };
-    let (_, numbers) = sweep.keys[key].numbers().unwrap_or_else(|| sweep.keys[key].categories());
+    let (_, numbers) = sweep.positions(&sweep.keys[key]);
     settings.cold_sort_by(|a, b| numbers[sweep.place(a, key)].total_cmp(&numbers[sweep.place(b, key)]));
 
     let mut of_first_line = settings
@@ -217,10 +217,12 @@ fn predicted<'r>(
 ) -> Vec<Point> {
     let Some(along) = it.along else { return Vec::new() };
     let key = &sweep.keys[along];
-    let (_, numbers) = key.numbers().unwrap_or_else(|| key.categories());
+    let (axis, numbers) = sweep.positions(key);
+    // An axis of names has no places between its values.
+    let onward = if axis.names.is_empty() { key.name.as_str() } else { "" };
     theory::curve(
         settings.map(|runs| (numbers[sweep.place(runs, along)], &runs.theory)).collect(),
-        &key.name,
+        onward,
         x,
         y,
     )
@@ -247,9 +249,10 @@ fn without_values(sweep: &SweepData, it: &Complete, with: &[&Runs], without: &[&
 
 /// Returns the horizontal axis of a key, and the place of each value.
 fn key_axis(sweep: &SweepData, key: &Key, kind: Kind) -> (Quantity, Vec<f64>) {
-    let Some((mut axis, places)) = key.numbers().filter(|_| kind == Kind::Line) else {
+    if kind != Kind::Line {
         return key.categories();
-    };
+    }
+    let (mut axis, places) = sweep.positions(key);
     // The name of a variable does not tell whether it is a fraction.
     let is_variable = sweep.settings.iter().any(|runs| runs.variables.0.contains_key(key.variable()));
     if is_variable && key.values.iter().all(|value| value.ends_with('%')) {

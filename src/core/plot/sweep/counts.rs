@@ -9,23 +9,66 @@ use crate::plot::chart::Value;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
 pub struct Counts {
-    /// Sorted by value. Files have them as a map.
-    #[cfg_attr(feature = "data", serde(with = "as_map"))]
+    /// Sorted by value. Files have them as one string, and earlier ones as a map.
+    #[cfg_attr(feature = "data", serde(with = "as_text"))]
     counts: Vec<(u64, u64)>,
     is_rounded: bool,
 }
 
 #[cfg(feature = "data")]
-mod as_map {
-    use serde::{Deserialize, Deserializer, Serializer};
-    use std::collections::BTreeMap;
+mod as_text {
+    use crate::base::number::push_digits;
+    use serde::de::{Error, MapAccess, Visitor};
+    use serde::{Deserializer, Serializer};
+    use std::fmt;
+
+    type Pairs = Vec<(u64, u64)>;
 
     pub fn serialize<S: Serializer>(counts: &[(u64, u64)], serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.collect_map(counts.iter().copied())
+        serializer.serialize_str(&text(counts))
     }
 
-    pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<(u64, u64)>, D::Error> {
-        BTreeMap::deserialize(deserializer).map(Vec::from_iter)
+    pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Pairs, D::Error> {
+        deserializer.deserialize_any(TextOrMap)
+    }
+
+    fn text(counts: &[(u64, u64)]) -> String {
+        let mut text = String::with_capacity(12 * counts.len());
+        for number in counts.iter().flat_map(|&(value, count)| [value, count]) {
+            push_digits(&mut text, number);
+            text.push(' ');
+        }
+        text
+    }
+
+    fn parse(text: &str) -> Option<Pairs> {
+        let numbers: Vec<u64> =
+            text.split_ascii_whitespace().map(|it| it.parse().ok()).collect::<Option<_>>()?;
+        let (pairs, []) = numbers.as_chunks::<2>() else { return None };
+        pairs.is_sorted().then(|| pairs.iter().map(|&[value, count]| (value, count)).collect())
+    }
+
+    struct TextOrMap;
+
+    impl<'de> Visitor<'de> for TextOrMap {
+        type Value = Pairs;
+
+        fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+            f.write_str("values with their counts")
+        }
+
+        fn visit_str<E: Error>(self, text: &str) -> Result<Pairs, E> {
+            parse(text).ok_or_else(|| E::custom("expected counts as ascending pairs of numbers"))
+        }
+
+        fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Pairs, A::Error> {
+            let mut counts = Pairs::new();
+            while let Some(entry) = map.next_entry()? {
+                counts.push(entry);
+            }
+            counts.sort_unstable();
+            Ok(counts)
+        }
     }
 }
 

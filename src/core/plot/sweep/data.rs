@@ -107,8 +107,9 @@ impl Key {
             forms.insert((form.to_string(), span.is_some()));
         }
         let (_, is_duration) = forms.pop_first().filter(|_| forms.is_empty())?;
-        let is_share =
-            self.name.ends_with("probability") || self.name.ends_with("share") || self.name == "loss";
+        let is_share = self.name.ends_with("probability")
+            || self.name.ends_with("share")
+            || self.name.rsplit('.').next() == Some("loss");
         let most = numbers.iter().copied().fold(0.0, f64::max);
         let unit = match is_duration {
             true => Quantity::time("", most).unit,
@@ -217,6 +218,24 @@ impl SweepData<'_> {
             }
         }
         Ok((Key { name: name.to_string(), values }, groups))
+    }
+
+    /// Returns the axis of a key along a line, and the position of each value.
+    pub(super) fn positions(&self, key: &Key) -> (Quantity, Vec<f64>) {
+        let Some((axis, numbers)) = key.numbers() else { return key.categories() };
+        let unlimited = self.settings.iter().find_map(|runs| runs.unlimited.get(&key.name));
+        let (Some(unlimited), true) = (unlimited, numbers.contains(&0.0)) else { return (axis, numbers) };
+
+        // No scale has a place for infinity, so the values are evenly spaced.
+        let size = |number: &f64| if *number == 0.0 { f64::INFINITY } else { *number };
+        let (mut axis, mut positions) = key.categories();
+        for (place, number) in numbers.iter().enumerate() {
+            let rank = numbers.iter().filter(|other| size(other) < size(number)).count();
+            axis.names[rank] =
+                if *number == 0.0 { unlimited.clone() } else { words::of_value(&key.values[place]) };
+            positions[place] = rank as f64 + 1.0;
+        }
+        (axis, positions)
     }
 
     /// Returns the place of the value that a setting has for the key at `key`.

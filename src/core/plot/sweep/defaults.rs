@@ -2,13 +2,32 @@
 
 use super::data::{Key, SweepData};
 use super::groups::STAGES;
-use super::runs::Runs;
-use super::{completed, names};
+use super::{completed, names, words};
 use crate::plot::colour::COLOURS;
 use crate::plot::description::Plot;
 use crate::plot::measure::Measure;
 use crate::plot::presets::{Complete, NAMES};
 use crate::plot::values::Kind;
+
+/// A key sets the load if a part of its path is one of these.
+const LOAD_KEYS: [&str; 11] = [
+    "arrivals",
+    "clients",
+    "interval",
+    "load",
+    "producers",
+    "publishers",
+    "rate",
+    "speed",
+    "think_time",
+    "utilization",
+    "workers",
+];
+
+/// Returns whether the key with this name sets the load.
+pub fn sets_load(key: &str) -> bool {
+    key.to_lowercase().split('.').any(|part| LOAD_KEYS.contains(&part))
+}
 
 /// Returns the figures of latency and availability against the first key with numbers, or else the first of all. Queues have two latencies.
 ///
@@ -37,7 +56,13 @@ pub fn against_key(keys: &[Key], listed: &[&Plot]) -> Vec<Plot> {
 
 /// Returns the names of the presets that are useful for `sweep`.
 pub fn suitable(sweep: &SweepData) -> Vec<&'static str> {
+    suitable_with_load(sweep, sweep.keys.iter().any(|key| sets_load(&key.name)))
+}
+
+/// Like [`suitable`], for a caller that also knows what its variables set.
+pub fn suitable_with_load(sweep: &SweepData, varies_load: bool) -> Vec<&'static str> {
     let is_few = sweep.settings.len() <= COLOURS;
+    let has_rate = sweep.settings.iter().all(|runs| !runs.pooled.has_single_operations);
     let has_stale_reads = || {
         let mut steps = sweep.settings.iter().flat_map(|runs| runs.by_window(&Measure::StaleReads));
         steps.any(|step| step.value.median > 0)
@@ -49,7 +74,7 @@ pub fn suitable(sweep: &SweepData) -> Vec<&'static str> {
         }
         "stale-reads-over-time" => is_few && has_stale_reads(),
         _ if NAMES.contains(name) => is_few,
-        _ if name.ends_with("load") => sweep.keys.len() == 1 && sweep.varies_load(),
+        _ if name.ends_with("load") => sweep.keys.len() == 1 && varies_load && has_rate,
         _ if name.ends_with("staleness") => sweep.settings.iter().any(|runs| runs.stale().is_some()),
         _ => name.starts_with("heat-map"),
     };
@@ -58,22 +83,34 @@ pub fn suitable(sweep: &SweepData) -> Vec<&'static str> {
 }
 
 impl SweepData<'_> {
-    /// Returns whether the settings offer different loads.
-    fn varies_load(&self) -> bool {
-        let load = |runs: &Runs| runs.load().map_or(0.0, |load| load.median as f64);
-        let by_load = |one: &&&Runs, other: &&&Runs| load(one).total_cmp(&load(other));
-        let loaded = || self.settings.iter().filter(|runs| runs.load().is_some());
-        let Some((least, most)) = loaded().min_by(by_load).zip(loaded().max_by(by_load)) else {
-            return false;
+    /// Returns a title that says what a figure shows of a system: `Latency of raft against loss`.
+    #[doc(hidden)]
+    pub fn title_of(&self, plot: &Plot, system: &str) -> Option<String> {
+        let it = completed(plot, self.keys).ok()?;
+        let name = |measure: &Measure| match measure {
+            Measure::Parameter(key) => words::of_key(key),
+            Measure::SmallerSide | Measure::LargerSide => Measure::Availability.label(),
+            _ if measure.quantity() == "latency" => self.noun(&it).unwrap_or(Measure::Latency.label()),
+            _ => measure.label(),
         };
-        let rises = |value: &dyn Fn(&Runs) -> f64| value(most) > 1.05 * value(least);
+        let mut names = Vec::from_iter(it.y.iter().map(name));
+        names.dedup();
+        let mut subject = names.join(" and ");
+        if !system.is_empty() {
+            subject += &format!(" of {system}");
+        }
 
-        // Clients who wait for their answers also ask more often if these come sooner. Then no more operations are open, by Little's law.
-        let open =
-            |runs: &Runs| load(runs) * runs.value(&Measure::Mean).map_or(0.0, |mean| mean.median as f64);
-        let is_result = self.settings.iter().any(|runs| runs.has_closed_loops()) && !rises(&open);
-        let has_rate = self.settings.iter().all(|runs| !runs.pooled.has_single_operations);
-        has_rate && rises(&load) && !is_result
+        let mut title = match it.kind {
+            Kind::Cdf => format!("distribution of the {subject}"),
+            _ if it.is_over_time() => format!("{subject} over time"),
+            _ if it.kind == Kind::HeatMap || it.x == Measure::Time => subject,
+            Kind::Bars => format!("{subject} by {}", name(&it.x)),
+            _ => format!("{subject} against {}", name(&it.x)),
+        };
+        if let Some(initial) = title.get_mut(..1) {
+            initial.make_ascii_uppercase();
+        }
+        Some(title)
     }
 
     /// Returns whether every setting is a queue whose messages get processed.

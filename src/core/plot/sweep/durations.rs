@@ -56,7 +56,7 @@ impl Durations {
     /// Returns the sums of a run with these sorted nanoseconds.
     pub fn of_run(values: &[u64], round: impl Fn(u64) -> u64) -> Durations {
         let all = values.len() as u64;
-        let mut steps: Vec<(u64, [u64; 3])> = Vec::with_capacity(values.len());
+        let mut steps: Vec<(u64, [u64; 3])> = Vec::with_capacity(values.len().min(1 << 12));
         for (below, value) in (0..).zip(values) {
             let value = round(*value);
             if steps.last().is_none_or(|(last, _)| *last != value) {

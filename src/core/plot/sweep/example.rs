@@ -253,17 +253,12 @@ fn words(facts: Facts, is_of_processing: bool) -> &'static str {
 mod tests {
     use super::*;
     use crate::base::time::seconds;
-    use crate::observe::metrics::Metrics;
-    use crate::observe::record::{Observer, Record, What};
 
     #[test]
     fn an_example_of_a_whole_run_does_not_stand_for_its_first_window() {
-        let mut metrics = Metrics::default();
-        let what = What::Gauge { node: NodeId::new(0), name: "line", value: 4 };
-        metrics.observe(Record { time: Time::ZERO + seconds(5), what });
-        metrics.ended(Time::ZERO + seconds(10));
         let mut examples = Examples::new(seconds(10), seconds(10));
-        examples.add(0, &metrics, &[]);
+        let sample = (0, (Time::ZERO, 0, 2 * ONE), None);
+        examples.keep(Subject::Gauge("line".to_string()), [((0, magnitude(2 * ONE)), sample)]);
 
         let until = |end| Datum {
             period: Some(Time::ZERO..Time::ZERO + seconds(end)),

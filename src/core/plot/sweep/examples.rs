@@ -4,11 +4,9 @@
 //! wins, so neither the order of the runs nor their number matters.
 
 use super::counts::coarse;
-use super::groups::{MAX_GROUPS, SIDES, STAGES};
-use crate::base::index::Index;
+use super::fold::{Recovery, Total};
 use crate::base::sorted::Map;
 use crate::base::time::{Duration, Time, nanoseconds_of};
-use crate::observe::metrics::{Answer, Band, Metrics, Probe, Timeline};
 use crate::plot::grouping::Grouping;
 use std::collections::BTreeMap;
 use std::hash::{Hash, Hasher};
@@ -71,7 +69,7 @@ pub(super) type Event = (Time, usize, u64);
 pub(super) type Sample = (u64, Event, Option<Event>);
 
 /// The examples of one setting.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, PartialEq)]
 #[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
 #[cfg_attr(feature = "data", serde(into = "Stored", from = "Stored"))]
 pub struct Examples {
@@ -121,27 +119,20 @@ impl Examples {
         others.samples.into_iter().for_each(|(subject, samples)| self.keep(subject, samples));
     }
 
-    /// Adds a run, with what its model counts at the end.
-    pub fn add(&mut self, seed: u64, metrics: &Metrics, counts: &[(&str, u64)]) {
-        self.runs += 1;
-        self.keep(Subject::Run, [((0, 0), (seed, (Time::ZERO, 0, 0), None))]);
+    /// Returns the examples of a run, without those of its operations and gauges.
+    pub(super) fn of_run(seed: u64, period: u64, recoveries: &[Recovery]) -> Examples {
+        let mut examples = Examples { runs: 1, period, samples: Map::new() };
+        examples.keep(Subject::Run, [((0, 0), (seed, (Time::ZERO, 0, 0), None))]);
 
-        let timeline = metrics.timeline(metrics.end());
-        self.add_operations(seed, metrics, &timeline, STAGES[0]);
-        for (name, timeline) in metrics.timelines_of_durations(metrics.end()) {
-            self.add_operations(seed, metrics, &timeline, name);
-        }
-
-        let faults = metrics.bands().iter().map(|band| band.from).filter(|from| *from >= metrics.start());
-        let recoveries = faults.filter_map(|fault| {
-            let took = nanoseconds_of(timeline.recovery(fault)?.ok()?);
-            Some(((0, coarse(took)), (seed, (fault, 0, took), None)))
+        let recoveries = recoveries.iter().filter_map(|(fault, took)| {
+            let took = nanoseconds_of(took.ok()?);
+            Some(((0, coarse(took)), (seed, (*fault, 0, took), None)))
         });
-        self.keep(Subject::Recovery, recoveries);
-        self.add_levels(seed, metrics, counts);
+        examples.keep(Subject::Recovery, recoveries);
+        examples
     }
 
-    fn keep(&mut self, subject: Subject, samples: impl IntoIterator<Item = (Slot, Sample)>) {
+    pub(super) fn keep(&mut self, subject: Subject, samples: impl IntoIterator<Item = (Slot, Sample)>) {
         let kept = self.samples.entry(subject).or_default();
         for (slot, sample) in samples {
             let best = kept.entry(slot).or_insert(sample);
@@ -149,67 +140,13 @@ impl Examples {
         }
     }
 
-    fn add_operations(&mut self, seed: u64, metrics: &Metrics, timeline: &Timeline, stage: &str) {
-        let (band, sides) = metrics.sides().into_iter().next().unzip();
-        let partition = band.map(|band| &metrics.bands()[band]);
-        let partition =
-            partition.map(|Band { from, to, .. }| *from..to.unwrap_or(Time::MAX)).unwrap_or_default();
-
-        // A long run has many operations of each kind, and only the earliest can be an example.
-        let mut earliest: Index<_, &Probe> = Index::default();
-        for probe in &timeline.probes {
-            let Some(ending) = ending(probe) else { continue };
-            let until = probe.until.min(timeline.end);
-            let first = probe.invoked.as_nanoseconds() / self.period;
-            for period in first.. {
-                let at = probe.invoked.max(Time::from_nanoseconds(period * self.period));
-                if period > first && at >= until {
-                    break;
-                }
-                let facts = Facts {
-                    ending,
-                    is_stale: probe.details.is_stale,
-                    is_carried: period > first,
-                    is_drained: probe.ended > timeline.end,
-                    is_measured: at >= metrics.start(),
-                    is_in_partition: partition.contains(&at),
-                };
-                let slot = (period, if facts.has_latency() { coarse(probe.waited()) } else { 0 });
-                let best = earliest.entry(((probe.client, probe.details.kind, facts), slot)).or_insert(probe);
-                if (probe.invoked, probe.ended) < (best.invoked, best.ended) {
-                    *best = probe;
-                }
-            }
-        }
-
-        let mut kinds: BTreeMap<_, Vec<(Slot, Sample)>> = BTreeMap::new();
-        for ((kind, slot), probe) in earliest {
-            let sample =
-                (seed, (probe.invoked, probe.client.index(), probe.waited()), missed(metrics, probe));
-            kinds.entry(kind).or_default().push((slot, sample));
-        }
-
-        let types = metrics.type_names();
-        for ((client, kind, facts), samples) in kinds {
-            let side = sides.iter().flatten().position(|side| side.clients.contains(&client));
-            let groups = Grouping::ALL.map(|grouping| match grouping {
-                Grouping::Region => metrics.regions.get(&client).map_or("no region", String::as_str),
-                Grouping::Side => side.map_or("", |side| SIDES[side]),
-                Grouping::Operation if types.len() > MAX_GROUPS || !STAGES.contains(&stage) => "",
-                Grouping::Operation => types[kind as usize],
-                Grouping::Stage => stage,
-            });
-            self.keep(Subject::Operation(facts, groups.map(str::to_string)), samples);
-        }
-    }
-
     /// Adds the counts, and the mean of each gauge in each period. Levels of the same order of magnitude are of one kind.
-    fn add_levels(&mut self, seed: u64, metrics: &Metrics, counts: &[(&str, u64)]) {
-        let (gauges, length) = (metrics.totals(), self.period);
-        for (name, gauge) in &gauges {
-            let means = (0..metrics.end().as_nanoseconds().div_ceil(length)).map(|period| {
-                let [from, to] = [period, period + 1].map(|edge| Time::from_nanoseconds(edge * length));
-                let mean = (gauge.over(from..to.min(metrics.end())).mean * 1e9) as u64;
+    pub(super) fn add_levels(&mut self, seed: u64, gauges: &Map<&str, Total>, counts: &[(&str, u64)]) {
+        let length = self.period;
+        for (name, gauge) in gauges.iter() {
+            let means = (0..).zip(gauge.periods.levels()).map(|(period, level)| {
+                let from = Time::from_nanoseconds(period * length);
+                let mean = (level.mean * 1e9) as u64;
                 ((period, magnitude(mean)), (seed, (from, 0, mean), None))
             });
             self.keep(Subject::Gauge(name.to_string()), means);
@@ -217,9 +154,9 @@ impl Examples {
 
         for (name, count) in counts {
             // A gauge of the same name says when it happened.
-            let rise = gauges.get(name).and_then(|gauge| gauge.steps().iter().find(|(_, value)| *value > 0));
+            let rise = gauges.get(name).and_then(|gauge| gauge.rise);
             let count = count.saturating_mul(1_000_000_000);
-            let sample = (seed, (rise.map_or(Time::ZERO, |(at, _)| *at), 0, count), None);
+            let sample = (seed, (rise.unwrap_or(Time::ZERO), 0, count), None);
             self.keep(Subject::Count(name.to_string()), [((0, magnitude(count)), sample)]);
         }
     }
@@ -248,26 +185,4 @@ impl Facts {
 /// Returns the number of bits of a value.
 pub(super) fn magnitude(value: u64) -> u64 {
     (u64::BITS - value.leading_zeros()).into()
-}
-
-/// Returns the write that an operation has missed, if it is a stale read.
-fn missed(metrics: &Metrics, probe: &Probe) -> Option<Event> {
-    if probe.details.is_stale != Some(true) {
-        return None;
-    }
-    let write = metrics.missed_by(probe)?;
-    Some((write.invoked, write.client.index(), nanoseconds_of(write.latency()?)))
-}
-
-/// Returns `None` for an operation that no measure counts yet.
-fn ending(probe: &Probe) -> Option<Ending> {
-    Some(match probe.answer {
-        Answer::Ok if probe.details.is_unfinished => Ending::Late,
-        Answer::Ok => Ending::Ok,
-        Answer::Refused => Ending::Refused,
-        Answer::Error => Ending::Error,
-        Answer::Late if probe.latency().is_some() => Ending::Late,
-        Answer::Pending => return None,
-        Answer::Late | Answer::Missing => Ending::Unanswered,
-    })
 }

@@ -1,12 +1,10 @@
 //! Divides the operations of runs into groups, which figures show like the values of a varied key.
 
 use super::pool::Pool;
-use crate::base::sorted::Map;
-use crate::base::time::Time;
-use crate::observe::metrics::{Details, Metrics, Operation, PROCESSING, Timeline};
-use crate::plot::grouping::Grouping;
+use crate::observe::metrics::PROCESSING;
+#[cfg(doc)]
+use crate::{observe::metrics::Metrics, plot::grouping::Grouping};
 use std::collections::BTreeMap;
-use std::ops::Range;
 
 /// More groups would fill memory, and no figure could show them.
 pub(super) const MAX_GROUPS: usize = 32;
@@ -36,65 +34,6 @@ impl Default for Groups {
 }
 
 impl Groups {
-    /// Returns the groups of a run. `pool` adds up some of its operations over an interval.
-    pub fn of_run(
-        grouping: Grouping,
-        metrics: &Metrics,
-        measured: Range<Time>,
-        durations: &[(&str, Timeline)],
-        pool: &dyn Fn(&Timeline, Range<Time>) -> Pool,
-    ) -> Groups {
-        let (end, mut interval) = (measured.end, measured);
-        let mut members: Map<&str, Vec<(Operation, Details)>> = Map::new();
-        match grouping {
-            Grouping::Region if metrics.regions.is_empty() => {}
-            Grouping::Region => {
-                for member in metrics.detailed() {
-                    let region = metrics.regions.get(&member.0.client).map_or("no region", String::as_str);
-                    members.entry(region).or_default().push(member);
-                }
-            }
-            Grouping::Operation => {
-                let names = metrics.type_names();
-                if let ([only], [_, ..]) = (&names[..], metrics.operations()) {
-                    return Groups::One(only.to_string());
-                }
-                metrics.detailed().for_each(|member| {
-                    members.entry(names[member.1.kind as usize]).or_default().push(member)
-                });
-            }
-            Grouping::Side => {
-                let Some((band, sides)) = metrics.sides().into_iter().next() else {
-                    return Groups::default();
-                };
-                let band = &metrics.bands()[band];
-                interval = interval.start.max(band.from)..band.to.unwrap_or(end).min(end);
-                for (name, side) in SIDES.into_iter().zip(sides) {
-                    members.insert(
-                        name,
-                        metrics.detailed().filter(|it| side.clients.contains(&it.0.client)).collect(),
-                    );
-                }
-            }
-            // The first stage is the same as all operations.
-            Grouping::Stage => {
-                let named = durations.iter().map(|(name, it)| (name.to_string(), pool(it, interval.clone())));
-                return Groups::Named(named.collect());
-            }
-        }
-
-        match members.len() {
-            1 => Groups::One(members.keys().copied().collect()),
-            ..=MAX_GROUPS => {
-                let group = |(name, own): (&str, _)| {
-                    (name.to_string(), pool(&metrics.timeline_of(own, end), interval.clone()))
-                };
-                Groups::Named(members.into_iter().map(group).collect())
-            }
-            _ => Groups::TooMany,
-        }
-    }
-
     /// Returns the sums of each group, given those of `all` operations, or `None` if there are too many.
     pub fn each<'a>(&'a self, all: &'a Pool) -> Option<Vec<(&'a str, &'a Pool)>> {
         match self {

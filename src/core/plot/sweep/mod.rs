@@ -13,6 +13,7 @@ mod durations;
 mod earlier;
 mod example;
 mod examples;
+mod fold;
 mod groups;
 mod links;
 pub(super) mod model;
@@ -29,13 +30,13 @@ pub use crate::base::csv::csv_cell;
 pub use counts::{Counts, OverSeeds, estimate_cells, share_text};
 pub use data::{Key, SweepData};
 #[doc(hidden)]
-pub use defaults::{against_key, suitable};
+pub use defaults::{against_key, sets_load, suitable, suitable_with_load};
 pub use runs::Runs;
 pub use trend::Warning;
 #[doc(hidden)]
 pub use {
     super::basis::Basis, super::spot::Datum, super::spot::Spot, super::windows::default_window,
-    example::Example, examples::Examples, theory::Theory,
+    example::Example, examples::Examples, fold::Folded, fold::Folding, fold::Wanted, theory::Theory,
 };
 
 use super::chart::{Caption, Chart, Quantity, Scope, Series};

@@ -1,6 +1,7 @@
 //! Sweeps over the parameters of a model in Rust.
 
 use super::data::{Key, SweepData};
+use super::fold::{Folding, Wanted};
 use super::runs::Runs;
 use crate::base::time::{Duration, Time};
 use crate::check::experiment::{End, Experiment, NO_PANIC, Trial};
@@ -167,12 +168,8 @@ impl<T: Clone> Settings<T> {
             &|_| true,
             &|task| {
                 let (seed, index) = (seeds.start + task / count, (task % count) as usize);
-                let (metrics, start_up) =
-                    self.options.measure(seed, duration, |sim| set_up(self.all[index].1.clone(), sim));
-                settings[index]
-                    .lock()
-                    .expect("adding a run does not panic")
-                    .add_longer(&metrics, None, start_up);
+                let run = self.options.measure(seed, duration, |sim| set_up(self.all[index].1.clone(), sim));
+                settings[index].lock().expect("adding a run does not panic").merge(&run);
             },
         );
         let settings =
@@ -194,9 +191,7 @@ impl<T: Clone> Settings<T> {
         let mut settings = self.empty(duration);
         for ((_, setting), runs) in self.all.iter().zip(&mut settings) {
             for seed in seeds.clone() {
-                let (metrics, start_up) =
-                    self.options.measure(seed, duration, |sim| set_up(setting.clone(), sim));
-                runs.add_longer(&metrics, None, start_up);
+                runs.merge(&self.options.measure(seed, duration, |sim| set_up(setting.clone(), sim)));
             }
         }
         Sweep::finished(self.keys, settings)
@@ -210,29 +205,34 @@ impl<T: Clone> Settings<T> {
             start < end || start == Time::ZERO,
             "the warm-up lasts until {start}, but the sweep ends at {end}"
         );
-        let window = self.options.window.unwrap_or(default_window(duration));
-        self.all.iter().map(|(names, _)| Runs::new(names, duration, Some(window))).collect()
+        self.all.iter().map(|(names, _)| self.options.empty(names, duration)).collect()
     }
 }
 
 impl Options {
-    /// Returns the metrics of a run, and the duration of its start-up.
+    fn empty(&self, names: &[String], duration: Duration) -> Runs {
+        Runs::new(names, duration, Some(self.window.unwrap_or(default_window(duration))))
+    }
+
+    /// Returns the sums of a run. It keeps all operations until the end, since a set-up need not be repeatable.
     #[track_caller]
     fn measure<M: Value>(
         &self,
         seed: u64,
         duration: Duration,
         set_up: impl FnOnce(&mut Simulation<M>),
-    ) -> (Metrics, Duration) {
+    ) -> Runs {
         let mut sim = Simulation::new(seed);
-        let mut observed = sim.observe(self.metrics.clone());
+        let observe =
+            |sim: &mut Simulation<M>| Folding::attach(sim, self.metrics.clone(), None, Default::default());
+        let mut observed = observe(&mut sim);
         set_up(&mut sim);
         if !sim.has_observer(observed) {
             assert!(
                 !sim.stepped,
                 "the set-up replaces its simulation, so it must not run it: those events would not be measured"
             );
-            observed = sim.observe(self.metrics.clone());
+            observed = observe(&mut sim);
         }
 
         let (now, end) = (sim.now(), Time::ZERO + duration);
@@ -255,8 +255,8 @@ impl Options {
         }
 
         let start_up = sim.now().since(end);
-        let metrics = sim.drain(observed);
+        let metrics = Folding::drain(&mut sim, observed, &|| false).metrics;
         let metrics = if self.types.is_empty() { metrics } else { metrics.of_types(&self.types) };
-        (metrics, start_up)
+        Wanted::by(&self.empty(&[], duration)).fold(&metrics, start_up)
     }
 }

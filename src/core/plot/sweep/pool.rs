@@ -2,11 +2,11 @@
 
 use super::counts::{OverSeeds, coarse, rounded};
 use super::durations::Durations;
+use super::fold::Recovery;
 use super::ratio::{Ratio, unseen};
-use crate::base::time::{Duration, Time, nanoseconds_of, seconds};
-use crate::observe::metrics::{Counted, Measures, Timeline};
+use crate::base::time::{Duration, nanoseconds_of, seconds};
+use crate::observe::metrics::{Counted, Measures};
 use crate::plot::measure::Measure;
-use std::ops::Range;
 
 /// The measures that have [terms](Measure::terms). Saved parts depend on their order.
 const RATIOS: [Measure; 8] = {
@@ -37,7 +37,9 @@ pub(super) struct Sums {
 }
 
 impl Sums {
-    fn of_run(counted: &Counted, round: impl Fn(u64) -> u64) -> Sums {
+    fn of_run(counted: &mut Counted, round: impl Fn(u64) -> u64) -> Sums {
+        counted.latencies.sort_unstable();
+
         // In nanoseconds, the squares of long runs would overflow.
         let unit = if counted.measures.duration > seconds(86_400) { 1_000_000 } else { 1 };
         let run = &Measures { time_served: counted.time_served(unit), ..counted.measures.clone() };
@@ -116,25 +118,16 @@ pub(super) struct Pool {
 }
 
 impl Pool {
-    /// Returns the sums of a run. `faults` are the times at which its faults begin.
-    pub fn of_run(
-        timeline: &Timeline,
-        interval: Range<Time>,
-        window: Option<Duration>,
-        faults: &[Time],
-    ) -> Pool {
-        let faults = faults.iter().filter(|fault| interval.contains(fault));
-        let results = Vec::from_iter(faults.filter_map(|fault| timeline.recovery(*fault)));
+    pub fn of_run(mut whole: Counted, windows: Vec<Counted>, recoveries: &[Recovery]) -> Pool {
+        let results = Vec::from_iter(recoveries.iter().map(|(_, result)| *result));
         let mut recovered = Vec::from_iter(results.iter().flatten().copied().map(nanoseconds_of));
         recovered.sort_unstable();
         let downtime: Duration = results.iter().map(|(Ok(time) | Err(time))| *time).sum();
 
-        let whole = timeline.count(interval);
-        let measures = &whole.measures;
-        let windows = window.into_iter().flat_map(|window| timeline.count_windows(window));
+        let measures = whole.measures.clone();
         Pool {
-            whole: Sums::of_run(&whole, rounded),
-            windows: windows.map(|window| Sums::of_run(&window, coarse)).collect(),
+            whole: Sums::of_run(&mut whole, rounded),
+            windows: windows.into_iter().map(|mut window| Sums::of_run(&mut window, coarse)).collect(),
             outages: Ratio::of_run(whole.longest_outage, u64::from(measures.probes > 0)),
             recoveries: Durations::of_run(&recovered, rounded),
             unrecovered: (results.len() - recovered.len()) as u64,
@@ -167,12 +160,10 @@ impl Pool {
         latencies.runs() > 0 && 100 * u128::from(self.unfinished[1]) > latencies.0[1]
     }
 
-    /// Sets the stale reads of one run to a fraction that was measured elsewhere, unless the run has reads.
-    pub fn or_stale(&mut self, billionths: u64) {
+    /// Sets the stale reads of one run to a fraction that was measured elsewhere.
+    pub fn set_stale(&mut self, billionths: u64) {
         let [.., stale] = &mut self.whole.ratios;
-        if stale.runs() == 0 {
-            *stale = Ratio::of_run(billionths, 1_000_000_000);
-        }
+        *stale = Ratio::of_run(billionths, 1_000_000_000);
     }
 
     /// Lets the rates of a group count the time of `all` runs, also of those in which the group has no operation.

@@ -7,7 +7,7 @@ use super::ratio::Ratio;
 use super::trend::{Trend, Warning};
 use crate::base::sorted::Map;
 use crate::base::time::{Duration, Time};
-use crate::observe::metrics::{Gauge, Metrics, Timeline};
+use crate::observe::metrics::Metrics;
 use crate::plot::grouping::Grouping;
 use crate::plot::measure::Measure;
 
@@ -46,7 +46,7 @@ pub(super) struct Pooled {
     /// One for each of the [`STAGES`].
     pub trends: [Trend; 2],
     pub ignored_calls: u64,
-    /// See [`Metrics::tolerated`].
+    /// The measured operations that are served only because a timeout has extended their default deadline.
     #[cfg_attr(feature = "data", serde(default))]
     pub tolerated: u64,
     #[cfg_attr(feature = "data", serde(default, skip_serializing_if = "std::ops::Not::not"))]
@@ -59,26 +59,8 @@ pub(super) struct Pooled {
 }
 
 impl Pooled {
-    /// Returns the sums of a run that lasts until `end`. Without a `window`, it leaves out those that only figures need.
-    pub fn of_run(metrics: &Metrics, end: Time, window: Option<Duration>) -> Pooled {
-        let (start, timeline) = (metrics.interval(end).start, metrics.timeline(end));
-        let mut faults = Vec::from_iter(metrics.bands().iter().map(|band| band.from));
-        faults.dedup();
-        let pool = |timeline: &Timeline, interval| Pool::of_run(timeline, interval, window, &faults);
-        let durations = metrics.timelines_of_durations(end);
-        let groups = Grouping::ALL.map(|grouping| match grouping {
-            Grouping::Region | Grouping::Operation if window.is_none() => Groups::default(),
-            _ => Groups::of_run(grouping, metrics, start..end, &durations, &pool),
-        });
-
-        let has_faults = metrics.bands().iter().any(|band| band.to.unwrap_or(band.from) > start);
-        let queues = queues(metrics);
-        let trend = |timeline: &Timeline| Trend::of_run(timeline, &queues, start, has_faults);
-        // A log without consumers has no backlog.
-        let processing = durations
-            .iter()
-            .find(|(name, it)| *name == STAGES[1] && it.probes.iter().any(|probe| probe.latency().is_some()));
-
+    /// Returns the sums of a run, without its groups and its trends.
+    pub fn of_run(all: Pool, metrics: &Metrics) -> Pooled {
         let prices = metrics.prices.iter().map(|name| name.to_string()).collect();
         let types = metrics.selected_types().map(<[String]>::to_vec);
         let mut pooled = Pooled {
@@ -91,14 +73,9 @@ impl Pooled {
                 prices,
                 shows_overload: metrics.shows_overload,
             },
-            all: pool(&timeline, start..end),
-            groups,
+            all,
             faults: metrics.bands().len() as u64,
-            trends: [trend(&timeline), processing.map(|(_, it)| trend(it)).unwrap_or_default()],
             ignored_calls: metrics.ignored_calls,
-            tolerated: metrics.tolerated(&timeline),
-            is_estimated: metrics.is_estimated(),
-            has_single_operations: !timeline.has_repeats,
             panic: metrics.drain.as_ref().and_then(|drain| drain.panic.clone()),
             ..Pooled::default()
         };
@@ -204,12 +181,4 @@ impl Pooled {
         }
         warnings
     }
-}
-
-/// Returns the lengths of a model's queues. Its other prices are counters, which never fall.
-fn queues(metrics: &Metrics) -> Vec<&Gauge> {
-    let prices = metrics.gauges().iter().filter(|((name, _), _)| metrics.prices.contains(name));
-    let falls_gradually =
-        |gauge: &&Gauge| gauge.steps().windows(2).any(|pair| (1..pair[0].1).contains(&pair[1].1));
-    prices.map(|(_, gauge)| gauge).filter(falls_gradually).collect()
 }

@@ -2,6 +2,7 @@
 
 use super::counts::{BAND_FROM, Counts, OverSeeds, rounded};
 use super::durations::Spread;
+use super::fold::{Total, Wanted, time_windows};
 use super::groups::{LATENCY, STAGES};
 use super::pool::Pool;
 use super::pooled::Pooled;
@@ -13,12 +14,11 @@ use crate::base::sort::ColdSort;
 use crate::base::sorted::Map;
 use crate::base::time::{Duration, Time, nanoseconds_of};
 use crate::base::variables::Variables;
-use crate::observe::metrics::{Band, Deadlines, Metrics, percentile};
+use crate::observe::metrics::{Band, Deadlines, Metrics, Outcomes, Side};
 use crate::plot::bands::kind;
 use crate::plot::grouping::Grouping;
 use crate::plot::measure::Measure;
 use crate::plot::windows::widened;
-use std::ops::Range;
 
 const ZERO: OverSeeds = OverSeeds { median: 0, band: None };
 
@@ -70,6 +70,9 @@ pub struct Runs {
     pub(super) variables: Variables,
     #[cfg_attr(feature = "data", serde(skip))]
     pub(super) theory: Theory,
+    /// The varied keys whose value of zero stands for infinity, each with the words for that.
+    #[cfg_attr(feature = "data", serde(skip))]
+    pub(super) unlimited: Map<String, String>,
 }
 
 /// One gauge, summed over all nodes, with one value for each run.
@@ -130,6 +133,12 @@ impl Runs {
         Runs { variables, ..self }
     }
 
+    /// Says that zero stands for infinity in a varied key, such as `no limit`. That is neither merged nor serialized.
+    #[doc(hidden)]
+    pub fn set_unlimited(&mut self, key: &str, words: &str) {
+        self.unlimited.insert(key.to_string(), words.to_string());
+    }
+
     /// Sets what theory predicts. It is neither merged nor serialized.
     #[doc(hidden)]
     #[must_use]
@@ -146,38 +155,51 @@ impl Runs {
 
     /// Like [`add`](Self::add), for a run whose duration counts from the end of a [start-up](crate::simulation::Engine::set_ready_when).
     pub fn add_longer(&mut self, metrics: &Metrics, stale_share: Option<f64>, start_up: Duration) {
-        let end = Time::ZERO + self.duration + start_up;
-        self.count += 1;
-        if !metrics.operations().is_empty() {
-            self.add_deadlines(metrics.deadlines());
+        let mut run = Wanted::by(self).fold(metrics, start_up);
+        if let (Some(share), None) = (stale_share, run.stale()) {
+            run.pooled.all.set_stale(billionths(share));
+            run.stale.add(billionths(share));
         }
-        self.longest = self.longest.max((!start_up.is_zero()).then_some(end - Time::ZERO));
-        self.add_bands(metrics.bands());
+        self.merge(&run);
+    }
 
-        let mut run = Pooled::of_run(metrics, end, self.window);
-        stale_share.into_iter().for_each(|share| run.all.or_stale(billionths(share)));
-        self.pooled.merge(&run);
-        self.add_to_medians(metrics, &run);
+    /// Fills an empty summary with a run that is measured until `end`.
+    pub(super) fn set_run(
+        &mut self,
+        pooled: Pooled,
+        end: Time,
+        deadlines: Option<Deadlines>,
+        bands: &[Band],
+    ) {
+        self.count = 1;
+        self.operations = pooled.all.whole.invoked;
+        self.latencies.add_sorted(pooled.all.whole.latencies.counts());
+        self.pooled = pooled;
+        self.longest = Some(end - Time::ZERO).filter(|length| *length > self.duration);
+        self.deadlines = deadlines;
+        self.add_bands(bands);
+    }
 
-        let (window, end) = (self.gauge_window(), Time::ZERO + self.duration);
-        for (name, gauge) in metrics.totals() {
-            let level = gauge.over(metrics.start()..end);
-            let levels = self.gauges.entry(name.to_string()).or_default();
-            levels.mean.add(billionths(level.mean));
-            levels.above_zero.add(nanoseconds_of(level.above_zero));
-            for (index, span) in time_windows(window, end) {
-                let mean = billionths(gauge.over(span).mean);
-                levels.windows.entry(index).or_default().add(rounded(mean));
-            }
+    pub(super) fn add_gauge(&mut self, name: &str, total: &Total) {
+        let counts = self.gauges.entry(name.to_string()).or_default();
+        for level in total.whole.levels() {
+            counts.mean.add(billionths(level.mean));
+            counts.above_zero.add(nanoseconds_of(level.above_zero));
+        }
+        for (index, level) in (0..).zip(total.windows.levels()) {
+            counts.windows.entry(index).or_default().add(rounded(billionths(level.mean)));
         }
     }
 
-    fn add_to_medians(&mut self, metrics: &Metrics, run: &Pooled) {
-        self.operations += run.all.whole.invoked;
-        let latencies = metrics.latencies_in_nanoseconds();
-        self.latencies.add_sorted(latencies.iter().map(|latency| (rounded(*latency), 1)));
-        for (rank, counts) in [0.5, 0.9, 0.99].iter().zip(&mut self.percentiles) {
-            percentile(&latencies, *rank).into_iter().for_each(|latency| counts.add(latency));
+    /// Adds the values of its only run to those from which the median run is chosen.
+    pub(super) fn add_to_medians(
+        &mut self,
+        percentiles: [Option<u64>; 3],
+        overall: Outcomes,
+        sides: &[Side],
+    ) {
+        for (counts, latency) in self.percentiles.iter_mut().zip(percentiles) {
+            latency.into_iter().for_each(|latency| counts.add(latency));
         }
 
         for (counts, measure) in [
@@ -185,14 +207,11 @@ impl Runs {
             (&mut self.throughput, Measure::Throughput),
             (&mut self.stale, Measure::StaleReads),
         ] {
-            run.value(&measure, false).into_iter().for_each(|value| counts.add(value.median));
+            self.pooled.value(&measure, false).into_iter().for_each(|value| counts.add(value.median));
         }
-        let availability = metrics.overall().availability();
-        availability.into_iter().for_each(|share| self.availability.add(billionths(share)));
-        if let Some((_, sides)) = metrics.sides().first() {
-            for (counts, side) in self.sides.iter_mut().zip(sides) {
-                side.outcomes.availability().into_iter().for_each(|share| counts.add(billionths(share)));
-            }
+        overall.availability().into_iter().for_each(|share| self.availability.add(billionths(share)));
+        for (counts, side) in self.sides.iter_mut().zip(sides) {
+            side.outcomes.availability().into_iter().for_each(|share| counts.add(billionths(share)));
         }
     }
 
@@ -230,7 +249,7 @@ impl Runs {
 
     /// Saved runs keep their window, which an earlier version may have chosen. Windows of different widths cannot be added.
     fn merge_window(&mut self, others: &Runs) {
-        if self.window.is_none() || others.window.is_none() || others.count == 0 {
+        if self.window.is_none() || others.count == 0 {
             return;
         }
         if self.count == 0 {
@@ -238,6 +257,12 @@ impl Runs {
         } else if self.window != others.window {
             self.window = None;
         }
+    }
+
+    /// Returns whether all runs have kept their values over time.
+    #[doc(hidden)]
+    pub fn has_windows(&self) -> bool {
+        self.window.is_some()
     }
 
     fn add_deadlines(&mut self, others: Deadlines) {
@@ -427,12 +452,20 @@ impl Runs {
             Runs {
                 values: [&self.values[..], &[name.to_string()]].concat(),
                 operations: pool.whole.invoked,
-                pooled: Pooled { runs: *runs, method, all: pool, faults: *faults, ..Pooled::default() },
+                pooled: Pooled {
+                    runs: *runs,
+                    runs_by_deadline: self.pooled.runs_by_deadline,
+                    method,
+                    all: pool,
+                    faults: *faults,
+                    ..Pooled::default()
+                },
                 count: self.count,
                 longest: self.longest,
                 bands: self.bands.clone(),
                 deadlines: self.deadlines(),
                 victims: self.victims.clone(),
+                unlimited: self.unlimited.clone(),
                 variables: self.variables.clone(),
                 theory: if std::ptr::eq(pool_of_group, all) {
                     self.theory.clone()
@@ -471,10 +504,11 @@ impl Runs {
         let Some(mut window) = self.window else { return Vec::new() };
         let mut values: Vec<(u64, OverSeeds, u64)> = Vec::new();
         if let Measure::Gauge(name) = measure {
-            window = self.gauge_window();
+            window = gauge_window(self.window, self.duration);
             if self.is_unset(name) {
                 values.extend(
-                    time_windows(window, Time::ZERO + self.duration)
+                    (0..)
+                        .zip(time_windows(window, Time::ZERO + self.duration))
                         .map(|(index, _)| (index, ZERO, self.count)),
                 );
             }
@@ -497,12 +531,12 @@ impl Runs {
         };
         values.into_iter().map(step).collect()
     }
+}
 
-    /// Returns the window for gauges, which have a value in every window: large enough that there are no more windows
-    /// than pixels. Zero if there is no window.
-    fn gauge_window(&self) -> Duration {
-        self.window.map_or(Duration::ZERO, |window| window.max(self.duration / 1_000))
-    }
+/// Returns the window for gauges, which have a value in every window: large enough that there are no more windows
+/// than pixels. Zero if there is no window.
+pub(super) fn gauge_window(window: Option<Duration>, duration: Duration) -> Duration {
+    window.map_or(Duration::ZERO, |window| window.max(duration / 1_000))
 }
 
 fn billionths(value: f64) -> u64 {
@@ -514,19 +548,12 @@ pub(super) fn merge_windows(windows: &mut Map<u64, Counts>, others: &Map<u64, Co
     others.iter().for_each(|(index, counts)| windows.entry(*index).or_default().merge(counts));
 }
 
-/// Returns the index and the range of each window of time up to `end`; none if the window is zero.
-fn time_windows(window: Duration, end: Time) -> impl Iterator<Item = (u64, Range<Time>)> {
-    let width = nanoseconds_of(window);
-    let count = if width == 0 { 0 } else { end.as_nanoseconds().div_ceil(width) };
-    let from = move |index: u64| Time::from_nanoseconds(index * width);
-    (0..count).map(move |index| (index, from(index)..(from(index) + window).min(end)))
-}
-
-/// Returns the faults that began at the same time in both lists, up to the first repair. If they hit different nodes, the label
+/// Returns the faults that began at the same time in two sorted lists, up to the first repair. If they hit different nodes, the label
 /// is the kind of fault.
 pub(super) fn shared(bands: &[Band], others: &[Band]) -> Vec<Band> {
     let shared = |band: &Band| {
-        let at_once = || others.iter().filter(|other| other.from == band.from);
+        let later = &others[others.partition_point(|other| other.from < band.from)..];
+        let at_once = || later.iter().take_while(|other| other.from == band.from);
         let is_alike = |other: &&Band| kind(&other.label) == kind(&band.label);
         let same = at_once().find(|other| other.label == band.label);
         let label = if same.is_some() { &*band.label } else { kind(&band.label) };

@@ -1,10 +1,7 @@
 //! Tests whether runs are in a steady state. If not, their measures depend on how long they last.
 
 use super::ratio::Ratio;
-use crate::base::node::NodeId;
-use crate::base::sorted::Set;
-use crate::base::time::{Duration, Time};
-use crate::observe::metrics::{Answer, Gauge, Probe, Timeline};
+use crate::base::time::Duration;
 use std::fmt;
 
 /// A reason to distrust the measures of a setting.
@@ -122,14 +119,14 @@ struct Start {
 }
 
 impl Start {
-    fn of_run(values: &[f64]) -> Start {
-        let total: f64 = values.iter().sum();
+    fn of_run<T>(values: &[T], number: impl Fn(&T) -> f64) -> Start {
+        let total: f64 = values.iter().map(&number).sum();
         if values.len() < PARTS / 2 || total == 0.0 {
             return Start::default();
         }
         let count = (values.len() / PARTS).max(4);
         let part = |end: usize| {
-            let mean = values[end - count..end].iter().sum::<f64>() / count as f64;
+            let mean = values[end - count..end].iter().map(&number).sum::<f64>() / count as f64;
             (SCALE * mean * values.len() as f64 / total) as u64
         };
         let (first, later) =
@@ -157,7 +154,7 @@ impl Start {
 #[derive(Clone, Debug, Default, PartialEq)]
 #[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
 pub(super) struct Trend {
-    /// The sums of [`backlog`].
+    /// The sums of the mean backlog in the last three quarters of a run, and in its last twentieth.
     backlog: [u64; 4],
     pub operations: u64,
     growth: Contrast,
@@ -166,23 +163,15 @@ pub(super) struct Trend {
 }
 
 impl Trend {
-    /// Returns the trend of a run that is measured from `start` on. With faults, its ends are expected to differ.
-    pub fn of_run(timeline: &Timeline, queues: &[&Gauge], start: Time, has_faults: bool) -> Trend {
-        let backlog = backlog(timeline, queues);
-        let operations = timeline.probes.len() as u64;
-        let mut trend =
-            Trend { backlog: backlog.map(|it| (it * SCALE) as u64), operations, ..Trend::default() };
-        trend.growth = Contrast::of_run(backlog[0], backlog[2]);
-
-        if !has_faults {
-            let measured =
-                timeline.probes.iter().filter(|it| it.invoked >= start && it.answer != Answer::Pending);
-            let latencies = measured.clone().filter_map(|probe| probe.latency());
-            trend.latency = Start::of_run(&Vec::from_iter(latencies.map(|latency| latency as f64)));
-            trend.service =
-                Start::of_run(&Vec::from_iter(measured.map(|probe| f64::from(probe.is_served()))));
+    /// Returns the trend of a run. `latencies` and `served` are in the order of invocation.
+    pub fn of_run(backlog: [f64; 4], operations: u64, latencies: &[u64], served: &[bool]) -> Trend {
+        Trend {
+            backlog: backlog.map(|it| (it * SCALE) as u64),
+            operations,
+            growth: Contrast::of_run(backlog[0], backlog[2]),
+            latency: Start::of_run(latencies, |latency| *latency as f64),
+            service: Start::of_run(served, |is_served| f64::from(*is_served)),
         }
-        trend
     }
 
     pub fn merge(&mut self, others: &Trend) {
@@ -212,37 +201,4 @@ impl Trend {
         let fills_up = remembers && self.latency.contrast.beyond(1.0).is_some_and(|contrast| contrast > 0.0);
         fills_up || self.latency.differs() || self.service.differs()
     }
-}
-
-/// Returns the mean backlog in each of the last three quarters of a run, and in its last twentieth. It is the number of open
-/// operations, of undelivered messages or in one of the `queues`, whichever is largest: work piles up even if clients give up.
-fn backlog(timeline: &Timeline, queues: &[&Gauge]) -> [f64; 4] {
-    // An operation without an outcome is lost rather than waiting if a later one of its client has overtaken it.
-    let mut answered: Set<NodeId> = Set::new();
-    let mut waiting: Vec<&Probe> = Vec::new();
-    for probe in timeline.probes.iter().rev() {
-        if probe.outcome.is_some() {
-            answered.insert(probe.client);
-        } else if answered.contains(&probe.client) {
-            continue;
-        }
-        waiting.push(probe);
-    }
-
-    [[5, 10], [10, 15], [15, 20], [19, 20]].map(|twentieths| {
-        let [from, to] = twentieths.map(|count| Time::ZERO + (timeline.end - Time::ZERO) / 20 * count);
-        let mut open = 0;
-        let mut undelivered = 0;
-        let mut samples = 0;
-        for probe in &waiting {
-            open += u128::from(probe.ended.min(to).nanoseconds_since(probe.invoked.max(from)));
-            if (from..to).contains(&probe.invoked) {
-                undelivered += u64::from(probe.details.undelivered);
-                samples += 1;
-            }
-        }
-        let others =
-            [open as f64 / to.nanoseconds_since(from) as f64, undelivered as f64 / f64::from(samples.max(1))];
-        queues.iter().map(|queue| queue.over(from..to).mean).chain(others).fold(0.0, f64::max)
-    })
 }

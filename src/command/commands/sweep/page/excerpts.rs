@@ -20,7 +20,7 @@ const MAX_ROWS: usize = 6_000;
 /// A run of real programs can take minutes.
 const MAX_PROGRAM_RUNS: usize = 4;
 /// Models repeat one run of each row, and one in so many of all runs.
-const ONE_IN: u64 = 4;
+const ONE_IN: u64 = 30;
 /// Short runs cost little, so up to [`SHORT_RUNS`] of them are repeated while they have at most so many messages and operations.
 const FREE_WORK: u64 = 50_000;
 const SHORT_RUNS: u64 = 40;

@@ -186,6 +186,9 @@ fn about(results: &SweepResults) -> String {
     let (rows, runs) = (&results.rows, results.runs());
     let unjudged: u64 = rows.iter().map(|row| row.tally.unjudged()).sum();
     let mut about = match results.status() {
+        Status::Passed if results.plan.only_measures => {
+            format!("{runs} runs were measured, and not checked.")
+        }
         Status::Passed if rows.iter().all(|row| row.tally.checks.is_empty()) => {
             format!("{runs} runs without checks.")
         }

@@ -115,7 +115,9 @@ impl Points<'_> {
         let failing = rows
             .iter()
             .map(|Row { tally, .. }| json!({"text": format!("{} of {}", tally.failing, tally.seeds)}));
-        columns.push(json!({"name": "failing seeds", "cells": Vec::from_iter(failing)}));
+        if rows.iter().any(|row| !row.tally.checks.is_empty()) {
+            columns.push(json!({"name": "failing seeds", "cells": Vec::from_iter(failing)}));
+        }
 
         for stated in Stated::for_readers(rows).into_iter().chain(Stated::counts(rows)) {
             let cells = Vec::from_iter((0..rows.len()).map(|row| self.cell(row, &stated)));

@@ -4,10 +4,13 @@
 //! for the [next one to finish](Station::next_to_finish). When a timer expires, it asks whether the job is [finished](Station::finish).
 //! [`Server`](crate::service::server::Server) does all this for an async node.
 
+mod waiting;
+
 use crate::base::sorted::LargeMap;
 use crate::base::time::{Duration, Time, nanoseconds_of};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt;
+use waiting::{Demand, Waiting};
 
 /// An order of service, or queueing discipline. No job is interrupted for another.
 #[derive(Clone, Copy, Debug, Default, Hash, PartialEq, Eq)]
@@ -31,14 +34,6 @@ pub enum Order {
     Priority,
 }
 
-/// The needs of a waiting job.
-#[derive(Clone, Copy, Hash)]
-struct Demand {
-    /// Lower ranks are served first.
-    rank: u64,
-    work: Option<Duration>,
-}
-
 /// The jobs that one server has taken together.
 #[derive(Clone, Copy, Default, Hash)]
 struct Batch {
@@ -54,10 +49,7 @@ pub struct Station<J> {
     servers: usize,
     order: Order,
     batch_size: usize,
-    /// In the order of service.
-    waiting: VecDeque<J>,
-    /// One for each waiting job.
-    demands: VecDeque<Demand>,
+    waiting: Waiting<J>,
     /// The jobs that have started, each with the number of its batch. If they share the servers, with its key in `ends`.
     serving: LargeMap<J, u64>,
     /// The number of jobs that are left of each batch, beside the last one.
@@ -73,7 +65,7 @@ pub struct Station<J> {
 
 impl<J: fmt::Debug> fmt::Debug for Station<J> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.waiting.fmt(f)
+        f.debug_list().entries(self.waiting.jobs()).finish()
     }
 }
 
@@ -89,8 +81,7 @@ impl<J: Copy + Ord> Station<J> {
             servers,
             order: Order::FirstCome,
             batch_size: 1,
-            waiting: VecDeque::new(),
-            demands: VecDeque::new(),
+            waiting: Waiting::new(),
             serving: LargeMap::new(),
             companions: BTreeMap::new(),
             latest: Batch::default(),
@@ -131,9 +122,9 @@ impl<J: Copy + Ord> Station<J> {
         self.batch_size
     }
 
-    /// Returns the jobs that wait, the next one first.
+    /// Returns the jobs that wait, the next one first. The first call after a change copies them; see also [`queue_length`](Self::queue_length).
     pub fn waiting(&self) -> &VecDeque<J> {
-        &self.waiting
+        self.waiting.list()
     }
 
     /// Returns the number of jobs that wait or are served.
@@ -177,27 +168,13 @@ impl<J: Copy + Ord> Station<J> {
             Order::Priority => class.into(),
             _ => 0,
         };
-        let place = match self.order {
-            Order::LastCome => 0,
-            Order::ShortestFirst | Order::Priority => {
-                self.demands.partition_point(|other| other.rank <= rank)
-            }
-            Order::FirstCome | Order::ProcessorSharing => self.waiting.len(),
-        };
         self.latest.joining = 0;
-        if place == self.waiting.len() {
-            // `insert` is slow even at the end.
-            self.waiting.push_back(job);
-            self.demands.push_back(Demand { rank, work });
-        } else {
-            self.waiting.insert(place, job);
-            self.demands.insert(place, Demand { rank, work });
-        }
+        self.waiting.insert(job, Demand { rank, work }, self.order == Order::LastCome);
     }
 
     /// Returns the job that can start now.
     pub fn upcoming(&self) -> Option<J> {
-        self.waiting.front().copied().filter(|_| self.busy < self.servers || self.latest.joining > 0)
+        if self.busy < self.servers || self.latest.joining > 0 { self.waiting.first() } else { None }
     }
 
     /// Starts the upcoming job, and returns it with its work. Call it until it returns `None`. It takes open work from `sample`, and drops
@@ -205,8 +182,7 @@ impl<J: Copy + Ord> Station<J> {
     pub fn start(&mut self, sample: impl FnOnce() -> Duration) -> Option<(J, Duration)> {
         let (job, demand) = loop {
             let job = self.upcoming()?;
-            self.waiting.pop_front();
-            let demand = self.demands.pop_front()?;
+            let demand = self.waiting.pop()?;
             if !self.serving.contains_key(&job) {
                 break (job, demand);
             }
@@ -272,13 +248,8 @@ impl<J: Copy + Ord> Station<J> {
         true
     }
 
-    /// Removes a job from the queue, and returns whether it was there. The search begins at both ends.
+    /// Removes a job from the queue, and returns whether it was there. Of several copies, it removes the next one.
     pub fn withdraw(&mut self, job: J) -> bool {
-        let length = self.waiting.len();
-        let mut places = (0..length.div_ceil(2)).flat_map(|place| [place, length - 1 - place]);
-        let Some(place) = places.find(|place| self.waiting[*place] == job) else { return false };
-        self.waiting.remove(place);
-        self.demands.remove(place);
-        true
+        self.waiting.remove(job)
     }
 }

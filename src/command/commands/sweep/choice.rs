@@ -1,0 +1,97 @@
+//! Chooses the figures of a sweep that no flag describes.
+
+use super::plan::Plan;
+use super::row::Row;
+use crate::system::terminal::{is_new, say_aside};
+use netsplit::plot::sweep::{self, Key};
+use netsplit::plot::{Kind, Measure, Plot, PlotError};
+use netsplit_scenario::file::{Scenario, shipped};
+use std::collections::BTreeSet;
+
+/// `netsplit plot` draws no more figures unless the user lists them.
+const MAX_FIGURES: usize = 2;
+
+pub(super) fn is_built_in(scenario: &Scenario) -> bool {
+    scenario.directory.starts_with(shipped::DIRECTORY)
+}
+
+/// Removes the figures of a built-in scenario that need another `--vary`, and those that `netsplit plot` has no room for.
+pub(super) fn fit(plan: &Plan, scenario: &mut Scenario, keys: &[Key], has_figures: bool) {
+    if scenario.plots.is_chosen || !is_built_in(scenario) {
+        return;
+    }
+
+    scenario.plots.listed.retain(|(_, plot)| {
+        let Err(why @ (PlotError::NotApplicable { .. } | PlotError::Unfit(_))) = plot.check(keys) else {
+            return true;
+        };
+        let note = format!("note: a figure of {} is left out: {why}", scenario.name);
+        if has_figures && is_new(&note) {
+            say_aside(&note);
+        }
+        false
+    });
+
+    if plan.only_measures {
+        // A figure over the varied key must stay, so it comes first. Without one, the listed figures are about something else.
+        scenario.plots.listed.sort_by_key(|(_, plot)| !sweep::against_key(keys, &[plot]).is_empty());
+        let room = if added(plan, scenario, keys).is_empty() { MAX_FIGURES } else { 0 };
+        scenario.plots.listed.truncate(room);
+    }
+}
+
+/// Returns the figures beside the listed ones, with their names. A sweep may add the presets that suit its results.
+pub(super) fn added(plan: &Plan, scenario: &Scenario, keys: &[Key]) -> Vec<(String, Plot)> {
+    let Scenario { plots, content, .. } = scenario;
+    if plots.is_chosen {
+        return Vec::new();
+    }
+
+    let mut added = sweep::against_key(keys, &Vec::from_iter(plots.listed.iter().map(|(_, plot)| plot)));
+    if plan.only_measures && added.is_empty() && plots.listed.is_empty() {
+        added.push(Plot::default().preset("latency-cdf"));
+        if !content.faults.is_empty() || !content.failures.is_empty() || content.nemesis.is_some() {
+            added.push(Plot::default().preset("availability"));
+        }
+    }
+
+    let named = |plot: Plot| Some((plot.check(keys).ok()?, plot.or(&plots.style)));
+    let mut added = Vec::from_iter(added.into_iter().filter_map(named));
+    if plan.only_measures {
+        added.retain(|(name, _)| !name.starts_with("confirmation"));
+        added.truncate(if plots.listed.is_empty() { MAX_FIGURES } else { 1 });
+    }
+    added
+}
+
+/// Returns the figures to try if all others are empty, because nothing succeeds or the model has no operations.
+pub(super) fn substitutes(scenario: &Scenario) -> [Plot; 3] {
+    let bars =
+        |y: Measure| Plot::default().name(y.to_string()).y(y).kind(Kind::Bars).or(&scenario.plots.style);
+    [Measure::Availability, Measure::Gauges, Measure::Counts].map(bars)
+}
+
+pub(super) fn may_be_over_time(plan: &Plan, scenario: &Scenario, keys: &[Key]) -> bool {
+    let listed = &scenario.plots.listed;
+    let has_presets = listed.is_empty() && !plan.only_measures;
+    has_presets || added(plan, scenario, keys).iter().chain(listed).any(|(_, plot)| plot.is_over_time(keys))
+}
+
+/// Returns whether a varied key sets the load, by itself or as a variable.
+pub(super) fn varies_load(rows: &[Row]) -> bool {
+    let loads =
+        BTreeSet::from_iter(rows.iter().map(|row| load_parameters(&row.runner.scenario.content.parameters)));
+    loads.len() > 1 || rows[0].values.iter().any(|(key, _)| sweep::sets_load(key))
+}
+
+fn load_parameters(table: &toml::Table) -> Vec<String> {
+    let mut values = Vec::new();
+    for (key, value) in table {
+        if sweep::sets_load(key) {
+            values.push(value.to_string());
+        } else if let Some(inner) = value.as_table() {
+            values.extend(load_parameters(inner));
+        }
+    }
+    values
+}

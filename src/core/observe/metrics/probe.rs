@@ -1,0 +1,101 @@
+//! Operations as measures see them: each is a probe of the service, and has an answer.
+
+use super::{Details, Metrics, Operation};
+use crate::base::node::NodeId;
+use crate::base::time::Time;
+use crate::protocol::process::Outcome;
+
+/// How an operation was answered.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Answer {
+    Ok,
+    Refused,
+    Error,
+    /// It succeeded or was refused after the deadline.
+    Late,
+    /// None came before the client or the drain gave up.
+    Missing,
+    /// One may still come in time.
+    Pending,
+}
+
+/// An operation as a probe of the service.
+#[derive(Clone)]
+pub(crate) struct Probe {
+    pub client: NodeId,
+    pub invoked: Time,
+    /// The time of its outcome, or else up to which it was observed.
+    pub ended: Time,
+    pub outcome: Option<Outcome>,
+    pub details: Details,
+    pub answer: Answer,
+}
+
+impl Probe {
+    /// Returns for how many nanoseconds its client has waited.
+    #[inline]
+    pub fn waited(&self) -> u64 {
+        self.ended.nanoseconds_since(self.invoked)
+    }
+
+    /// Returns the same if it has succeeded.
+    #[inline]
+    pub fn latency(&self) -> Option<u64> {
+        (self.outcome == Some(Outcome::Ok)).then(|| self.waited())
+    }
+
+    #[inline]
+    pub fn is_served(&self) -> bool {
+        matches!(self.answer, Answer::Ok | Answer::Refused)
+    }
+}
+
+impl Metrics {
+    /// Returns all operations, in the order of invocation.
+    pub(crate) fn probes(&self) -> impl Iterator<Item = Probe> {
+        self.detailed().map(|(operation, details)| self.probe(operation, details))
+    }
+
+    /// Returns a queued operation as one that ends when it is processed, unless the queue has rejected it.
+    #[inline]
+    pub(crate) fn until_processed(&self, probe: &Probe) -> Option<Probe> {
+        let &Probe { client, invoked, details, .. } = probe;
+        if !details.is_queued {
+            return None;
+        }
+        let responded = match probe.outcome {
+            _ if details.times_processed > 0 => Some((details.processed, Outcome::Ok)),
+            Some(Outcome::Failed) => Some((probe.ended, Outcome::Failed)),
+            _ => None,
+        };
+        Some(self.probe(Operation { client, invoked, responded }, details))
+    }
+
+    #[inline]
+    fn probe(&self, operation: Operation, mut details: Details) -> Probe {
+        let Operation { client, invoked, responded } = operation;
+        // A client that has crashed or paused asks for no service.
+        details.is_unfinished = self.is_given_up(&operation) && self.next_halt(client, invoked).is_none();
+        Probe {
+            client,
+            invoked,
+            ended: self.end_of(&operation),
+            outcome: responded.map(|(_, outcome)| outcome),
+            details,
+            answer: self.answer(&operation, &details),
+        }
+    }
+
+    #[inline]
+    fn answer(&self, operation: &Operation, details: &Details) -> Answer {
+        match operation.responded.map(|(_, outcome)| outcome) {
+            Some(Outcome::Failed) if !details.is_refused => Answer::Error,
+            Some(Outcome::Unknown) => Answer::Missing,
+            None if self.is_late(operation, details) => Answer::Missing,
+            Some(_) if self.is_late(operation, details) => Answer::Late,
+            Some(Outcome::Failed) => Answer::Refused,
+            Some(Outcome::Ok) => Answer::Ok,
+            None => Answer::Pending,
+        }
+    }
+}

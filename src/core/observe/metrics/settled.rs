@@ -1,0 +1,39 @@
+//! The part of a run that is not expected to change any more. A sweep folds it, and lets the metrics forget it.
+
+use super::Metrics;
+use super::durations::Lapse;
+use crate::base::time::Time;
+
+/// The number of recent operations that are kept for marks that follow their outcome.
+const BUFFER: usize = 1_024;
+
+/// Returns the first durations, as far as they have ended before `now`.
+pub(crate) fn settled_lapses(lapses: &[Lapse], now: Time) -> &[Lapse] {
+    let count = lapses.iter().take_while(|lapse| lapse.end.is_some_and(|end| end < now)).count();
+    &lapses[..count]
+}
+
+impl Metrics {
+    /// Returns how many of the first operations are settled. A fault may still happen at the current instant.
+    pub(crate) fn settled_operations(&self) -> usize {
+        let older = 0..self.operations.len().saturating_sub(BUFFER);
+        older
+            .take_while(|index| !self.is_unfinished(*index) && self.operations[*index].invoked < self.last)
+            .count()
+    }
+
+    /// Forgets the first `count` operations, the settled durations, and the earlier values of gauges.
+    pub(crate) fn forget(&mut self, count: usize) {
+        self.operations.drain(..count);
+        self.details.drain(..count);
+        self.indices.shift(count);
+        self.durations.forget(self.last);
+        self.visibility.forget(self.last);
+        self.gauges.values_mut().for_each(|gauge| gauge.forget(self.last));
+    }
+
+    /// Returns whether a mark came for an operation that was forgotten.
+    pub(crate) fn has_missed_change(&self) -> bool {
+        self.indices.has_missed_change
+    }
+}

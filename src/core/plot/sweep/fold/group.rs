@@ -1,0 +1,117 @@
+//! Accumulates one group of a run's operations, and divides them into further groups.
+
+use super::recovery::Recoveries;
+use crate::base::sorted::Map;
+use crate::base::time::{Duration, Time};
+use crate::observe::metrics::{Cover, Metrics, Probe, Timeline, Windows};
+use crate::plot::sweep::groups::{Groups, MAX_GROUPS};
+use crate::plot::sweep::pool::Pool;
+use std::ops::Range;
+
+#[derive(Clone)]
+pub(super) struct Group {
+    pub timeline: Timeline,
+    pub recoveries: Recoveries,
+    whole: Windows,
+    over_time: Option<Windows>,
+}
+
+impl Group {
+    /// Measures an interval of a run that lasts until `end`.
+    pub fn new(interval: Range<Time>, window: Option<Duration>, end: Time) -> Group {
+        Group {
+            timeline: Timeline::default(),
+            recoveries: Recoveries::new(end),
+            whole: Windows::single(interval, end),
+            over_time: window.map(|width| Windows::new(Time::ZERO..end, width, end)),
+        }
+    }
+
+    /// Adds an operation, and returns its client's previous one.
+    #[inline]
+    pub fn add(&mut self, probe: &Probe, metrics: &Metrics) -> Option<Cover> {
+        self.add_duration(probe, metrics);
+
+        let cover = self.timeline.add(probe, metrics)?;
+        self.whole.add_time(&cover);
+        if let Some(windows) = &mut self.over_time {
+            windows.add_time(&cover);
+        }
+        Some(cover)
+    }
+
+    /// Adds a named duration, which stands for no client's time.
+    #[inline]
+    pub fn add_duration(&mut self, probe: &Probe, metrics: &Metrics) {
+        self.recoveries.add(probe, metrics.bands());
+        self.whole.add(probe);
+        if let Some(windows) = &mut self.over_time {
+            windows.add(probe);
+        }
+    }
+
+    /// Returns the measured latencies, in the order of invocation.
+    pub fn latencies(&mut self) -> &mut [u64] {
+        &mut self.whole.counted[0].latencies
+    }
+
+    pub fn finish(self, metrics: &Metrics) -> Pool {
+        let recoveries = self.recoveries.of_faults(metrics.bands(), &self.whole.interval);
+        let finish = |windows: Windows| windows.finish(&self.timeline, metrics);
+        Pool::of_run(
+            finish(self.whole).remove(0),
+            self.over_time.map(finish).unwrap_or_default(),
+            &recoveries,
+        )
+    }
+}
+
+/// Becomes the [`Groups`] of a run.
+#[derive(Default)]
+pub(super) enum Division {
+    #[default]
+    Empty,
+    One(String),
+    Named(Map<String, Group>),
+    TooMany,
+}
+
+impl Division {
+    /// Adds an operation to the group with this name. `all` has all earlier ones.
+    pub fn add(
+        &mut self,
+        name: &str,
+        probe: &Probe,
+        metrics: &Metrics,
+        all: &Group,
+        empty: &dyn Fn() -> Group,
+    ) {
+        match self {
+            Division::Empty => *self = Division::One(name.to_string()),
+            Division::One(only) if only != name => {
+                *self = Division::Named(Map::from_iter([(only.clone(), all.clone())]));
+            }
+            _ => {}
+        }
+
+        let Division::Named(groups) = self else { return };
+        if let Some(group) = groups.get_mut(name) {
+            group.add(probe, metrics);
+        } else if groups.len() < MAX_GROUPS {
+            groups.entry(name.to_string()).or_insert_with(empty).add(probe, metrics);
+        } else {
+            *self = Division::TooMany;
+        }
+    }
+
+    pub fn finish(self, metrics: &Metrics) -> Groups {
+        match self {
+            Division::Empty => Groups::default(),
+            Division::One(name) => Groups::One(name),
+            Division::Named(groups) => {
+                Groups::Named(groups.into_iter().map(|(name, group)| (name, group.finish(metrics))).collect())
+            }
+            Division::TooMany => Groups::TooMany,
+        }
+    }
+}

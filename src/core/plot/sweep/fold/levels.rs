@@ -1,0 +1,84 @@
+//! Accumulates the gauges of a run over intervals that are known in advance.
+
+use crate::base::node::NodeId;
+use crate::base::sorted::Map;
+use crate::base::time::Time;
+use crate::observe::metrics::{Area, Gauge, Level, Metrics};
+use std::ops::Range;
+
+/// One gauge over some intervals.
+#[derive(Clone)]
+pub(crate) struct Integral(Vec<(Range<Time>, Area)>);
+
+impl Integral {
+    pub fn over(intervals: impl IntoIterator<Item = Range<Time>>) -> Integral {
+        Integral(intervals.into_iter().map(|interval| (interval, Area::default())).collect())
+    }
+
+    fn add(&mut self, gauge: &Gauge, part: &Range<Time>) {
+        for (interval, area) in &mut self.0 {
+            let common = interval.start.max(part.start)..interval.end.min(part.end);
+            if !common.is_empty() {
+                *area = gauge.added_to(*area, &common);
+            }
+        }
+    }
+
+    pub fn levels(&self) -> impl Iterator<Item = Level> {
+        self.0.iter().map(|(interval, area)| area.level(interval))
+    }
+}
+
+/// The sum of a gauge over all nodes.
+#[derive(Clone)]
+pub(crate) struct Total {
+    pub whole: Integral,
+    pub windows: Integral,
+    /// The periods of examples.
+    pub periods: Integral,
+    /// When it was first above zero.
+    pub rise: Option<Time>,
+}
+
+pub(super) struct Levels {
+    /// The time that is added so far.
+    until: Time,
+    empty_total: Total,
+    empty_price: Integral,
+    pub totals: Map<&'static str, Total>,
+    /// Each with whether it is the length of a queue. Other prices are counters, which never fall gradually.
+    prices: Map<(&'static str, NodeId), (Integral, bool)>,
+}
+
+impl Levels {
+    pub fn new(empty_total: Total, empty_price: Integral) -> Levels {
+        Levels { until: Time::ZERO, empty_total, empty_price, totals: Map::new(), prices: Map::new() }
+    }
+
+    /// Adds the time before `until`.
+    pub fn add(&mut self, metrics: &Metrics, until: Time) {
+        let part = std::mem::replace(&mut self.until, until)..until;
+
+        for (name, gauge) in metrics.totals() {
+            let Total { whole, windows, periods, rise } =
+                self.totals.entry(name).or_insert_with(|| self.empty_total.clone());
+            for integral in [whole, windows, periods] {
+                integral.add(&gauge, &part);
+            }
+            let above_zero = gauge.steps().iter().find(|(time, value)| *value > 0 && *time < until);
+            *rise = rise.or(above_zero.map(|(time, _)| *time));
+        }
+
+        for (key, gauge) in metrics.gauges().iter().filter(|((name, _), _)| metrics.prices.contains(name)) {
+            let (integral, is_queue) =
+                self.prices.entry(*key).or_insert_with(|| (self.empty_price.clone(), false));
+            integral.add(gauge, &part);
+            *is_queue |=
+                gauge.steps().windows(2).any(|pair| pair[1].0 < until && (1..pair[0].1).contains(&pair[1].1));
+        }
+    }
+
+    pub fn queues(&self) -> impl Iterator<Item = &Integral> {
+        self.prices.values().filter(|(_, is_queue)| *is_queue).map(|(integral, _)| integral)
+    }
+}

@@ -1,0 +1,239 @@
+//! The accumulator that turns a run into the sums of a sweep. It takes each operation once, in the order of invocation, and keeps
+//! little more than its latency.
+//!
+//! [`Folding`] feeds it during a run, and [`Wanted::fold`] from the list of a finished one. Both give the same result.
+
+mod backlog;
+mod candidates;
+mod frame;
+mod group;
+mod levels;
+mod observer;
+mod recovery;
+
+pub use frame::Wanted;
+pub use observer::Folding;
+pub(super) use {frame::time_windows, levels::Total, recovery::Recovery};
+
+use super::examples::Examples;
+use super::groups::{Groups, SIDES, STAGES};
+use super::pool::Pool;
+use super::pooled::Pooled;
+use super::runs::Runs;
+use super::trend::Trend;
+use crate::base::sorted::Map;
+use crate::base::time::{Duration, Time};
+use crate::observe::metrics::{Deadlines, Metrics, Outcomes, Probe, percentile, settled_lapses};
+use crate::plot::grouping::Grouping;
+use crate::protocol::effect::DEFAULT_DEADLINE;
+use crate::protocol::process::Outcome;
+use backlog::Backlog;
+use candidates::Candidates;
+use frame::Frame;
+use group::{Division, Group};
+use levels::Levels;
+use std::collections::BTreeMap;
+
+/// One run, ready to be merged into a sweep.
+#[derive(Debug, Default, PartialEq)]
+#[non_exhaustive]
+pub struct Folded {
+    /// Its sums.
+    pub runs: Runs,
+    /// Empty unless they are [wanted](Wanted::with_examples).
+    pub examples: Examples,
+    /// The outcomes after the warm-up, whatever the deadline.
+    pub outcomes: Outcomes,
+}
+
+impl Wanted {
+    /// Returns the sums of a finished run, whose duration counts from the end of its start-up.
+    pub fn fold(self, metrics: &Metrics, start_up: Duration) -> Runs {
+        let frame = Frame::new(Wanted { examples: None, ..self }, 0, metrics, start_up);
+        Fold::new(frame, metrics).finish(metrics, &[]).runs
+    }
+}
+
+struct Fold {
+    frame: Frame,
+    all: Stage,
+    processing: Option<Stage>,
+    durations: Map<&'static str, Stage>,
+    regions: Division,
+    types: Division,
+    sides: Vec<Group>,
+    levels: Levels,
+    deadlines: Option<Deadlines>,
+    is_estimated: bool,
+    /// The measured operations that were served after the default deadline.
+    slow: u64,
+    outcomes: Outcomes,
+    /// See [`Metrics::overall`].
+    overall: Outcomes,
+}
+
+impl Fold {
+    fn new(frame: Frame, metrics: &Metrics) -> Fold {
+        Fold {
+            all: Stage::new(&frame),
+            processing: None,
+            durations: Map::new(),
+            regions: Division::Empty,
+            types: Division::Empty,
+            sides: frame.sides.iter().map(|_| frame.side()).collect(),
+            levels: frame.levels(metrics),
+            deadlines: None,
+            is_estimated: false,
+            slow: 0,
+            outcomes: Outcomes::default(),
+            overall: Outcomes::default(),
+            frame,
+        }
+    }
+
+    /// Adds the first `count` operations, and the durations and gauges before `now`. At the end of the run, that is `Time::MAX`.
+    fn add(&mut self, metrics: &Metrics, count: usize, now: Time) {
+        let types = metrics.type_names();
+        for probe in metrics.probes().take(count) {
+            self.count(&probe, metrics);
+            self.add_to_groups(&probe, &types, metrics);
+        }
+        let measured =
+            metrics.detailed().take(count).filter(|(operation, _)| operation.invoked >= metrics.start());
+        self.overall = metrics.added_to(self.overall, measured);
+
+        for (name, lapses) in metrics.lapses() {
+            let stage = self.durations.entry(name).or_insert_with(|| Stage::new(&self.frame));
+            let lapses = if now < Time::MAX { settled_lapses(lapses, now) } else { lapses };
+            for probe in metrics.probes_of(lapses, self.frame.measured.end) {
+                stage.add_duration(&probe, &self.frame, metrics);
+            }
+        }
+        self.levels.add(metrics, now);
+    }
+
+    fn count(&mut self, probe: &Probe, metrics: &Metrics) {
+        let deadline = Deadlines::only(metrics.deadline_of(&probe.details));
+        self.deadlines = Some(self.deadlines.unwrap_or(deadline).join(deadline));
+        self.is_estimated |= probe.details.is_estimated;
+        if probe.invoked < metrics.start() {
+            return;
+        }
+
+        self.slow += u64::from(probe.is_served() && probe.ended > probe.invoked + DEFAULT_DEADLINE);
+        *match probe.outcome {
+            Some(Outcome::Ok) => &mut self.outcomes.ok,
+            Some(Outcome::Failed) => &mut self.outcomes.failed,
+            Some(Outcome::Unknown) => &mut self.outcomes.unknown,
+            None => &mut self.outcomes.open,
+        } += 1;
+    }
+
+    fn add_to_groups(&mut self, probe: &Probe, types: &[&str], metrics: &Metrics) {
+        let frame = &self.frame;
+        if frame.wanted.has_groups {
+            let empty = || frame.group();
+            self.types.add(types[probe.details.kind as usize], probe, metrics, &self.all.group, &empty);
+            if !frame.regions.is_empty() {
+                self.regions.add(frame.region_of(probe.client), probe, metrics, &self.all.group, &empty);
+            }
+        }
+        if let Some(side) = frame.side_of(probe.client) {
+            self.sides[side].add(probe, metrics);
+        }
+
+        // This follows the divisions, which begin with a copy of the earlier operations.
+        self.all.add(probe, frame, metrics);
+        if let Some(queued) = metrics.until_processed(probe) {
+            self.processing.get_or_insert_with(|| Stage::new(frame)).add(&queued, frame, metrics);
+        }
+    }
+
+    /// Adds the rest of a run. `counts` are those of its model at the end.
+    fn finish(mut self, metrics: &Metrics, counts: &[(&str, u64)]) -> Folded {
+        self.add(metrics, metrics.operations().len(), Time::MAX);
+        let Fold { frame, mut all, mut processing, levels, .. } = self;
+
+        let mut examples = Examples::default();
+        if let Some((period, _)) = frame.wanted.examples {
+            let recoveries = all.group.recoveries.of_faults(metrics.bands(), &frame.measured);
+            examples = Examples::of_run(frame.seed, period, &recoveries);
+            examples.add_levels(frame.seed, &levels.totals, counts);
+        }
+
+        // Trends need the latencies before they are sorted. A log without consumers has no backlog.
+        let consumed = processing.as_mut().filter(|stage| stage.backlog.has_success);
+        let trends = [Some(&mut all), consumed]
+            .map(|stage| stage.map(|it| it.trend(&levels, metrics)).unwrap_or_default());
+        all.group.latencies().sort_unstable();
+        let percentiles = [0.5, 0.9, 0.99].map(|rank| percentile(all.group.latencies(), rank));
+
+        let mut stages = BTreeMap::new();
+        for (name, stage) in processing.map(|stage| (STAGES[1], stage)).into_iter().chain(self.durations) {
+            stages.insert(name.to_string(), stage.finish(name, &mut examples, &frame, metrics));
+        }
+        let sides = SIDES.iter().zip(self.sides).map(|(name, side)| (name.to_string(), side.finish(metrics)));
+
+        let mut pooled = Pooled {
+            trends,
+            tolerated: if metrics.has_extended_deadlines() { self.slow } else { 0 },
+            is_estimated: self.is_estimated,
+            has_single_operations: !all.group.timeline.has_repeats,
+            ..Pooled::of_run(all.finish(STAGES[0], &mut examples, &frame, metrics), metrics)
+        };
+        pooled.groups[Grouping::Region as usize] = self.regions.finish(metrics);
+        pooled.groups[Grouping::Operation as usize] = self.types.finish(metrics);
+        pooled.groups[Grouping::Side as usize] = Groups::Named(sides.collect());
+        pooled.groups[Grouping::Stage as usize] = Groups::Named(stages);
+
+        let mut runs = Runs::new(&[], frame.wanted.duration, frame.wanted.window);
+        runs.set_run(pooled, frame.measured.end, self.deadlines, metrics.bands());
+        runs.add_to_medians(percentiles, self.overall, &frame.sides);
+        levels.totals.iter().for_each(|(name, total)| runs.add_gauge(name, total));
+        Folded { runs, examples, outcomes: self.outcomes }
+    }
+}
+
+/// All operations, their processing, or the durations of one name.
+struct Stage {
+    group: Group,
+    /// Empty for durations.
+    backlog: Backlog,
+    candidates: Option<Candidates>,
+}
+
+impl Stage {
+    fn new(frame: &Frame) -> Stage {
+        Stage { group: frame.group(), backlog: Backlog::new(&frame.measured), candidates: frame.candidates() }
+    }
+
+    fn add(&mut self, probe: &Probe, frame: &Frame, metrics: &Metrics) {
+        self.backlog.add(probe);
+        let previous = self.group.add(probe, metrics);
+
+        let Some(candidates) = &mut self.candidates else { return };
+        if let Some(previous) = &previous {
+            candidates.carry(previous, frame);
+        }
+        candidates.add(probe, frame);
+    }
+
+    fn add_duration(&mut self, probe: &Probe, frame: &Frame, metrics: &Metrics) {
+        self.group.add_duration(probe, metrics);
+        if let Some(candidates) = &mut self.candidates {
+            candidates.add(probe, frame);
+        }
+    }
+
+    fn trend(&mut self, levels: &Levels, metrics: &Metrics) -> Trend {
+        std::mem::take(&mut self.backlog).finish(self.group.latencies(), levels, metrics)
+    }
+
+    fn finish(self, name: &str, examples: &mut Examples, frame: &Frame, metrics: &Metrics) -> Pool {
+        if let Some(mut candidates) = self.candidates {
+            self.group.timeline.last(metrics).for_each(|last| candidates.carry(&last, frame));
+            candidates.add_to(examples, name, frame, metrics);
+        }
+        self.group.finish(metrics)
+    }
+}

@@ -1,0 +1,95 @@
+//! The jobs that wait at a station. Each change takes logarithmic time.
+
+use crate::base::time::Duration;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::hash::{Hash, Hasher};
+use std::sync::OnceLock;
+
+/// The needs of a waiting job.
+#[derive(Clone, Copy, Hash)]
+pub(super) struct Demand {
+    /// Lower ranks are served first.
+    pub rank: u64,
+    pub work: Option<Duration>,
+}
+
+/// A rank, and the order among the jobs of that rank.
+type Place = (u64, i64);
+
+#[derive(Clone)]
+pub(super) struct Waiting<J> {
+    jobs: BTreeMap<Place, (J, Demand)>,
+    arrivals: i64,
+    /// Finds a job. Most queues never need that, so the first removal creates it.
+    places: Option<BTreeSet<(J, Place)>>,
+    /// The jobs as the public interface has them. It is computed on demand.
+    list: OnceLock<VecDeque<J>>,
+}
+
+impl<J> Waiting<J> {
+    pub fn new() -> Self {
+        Waiting { jobs: BTreeMap::new(), arrivals: 0, places: None, list: OnceLock::new() }
+    }
+
+    pub fn len(&self) -> usize {
+        self.jobs.len()
+    }
+
+    /// Returns the jobs in the order of service.
+    pub fn jobs(&self) -> impl Iterator<Item = &J> {
+        self.jobs.values().map(|(job, _)| job)
+    }
+}
+
+impl<J: Copy + Ord> Waiting<J> {
+    pub fn list(&self) -> &VecDeque<J> {
+        self.list.get_or_init(|| self.jobs().copied().collect())
+    }
+
+    pub fn first(&self) -> Option<J> {
+        self.jobs.first_key_value().map(|(_, (job, _))| *job)
+    }
+
+    /// Adds a job behind those of its rank, or before them if it `overtakes`.
+    pub fn insert(&mut self, job: J, demand: Demand, overtakes: bool) {
+        self.arrivals += 1;
+        let place = (demand.rank, if overtakes { -self.arrivals } else { self.arrivals });
+        self.jobs.insert(place, (job, demand));
+        if let Some(places) = &mut self.places {
+            places.insert((job, place));
+        }
+        self.list.take();
+    }
+
+    /// Removes the first job.
+    pub fn pop(&mut self) -> Option<Demand> {
+        let (place, (job, demand)) = self.jobs.pop_first()?;
+        if let Some(places) = &mut self.places {
+            places.remove(&(job, place));
+        }
+        self.list.take();
+        Some(demand)
+    }
+
+    /// Removes the first copy of a job, and returns whether there was one.
+    pub fn remove(&mut self, job: J) -> bool {
+        let places = self
+            .places
+            .get_or_insert_with(|| self.jobs.iter().map(|(place, (job, _))| (*job, *place)).collect());
+        let first = places.range((job, (0, i64::MIN))..).next().filter(|(found, _)| *found == job);
+        let Some(&(_, place)) = first else { return false };
+
+        places.remove(&(job, place));
+        self.jobs.remove(&place);
+        self.list.take();
+        true
+    }
+}
+
+/// The number of arrivals would only multiply the states of a search.
+impl<J: Hash> Hash for Waiting<J> {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        state.write_usize(self.len());
+        self.jobs.values().for_each(|entry| entry.hash(state));
+    }
+}
