@@ -511,7 +511,9 @@ impl Runner {
 
             if !is_allowed && !entry.may_be_inert && !entry.is_empty() {
                 let why = entry.missed.as_deref().unwrap_or("it touches nothing");
-                tally.add_key(&entry.label, (!had_effect).then(|| why.to_string()));
+                if !entry.is_zero {
+                    tally.add_key(&entry.label, (!had_effect).then(|| why.to_string()));
+                }
                 inert.extend((!had_effect).then(|| entry.label.clone()));
             }
         }

@@ -162,6 +162,7 @@ fn the_ten_requests_of_the_manual_give_its_numbers() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_partition_equals_total_loss_on_its_links() {
     let directory = empty_directory("causes");
     for subject @ [model, client, server, _] in SUBJECTS {

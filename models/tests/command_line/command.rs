@@ -110,6 +110,7 @@ fn out_holds_plots_data_and_summary_and_they_are_the_same_bytes_again() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_trace_has_a_line_of_json_for_each_event() {
     let file = empty_directory("trace").join("run.jsonl");
     netsplit(root(), &["run", BLOCKING, "--trace", &file.to_string_lossy()]).assert_code(0);

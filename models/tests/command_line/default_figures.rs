@@ -83,6 +83,7 @@ fn load_is_an_axis_only_if_it_was_varied() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_second_key_gives_a_line_for_each_value_and_is_named_once() {
     let (_, out) =
         sweep("second", "dynamo --duration 1s --vary read_repair=true,false --vary read_quorum=1..3");

@@ -76,6 +76,7 @@ const BROKEN: [(&str, &str, &[&str]); 5] = [
 ];
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn what_is_found_is_run_in_time_and_saved_and_replayed_and_shrunk() {
     let folder = empty_directory("explore");
     for (check, name, bounds) in BROKEN {

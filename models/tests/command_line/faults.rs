@@ -21,6 +21,7 @@ fn texts(faults: &[Json]) -> Vec<&str> {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn clocks_jump_drift_and_are_set_and_links_are_slow() {
     let (output, faults) = faults(
         "written",
@@ -176,7 +177,7 @@ const BAD: [(&str, &str, &str); 20] = [
         ":5:",
         "a drift must be at least -999999 parts per million",
     ),
-    ("clock = { node = \"replica-0\", drift = 0 }", ":5:", "a drift must not be zero"),
+    ("clock = { node = \"replica-0\", drift = -2000000 }", ":5:", "a drift must be at least"),
     ("clock = { jump = \"2s\" }", ":5:", "missing key \"node\""),
     ("set_clock = \"replica-0\"\nfor = \"1s\"", ":3:", "`for` needs a fault"),
     ("slow = { by = \"1s\" }", ":5:", "expected either `node` or `between`"),
@@ -207,6 +208,7 @@ fn a_bad_fault_or_role_gets_one_error_with_its_line() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn drawn_drifts_stay_within_their_bound() {
     let nemesis =
         |bound| format!("[nemesis]\nkinds = [\"clock_drifts\"]\nuntil = \"10s\"\nmax_drift = {bound}\n");

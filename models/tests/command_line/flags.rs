@@ -200,6 +200,7 @@ fn a_soak_ends_at_its_time_and_keeps_the_settings() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn parts_and_pages_keep_the_flags() {
     let directory = empty_directory("kept-flags");
     let sweep =
@@ -284,7 +285,7 @@ fn a_name_with_one_meaning_is_suggested() {
 fn any_other_error_lists_what_exists() {
     let directory = empty_directory("no-suggestions");
     for (typed, listed) in [
-        ("plot queue latency", "\"sweep\""),
+        ("visualize queue latency", "\"sweep\""),
         ("run paxos --seeds 10", "--seeds is a flag of sweep"),
         ("run paxos --jitter 5ms", "\"--delay\""),
         ("run paxos --trusts", "\"--trust\""),
@@ -300,6 +301,7 @@ fn any_other_error_lists_what_exists() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_line_with_one_reading_is_accepted() {
     let directory = empty_directory("one-reading");
     for (typed, meant) in [

@@ -121,6 +121,7 @@ fn each_picture_is_what_the_command_above_it_writes() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn the_table_the_files_and_the_figures_state_one_p99() {
     let (_, directory) = gallery("p99");
     let plots = "--plot name=line,y=p99 --plot latency-cdf";

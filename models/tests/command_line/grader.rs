@@ -64,6 +64,7 @@ fn a_broken_toolchain_gives_no_grade_in_any_format() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_loose_program_a_hidden_one_and_a_missing_interpreter_are_reported() {
     if !has("python3") {
         return;
@@ -79,6 +80,7 @@ fn a_loose_program_a_hidden_one_and_a_missing_interpreter_are_reported() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn grades_that_cannot_be_written_are_an_error() {
     if !has("python3") {
         return;

@@ -21,6 +21,7 @@ fn the_template_of_each_model_is_short_and_runs() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn commands_answer_the_next_question() {
     let directory = empty_directory("guidance");
     fs::write(directory.join("cap.toml"), "").expect("a file");

@@ -80,6 +80,7 @@ fn clients_send_requests_at_their_recorded_times() {
 
 /// All replicas crash, and their disks have lost everything.
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_failure_contains_the_recorded_requests() {
     let folder = empty_directory("replayed");
     let requests: String = (0..200).map(|request| format!("{}\n", request * 20)).collect();

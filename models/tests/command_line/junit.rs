@@ -60,6 +60,7 @@ const SCENARIO: &str =
 const CHECK: &str = "always: no program fails";
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_sweep_has_a_suite_for_each_row_and_its_failures_replay() {
     let Some(place) = Place::new("sweep", &[("s.toml", SCENARIO)]) else { return };
     let report =
@@ -71,6 +72,7 @@ fn a_sweep_has_a_suite_for_each_row_and_its_failures_replay() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_missing_part_is_an_error() {
     let Some(place) = Place::new("merge", &[("s.toml", SCENARIO)]) else { return };
     let part = "\"$0\" sweep s.toml --seeds 0..4 --part 1/2 --out parts";
@@ -84,6 +86,7 @@ fn a_missing_part_is_an_error() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_report_replaces_only_xml() {
     let Some(place) = Place::new("other", &[("s.toml", SCENARIO), ("t.toml", SCENARIO)]) else { return };
     let (status, said) = place.shell("\"$0\" sweep --junit s.toml t.toml");

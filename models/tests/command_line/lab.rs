@@ -151,6 +151,7 @@ fn a_lab_of_all_scenarios_has_the_lessons_with_their_figures_and_runs() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn the_name_of_a_lesson_or_its_subject_opens_it() {
     for (name, file) in
         [("paxos", "paxos.html"), ("cap", "stores.html"), ("two-phase-commit", "two_phase_commit.html")]
@@ -162,6 +163,7 @@ fn the_name_of_a_lesson_or_its_subject_opens_it() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn the_lab_serves_the_manual_and_all_that_it_links() {
     let lab = Lab::with(&[]);
     let get = |path: &str| lab.ask(&format!("GET /{path}"), &lab.host(), "");

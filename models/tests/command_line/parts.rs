@@ -141,6 +141,7 @@ fn parts_share_a_folder_and_find_their_scenario_by_its_content() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn saved_runs_stay_until_a_command_has_more() {
     let here = folder("kept", "parts");
     let sweep = |flags: &[&str]| {

@@ -194,6 +194,7 @@ fn within_needs_a_liveness_check_and_a_duration() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn correct_models_are_not_accused() {
     let place = Place(empty_directory("alarms"));
     for scenario in [

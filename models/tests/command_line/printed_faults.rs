@@ -40,6 +40,7 @@ fn assert_round_trip(directory: &Path, scenario: &str, typed: &str) {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn scripted_faults_give_the_same_run() {
     let directory = empty_directory("printed-scripted");
     for typed in [
@@ -61,6 +62,7 @@ fn scripted_faults_give_the_same_run() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn the_faults_of_each_nemesis_give_the_same_run() {
     let directory = empty_directory("printed-nemesis");
     let kinds = "all halves isolations one_way_partitions bridges majorities_ring flapping slow_links losses duplicates \
@@ -113,6 +115,7 @@ fn a_message_that_every_run_alters_gives_the_same_run() {
 
 #[test]
 #[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn the_faults_of_programs_give_the_same_run() {
     if crate::skip::lacks_namespaces() {
         return;

@@ -299,6 +299,7 @@ fn a_policy_restarts_a_program_with_growing_delays_and_its_files() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn names_lead_to_fixed_addresses_and_to_all_replicas() {
     let Some(place) = Place::new("names") else { return };
     let script = "echo $(hostname) $(for name in web front-2 far node; do \

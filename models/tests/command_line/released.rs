@@ -24,6 +24,7 @@ fn rows(csv: &str) -> Vec<Vec<(&str, &str)>> {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn parts_merge_to_the_result_of_then() {
     let folder = copy("parts");
     for release in [".", "62bd7ea", "39814a7", "2f4886f"] {
@@ -45,6 +46,7 @@ fn assert_parts_merge(folder: &Path) {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn the_figures_of_a_finished_sweep_are_redrawn() {
     let folder = copy("finished");
     for (release, has_staleness) in [("62bd7ea", false), ("39814a7", true), ("2f4886f", true)] {

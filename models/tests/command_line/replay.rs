@@ -13,6 +13,7 @@ fn failure_file(report: &str) -> &str {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn replay_has_all_flags_of_run() {
     let directory = empty_directory("replay-flag-sets");
     let [run, replay] = ["run", "replay"].map(|command| {
@@ -30,6 +31,7 @@ fn replay_has_all_flags_of_run() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn with_a_failure_file_each_flag_works_or_is_refused() {
     let directory = empty_directory("replay-flags");
     let mut summary =
@@ -100,6 +102,7 @@ fn each_bug_of_the_zoo_replays_as_reported() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_report_is_that_of_the_file_that_it_names() {
     let directory = empty_directory("replay-as-reported");
     let whole = netsplit_line(&directory, &format!("run {SEED} --no-shrink")).stdout;

@@ -189,6 +189,7 @@ fn each_message_has_its_arrow_and_a_label_that_overlaps_no_text() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_long_run_is_drawn_in_part_with_a_warning() {
     let (directory, run) = (empty_directory("space-time-long"), "run queue --set duration=5s");
     let printed = netsplit_line(&directory, &format!("{run} --trace part.svg")).assert_code(0).text();

@@ -220,7 +220,8 @@ struct Numbers {
 impl ClientNumbers {
     /// Returns the client number of an operation that is invoked now.
     pub fn invoked(&mut self, node: NodeId, operation: u64) -> u32 {
-        let Numbers { next, free, taken } = crate::observe::metrics::slot(&mut self.numbers, node.index());
+        self.numbers.resize_with(self.numbers.len().max(node.index() + 1), Numbers::default);
+        let Numbers { next, free, taken } = &mut self.numbers[node.index()];
         let lowest = free.first().copied().unwrap_or(*next);
         if !free.remove(&lowest) {
             *next += 1;

@@ -303,11 +303,14 @@ pub(super) fn two_sides<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Op
 
 impl FaultEntry {
     pub fn may_be_inert(&self) -> bool {
-        self.inert == Some(Inert::Allowed) || self.is_zero()
+        // Other faults of size zero fail a single run, and stored failures depend on that.
+        let has_probability_zero =
+            self.loss.iter().chain(&self.duplication).any(|it| it.probability == Probability::ZERO);
+        self.inert == Some(Inert::Allowed) || has_probability_zero
     }
 
     /// Returns whether its size is zero, as in the baseline of a sweep.
-    fn is_zero(&self) -> bool {
+    pub fn is_zero(&self) -> bool {
         let is_zero_span =
             |text: &Spanned<String>| netsplit::time::parse_span(text.get_ref()) == Ok(Duration::ZERO);
         match self.actions()[..] {

@@ -127,6 +127,7 @@ impl Scenario {
             kind,
             counted_as: fault.counted_as(),
             may_be_inert: fault.may_be_inert() || kind.is_none(),
+            is_zero: fault.is_zero(),
             at,
             until,
             faults: Vec::new(),
@@ -419,7 +420,9 @@ impl Scenario {
     /// Returns the kinds of the faults of the file that must have an effect under some seed of a sweep, such as `crash`.
     pub fn fault_kinds(&self) -> BTreeSet<String> {
         let faults = self.content.faults.iter().map(Spanned::get_ref);
-        let written = faults.filter(|fault| !fault.may_be_inert()).filter_map(FaultEntry::counted_as);
+        let written = faults
+            .filter(|fault| !fault.may_be_inert() && !fault.is_zero())
+            .filter_map(FaultEntry::counted_as);
         written.chain(self.required_failures()).collect()
     }
 

@@ -24,6 +24,8 @@ pub struct FileFault {
     /// The name under which a sweep counts its effects, or `None` for a repair.
     pub(crate) counted_as: Option<String>,
     pub may_be_inert: bool,
+    /// Whether its size is zero, so that a lack of effect needs no warning.
+    pub(crate) is_zero: bool,
     /// Zero for an entry with an event, until it is [placed](place) in a run.
     pub(super) at: Time,
     pub(super) until: Option<Time>,

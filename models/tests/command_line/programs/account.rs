@@ -24,6 +24,7 @@ fn expect_in_order(text: &str, parts: &[&str]) {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn the_lines_that_a_crash_causes_are_chosen_among_hundreds() {
     let Some(place) = Place::new("account-of-a-crash") else { return };
     let script = "import os, time\n\
@@ -44,6 +45,7 @@ fn the_lines_that_a_crash_causes_are_chosen_among_hundreds() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_hang_shows_the_request_without_an_answer_and_the_wait() {
     let Some(place) = Place::new("account-of-a-hang") else { return };
     let server = "import socket, time\npeer = socket.create_server(('', 80)).accept()[0]\npeer.recv(99); time.sleep(99)";

@@ -56,11 +56,13 @@ fn a_kill_falls_between_a_request_and_its_response() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_connection_breaks_again_during_a_reconnect() {
     finds("reconnect", &["server", "client"], " --no-shrink", &["the session is lost"]);
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn the_timed_faults_of_a_failure_file_give_the_run_of_its_seed() {
     let Some(place) = system("aimed-replay", "none", &["server", "client", "writer"]) else { return };
     for seed in 0..sized(1, 4) {
@@ -72,6 +74,7 @@ fn the_timed_faults_of_a_failure_file_give_the_run_of_its_seed() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn slow_disks_and_resets_hit_only_systems_that_sync_and_connect() {
     let others = "['kills','crashes','terminations','partitions','slow_links','throttles']";
     let sweep = format!("sweep s.toml --search-states 0 --seeds 0..7 --set nemesis.without={others}");

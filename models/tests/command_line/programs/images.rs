@@ -59,6 +59,7 @@ fn a_node_gets_the_files_and_the_settings_of_its_image() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn assertions_of_any_service_fail_a_compose_file() {
     let Some(place) = place("compose-assertions") else { return };
     let record = json!({"antithesis_assert": {"assert_type": "always", "must_hit": true, "message": "kept", "hit": true, "condition": false}});

@@ -27,6 +27,7 @@ fn converse(place: &Place, start: &[[&str; 2]], round: &[[&str; 2]]) -> (i32, St
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn keepalives_count_only_for_a_client_that_sends_nothing_else() {
     let Some(place) = Place::new("keepalives") else { return };
     let ping = ["PING\r\n", "+PONG\r\n"];
@@ -69,6 +70,7 @@ fn neither_a_phrase_in_latin_1_nor_a_denial_is_a_success() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn figures_of_undecoded_traffic_are_estimates_wherever_they_appear() {
     let Some(place) = Place::new("estimates") else { return };
     expect(converse(&place, &[["\x16\x03hello"; 2]], &[["\x17\x03data"; 2]]), 0, "available    not measured");
@@ -94,6 +96,7 @@ fn a_long_start_up_does_not_lower_the_rate() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn the_report_shows_a_request_that_is_half_done_and_its_retry() {
     let Some(place) = Place::new("interrupted") else { return };
     let serving = |work: &str| {

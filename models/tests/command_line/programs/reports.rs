@@ -7,6 +7,7 @@ fn python(name: &str, code: &str, keys: &str) -> String {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_reset_of_the_client_is_no_timeout() {
     let Some(place) = Place::new("reset-client") else { return };
     let server = python(

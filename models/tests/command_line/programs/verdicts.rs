@@ -201,6 +201,7 @@ fn a_compose_file_needs_a_service_that_runs_and_waits_for_its_test() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn an_endless_client_is_a_load_unless_it_must_end() {
     let Some(place) = images::place_with("endless-client", &["bash"]) else { return };
     let script = "while sleep 4; do bash -c 'exec 3<>/dev/tcp/db/80; echo add >&3; read <&3'; done";

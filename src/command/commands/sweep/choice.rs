@@ -1,12 +1,10 @@
 //! Chooses the figures of a sweep that no flag describes.
 
 use super::plan::Plan;
-use super::row::Row;
 use crate::system::terminal::{is_new, say_aside};
 use netsplit::plot::sweep::{self, Key};
 use netsplit::plot::{Kind, Measure, Plot, PlotError};
 use netsplit_scenario::file::{Scenario, shipped};
-use std::collections::BTreeSet;
 
 /// `netsplit plot` draws no more figures unless the user lists them.
 const MAX_FIGURES: usize = 2;
@@ -75,23 +73,4 @@ pub(super) fn may_be_over_time(plan: &Plan, scenario: &Scenario, keys: &[Key]) -
     let listed = &scenario.plots.listed;
     let has_presets = listed.is_empty() && !plan.only_measures;
     has_presets || added(plan, scenario, keys).iter().chain(listed).any(|(_, plot)| plot.is_over_time(keys))
-}
-
-/// Returns whether a varied key sets the load, by itself or as a variable.
-pub(super) fn varies_load(rows: &[Row]) -> bool {
-    let loads =
-        BTreeSet::from_iter(rows.iter().map(|row| load_parameters(&row.runner.scenario.content.parameters)));
-    loads.len() > 1 || rows[0].values.iter().any(|(key, _)| sweep::sets_load(key))
-}
-
-fn load_parameters(table: &toml::Table) -> Vec<String> {
-    let mut values = Vec::new();
-    for (key, value) in table {
-        if sweep::sets_load(key) {
-            values.push(value.to_string());
-        } else if let Some(inner) = value.as_table() {
-            values.extend(load_parameters(inner));
-        }
-    }
-    values
 }

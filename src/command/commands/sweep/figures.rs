@@ -9,11 +9,13 @@ use anyhow::{Context, Result, ensure};
 use netsplit::plot::sweep::{self, Key, Runs, SweepData};
 use netsplit::plot::{Drawing, Measure, Plot};
 use netsplit::time::Time;
+use std::collections::BTreeSet;
 use std::path::Path;
 
 /// Prepares a directory for these files, and for the figures of a sweep.
 pub(crate) fn prepare(out: &Path, files: &[&str], plan: &Plan, rows: &[Row]) -> Result<Directory> {
-    let (scenario, keys) = (&rows[0].runner.scenario, plan.free_keys());
+    let scenario = &rows[0].runner.scenario;
+    let keys = plan.free_keys();
     let mut names = scenario.plots.check(Some(&keys))?;
     let presets = if files.is_empty() && !names.is_empty() { Vec::new() } else { sweep::names() };
     names.extend(choice::added(plan, scenario, &keys).into_iter().map(|(name, _)| name));
@@ -64,7 +66,7 @@ pub(crate) fn draw(plan: &Plan, rows: &[Row]) -> Figures {
     if plan.only_measures && rows.iter().all(is_undisturbed) {
         chosen.truncate(1);
     }
-    let mut suitable = sweep::suitable_with_load(&sweep, choice::varies_load(rows));
+    let mut suitable = sweep::suitable_with_load(&sweep, varies_load(rows));
     if scenario.plots.listed.is_empty() && !plan.only_measures {
         chosen.extend(
             suitable.drain(..).map(|name| (name.to_string(), scenario.plots.style.clone().preset(name))),
@@ -147,4 +149,23 @@ fn described(Row { runner, measured, theory, .. }: &Row) -> Runs {
         .with_counted(counted)
         .with_variables(scenario.variables())
         .with_theory(theory.clone())
+}
+
+/// Returns whether a varied key sets the load, by itself or as a variable.
+fn varies_load(rows: &[Row]) -> bool {
+    let loads =
+        BTreeSet::from_iter(rows.iter().map(|row| load_parameters(&row.runner.scenario.content.parameters)));
+    loads.len() > 1 || rows[0].values.iter().any(|(key, _)| sweep::sets_load(key))
+}
+
+fn load_parameters(table: &toml::Table) -> Vec<String> {
+    let mut values = Vec::new();
+    for (key, value) in table {
+        if sweep::sets_load(key) {
+            values.push(value.to_string());
+        } else if let Some(inner) = value.as_table() {
+            values.extend(load_parameters(inner));
+        }
+    }
+    values
 }

@@ -20,6 +20,13 @@ pub(crate) struct Lapse {
     pub end: Option<Time>,
 }
 
+/// Returns the first durations, as far as they have ended before `now`.
+#[cfg(feature = "plot")]
+pub(crate) fn settled_lapses(lapses: &[Lapse], now: Time) -> &[Lapse] {
+    let count = lapses.iter().take_while(|lapse| lapse.end.is_some_and(|end| end < now)).count();
+    &lapses[..count]
+}
+
 /// The durations of one name.
 #[derive(Clone, Debug, Default)]
 struct Series {
@@ -84,11 +91,11 @@ impl Durations {
         }
     }
 
-    /// Forgets the durations that are [settled](super::settled::settled_lapses).
+    /// Forgets the durations that are [settled](settled_lapses).
     #[cfg(feature = "plot")]
     pub fn forget(&mut self, now: Time) {
         for Series { lapses, running, .. } in self.series.values_mut() {
-            let count = super::settled::settled_lapses(lapses, now).len();
+            let count = settled_lapses(lapses, now).len();
             lapses.drain(..count);
             running.values_mut().for_each(|index| *index -= count);
         }

@@ -35,7 +35,7 @@ pub(crate) use timeline::{Cover, Timeline};
 pub(crate) use windows::Windows;
 #[cfg(feature = "plot")]
 pub(crate) use {
-    durations::PROCESSING, gauge::Area, settled::settled_lapses, visibility::TIME_UNTIL_VISIBLE,
+    durations::PROCESSING, durations::settled_lapses, gauge::Area, visibility::TIME_UNTIL_VISIBLE,
     windows::Counted,
 };
 

@@ -1,17 +1,9 @@
 //! The part of a run that is not expected to change any more. A sweep folds it, and lets the metrics forget it.
 
 use super::Metrics;
-use super::durations::Lapse;
-use crate::base::time::Time;
 
 /// The number of recent operations that are kept for marks that follow their outcome.
 const BUFFER: usize = 1_024;
-
-/// Returns the first durations, as far as they have ended before `now`.
-pub(crate) fn settled_lapses(lapses: &[Lapse], now: Time) -> &[Lapse] {
-    let count = lapses.iter().take_while(|lapse| lapse.end.is_some_and(|end| end < now)).count();
-    &lapses[..count]
-}
 
 impl Metrics {
     /// Returns how many of the first operations are settled. A fault may still happen at the current instant.

@@ -38,10 +38,10 @@ impl Visibility {
         (TIME_UNTIL_VISIBLE, &self.lapses)
     }
 
-    /// Forgets the durations that are [settled](super::settled::settled_lapses).
+    /// Forgets the durations that are [settled](super::durations::settled_lapses).
     #[cfg(feature = "plot")]
     pub fn forget(&mut self, now: Time) {
-        let count = super::settled::settled_lapses(&self.lapses, now).len();
+        let count = super::durations::settled_lapses(&self.lapses, now).len();
         if count == 0 {
             return;
         }

@@ -67,7 +67,8 @@ impl Quad {
         for Quad(corners) in [self, other] {
             for side in 0..3 {
                 let (x, y) = Segment(corners[side], corners[side + 1]).direction();
-                let (ours, theirs) = (self.extent((-y, x)), other.extent((-y, x)));
+                let ours = self.extent((-y, x));
+                let theirs = other.extent((-y, x));
                 if ours.1 < theirs.0 || theirs.1 < ours.0 {
                     return false;
                 }

@@ -4,7 +4,8 @@
 //! wins, so neither the order of the runs nor their number matters.
 
 use super::counts::coarse;
-use super::fold::{Recovery, Total};
+use super::levels::Total;
+use super::pool::Recovery;
 use crate::base::sorted::Map;
 use crate::base::time::{Duration, Time, nanoseconds_of};
 use crate::plot::grouping::Grouping;

@@ -15,6 +15,7 @@ mod example;
 mod examples;
 mod fold;
 mod groups;
+mod levels;
 mod links;
 pub(super) mod model;
 mod over_time;

@@ -2,9 +2,8 @@
 
 use super::counts::{OverSeeds, coarse, rounded};
 use super::durations::Durations;
-use super::fold::Recovery;
 use super::ratio::{Ratio, unseen};
-use crate::base::time::{Duration, nanoseconds_of, seconds};
+use crate::base::time::{Duration, Time, nanoseconds_of, seconds};
 use crate::observe::metrics::{Counted, Measures};
 use crate::plot::measure::Measure;
 
@@ -13,6 +12,9 @@ const RATIOS: [Measure; 8] = {
     use Measure::{Errors, Load, OperationsServed, Refused, StaleReads, Throughput, TimeServed, Unanswered};
     [Load, Throughput, OperationsServed, TimeServed, Refused, Errors, Unanswered, StaleReads]
 };
+
+/// The time of a fault, and the time from it to the first success of a later operation. The error is for how long none came.
+pub(super) type Recovery = (Time, Result<Duration, Duration>);
 
 /// The reasons to widen a band beyond the variance between runs.
 #[derive(Clone, Copy)]

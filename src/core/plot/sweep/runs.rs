@@ -2,8 +2,8 @@
 
 use super::counts::{BAND_FROM, Counts, OverSeeds, rounded};
 use super::durations::Spread;
-use super::fold::{Total, Wanted, time_windows};
 use super::groups::{LATENCY, STAGES};
+use super::levels::{Total, time_windows};
 use super::pool::Pool;
 use super::pooled::Pooled;
 use super::ratio::Ratio;
@@ -14,7 +14,7 @@ use crate::base::sort::ColdSort;
 use crate::base::sorted::Map;
 use crate::base::time::{Duration, Time, nanoseconds_of};
 use crate::base::variables::Variables;
-use crate::observe::metrics::{Band, Deadlines, Metrics, Outcomes, Side};
+use crate::observe::metrics::{Band, Deadlines, Outcomes, Side};
 use crate::plot::bands::kind;
 use crate::plot::grouping::Grouping;
 use crate::plot::measure::Measure;
@@ -54,7 +54,7 @@ pub struct Runs {
     pub(super) availability: Counts,
     /// Availability during the first partition, for the clients of its smaller and of its larger side.
     sides: [Counts; 2],
-    stale: Counts,
+    pub(super) stale: Counts,
     gauges: Map<String, GaugeCounts>,
     /// The faults that occurred at the same time in every run.
     bands: Option<Vec<Band>>,
@@ -146,21 +146,6 @@ impl Runs {
         let theory =
             self.pooled.method.types.as_deref().map_or(theory.clone(), |types| theory.of_types(types));
         Runs { theory, ..self }
-    }
-
-    /// Adds a run. `stale_share` is needed only for reads that [`Metrics::staleness`] does not know.
-    pub fn add(&mut self, metrics: &Metrics, stale_share: Option<f64>) {
-        self.add_longer(metrics, stale_share, Duration::ZERO);
-    }
-
-    /// Like [`add`](Self::add), for a run whose duration counts from the end of a [start-up](crate::simulation::Engine::set_ready_when).
-    pub fn add_longer(&mut self, metrics: &Metrics, stale_share: Option<f64>, start_up: Duration) {
-        let mut run = Wanted::by(self).fold(metrics, start_up);
-        if let (Some(share), None) = (stale_share, run.stale()) {
-            run.pooled.all.set_stale(billionths(share));
-            run.stale.add(billionths(share));
-        }
-        self.merge(&run);
     }
 
     /// Fills an empty summary with a run that is measured until `end`.
@@ -539,7 +524,7 @@ pub(super) fn gauge_window(window: Option<Duration>, duration: Duration) -> Dura
     window.map_or(Duration::ZERO, |window| window.max(duration / 1_000))
 }
 
-fn billionths(value: f64) -> u64 {
+pub(super) fn billionths(value: f64) -> u64 {
     (value * 1e9).round() as u64
 }
 

@@ -133,6 +133,7 @@ print('result', attempt(lambda: ask(connect(old))), ask(connect()), socket.getho
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_silent_connection_hides_even_a_kill_and_new_ones_work() {
     let Some(place) = Place::new("silence") else { return };
     let client = "at(1); old = connect(); at(3); new = ask(connect()); at(5)

@@ -1,8 +1,8 @@
 //! Accumulates the facts from which a [`Trend`] tells whether a run is steady.
 
-use super::levels::Levels;
 use crate::base::time::Time;
 use crate::observe::metrics::{Answer, Metrics, Probe, slot};
+use crate::plot::sweep::levels::Levels;
 use crate::plot::sweep::trend::Trend;
 use std::ops::Range;
 

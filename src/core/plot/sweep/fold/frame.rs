@@ -3,12 +3,12 @@
 use super::backlog;
 use super::candidates::Candidates;
 use super::group::Group;
-use super::levels::{Integral, Levels, Total};
 use crate::base::node::NodeId;
 use crate::base::sorted::Map;
-use crate::base::time::{Duration, Time, nanoseconds_of};
+use crate::base::time::{Duration, Time};
 use crate::observe::metrics::{Metrics, Side};
 use crate::plot::sweep::examples::Examples;
+use crate::plot::sweep::levels::{Integral, Levels, Total, time_windows};
 use crate::plot::sweep::runs::{Runs, gauge_window};
 use std::ops::Range;
 
@@ -104,12 +104,4 @@ impl Frame {
         };
         Levels::new(total, Integral::over(backlog::parts(self.measured.end)))
     }
-}
-
-/// Returns each window of time up to `end`; none if the window is zero.
-pub(crate) fn time_windows(window: Duration, end: Time) -> impl Iterator<Item = Range<Time>> {
-    let width = nanoseconds_of(window);
-    let count = if width == 0 { 0 } else { end.as_nanoseconds().div_ceil(width) };
-    let from = move |index: u64| Time::from_nanoseconds(index * width);
-    (0..count).map(move |index| from(index)..(from(index) + window).min(end))
 }

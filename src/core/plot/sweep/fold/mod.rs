@@ -7,19 +7,18 @@ mod backlog;
 mod candidates;
 mod frame;
 mod group;
-mod levels;
 mod observer;
 mod recovery;
 
 pub use frame::Wanted;
 pub use observer::Folding;
-pub(super) use {frame::time_windows, levels::Total, recovery::Recovery};
 
 use super::examples::Examples;
 use super::groups::{Groups, SIDES, STAGES};
+use super::levels::Levels;
 use super::pool::Pool;
 use super::pooled::Pooled;
-use super::runs::Runs;
+use super::runs::{Runs, billionths};
 use super::trend::Trend;
 use crate::base::sorted::Map;
 use crate::base::time::{Duration, Time};
@@ -31,7 +30,6 @@ use backlog::Backlog;
 use candidates::Candidates;
 use frame::Frame;
 use group::{Division, Group};
-use levels::Levels;
 use std::collections::BTreeMap;
 
 /// One run, ready to be merged into a sweep.
@@ -51,6 +49,23 @@ impl Wanted {
     pub fn fold(self, metrics: &Metrics, start_up: Duration) -> Runs {
         let frame = Frame::new(Wanted { examples: None, ..self }, 0, metrics, start_up);
         Fold::new(frame, metrics).finish(metrics, &[]).runs
+    }
+}
+
+impl Runs {
+    /// Adds a run. `stale_share` is needed only for reads that [`Metrics::staleness`] does not know.
+    pub fn add(&mut self, metrics: &Metrics, stale_share: Option<f64>) {
+        self.add_longer(metrics, stale_share, Duration::ZERO);
+    }
+
+    /// Like [`add`](Self::add), for a run whose duration counts from the end of a [start-up](crate::simulation::Engine::set_ready_when).
+    pub fn add_longer(&mut self, metrics: &Metrics, stale_share: Option<f64>, start_up: Duration) {
+        let mut run = Wanted::by(self).fold(metrics, start_up);
+        if let (Some(share), None) = (stale_share, run.stale()) {
+            run.pooled.all.set_stale(billionths(share));
+            run.stale.add(billionths(share));
+        }
+        self.merge(&run);
     }
 }
 

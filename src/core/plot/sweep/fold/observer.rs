@@ -1,6 +1,6 @@
 //! Folds a long run while it goes on, so that its metrics stay small.
 //!
-//! That is a bet: a partition between clients, a start-up or a very late mark changes how earlier operations count. The caller
+//! A partition between clients, a start-up or a very late mark changes how earlier operations count. The caller
 //! then repeats the run, and keeps all its operations.
 
 use super::{Fold, Folded, Frame, Wanted};

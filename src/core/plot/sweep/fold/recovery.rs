@@ -1,11 +1,9 @@
 //! Finds the first success after each fault.
 
-use crate::base::time::{Duration, Time};
+use crate::base::time::Time;
 use crate::observe::metrics::{Band, Probe, slot};
+use crate::plot::sweep::pool::Recovery;
 use std::ops::Range;
-
-/// The time of a fault, and the time from it to the first success of a later operation. The error is for how long none came.
-pub(crate) type Recovery = (Time, Result<Duration, Duration>);
 
 #[derive(Clone)]
 pub(super) struct Recoveries {

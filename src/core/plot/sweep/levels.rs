@@ -2,13 +2,13 @@
 
 use crate::base::node::NodeId;
 use crate::base::sorted::Map;
-use crate::base::time::Time;
+use crate::base::time::{Duration, Time, nanoseconds_of};
 use crate::observe::metrics::{Area, Gauge, Level, Metrics};
 use std::ops::Range;
 
 /// One gauge over some intervals.
 #[derive(Clone)]
-pub(crate) struct Integral(Vec<(Range<Time>, Area)>);
+pub(super) struct Integral(Vec<(Range<Time>, Area)>);
 
 impl Integral {
     pub fn over(intervals: impl IntoIterator<Item = Range<Time>>) -> Integral {
@@ -31,7 +31,7 @@ impl Integral {
 
 /// The sum of a gauge over all nodes.
 #[derive(Clone)]
-pub(crate) struct Total {
+pub(super) struct Total {
     pub whole: Integral,
     pub windows: Integral,
     /// The periods of examples.
@@ -81,4 +81,12 @@ impl Levels {
     pub fn queues(&self) -> impl Iterator<Item = &Integral> {
         self.prices.values().filter(|(_, is_queue)| *is_queue).map(|(integral, _)| integral)
     }
+}
+
+/// Returns each window of time up to `end`; none if the window is zero.
+pub(super) fn time_windows(window: Duration, end: Time) -> impl Iterator<Item = Range<Time>> {
+    let width = nanoseconds_of(window);
+    let count = if width == 0 { 0 } else { end.as_nanoseconds().div_ceil(width) };
+    let from = move |index: u64| Time::from_nanoseconds(index * width);
+    (0..count).map(move |index| from(index)..(from(index) + window).min(end))
 }
