@@ -158,7 +158,7 @@ async function placeOfText(page, out, name, text, anchor = "middle") {
 const tests = {
   async "the page of the README is small, and opens on its table and figures"() {
     const readme = readFileSync(new URL("../../README.md", import.meta.url), "utf8");
-    shell(`${netsplit} ${/^cargo run --release -- (sweep .*)$/m.exec(readme)[1]}`);
+    shell(`${netsplit} ${/^cargo run --release -- (plot .*)$/m.exec(readme)[1]}`);
     assert.ok(statSync(join(directory, "out/index.html")).size <= 4e6);
     const page = await open("out");
     assert.equal(await page.locator("#notes").textContent(), "");

@@ -22,7 +22,7 @@ fn lines(command: &str) -> Vec<(&'static str, Vec<&'static str>)> {
     match command {
         "run" | "replay" | "explain" => vec![("s.toml", scenario), ("f.json", vec!["f.json"])],
         "shrink" => vec![("f.json", vec!["f.json"])],
-        "sweep" => vec![("s.toml --seeds 1 --search-states 0", scenario)],
+        "sweep" | "plot" => vec![("s.toml --seeds 1 --search-states 0", scenario)],
         "explore" => vec![("s.toml --max-depth 1", scenario)],
         "lab" => vec![("l.md --wasm s.toml", [vec!["l.md"], scenario].concat())],
         "merge" => {
