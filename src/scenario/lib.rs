@@ -45,6 +45,8 @@ pub mod shell;
 pub mod short_forms;
 #[doc(hidden)]
 pub mod trust;
+#[cfg(not(feature = "plot"))]
+mod unfolded;
 
 pub use function::{Definition, Protocol, protocol};
 pub use models::{KnownBug, Models};

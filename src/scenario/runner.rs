@@ -9,6 +9,8 @@ use crate::file::unused::UnusedKeys;
 use crate::file::{Scenario, format_long, roles_of};
 use crate::model::{Count, Ended};
 use crate::models::{AnyModel, Models};
+#[cfg(not(feature = "plot"))]
+use crate::unfolded::{Folded, Folding, Wanted};
 use anyhow::{Result, anyhow, bail};
 use netsplit::check::assertions;
 use netsplit::check::experiment::{End, Experiment, Faults, NO_PANIC, Reporting, Run, Stop, Trial};
@@ -23,6 +25,7 @@ use netsplit::judge::{Checked, first_violated};
 use netsplit::metrics::Metrics;
 use netsplit::node::{Names, NodeId};
 use netsplit::page::Recording;
+#[cfg(feature = "plot")]
 use netsplit::plot::sweep::{Folded, Folding, Wanted};
 use netsplit::promise::Promise;
 use netsplit::property::{Property, When};
@@ -401,7 +404,10 @@ impl Runner {
         let is_whole = end - ready >= self.scenario.content.duration && !has_panicked;
         let ended = Ended {
             sim: &sim,
+            #[cfg(feature = "plot")]
             metrics: &sim.observer(metrics).metrics,
+            #[cfg(not(feature = "plot"))]
+            metrics: sim.observer(metrics),
             experiment: &self.experiment,
             trial: Trial { faults, ..*trial },
         };

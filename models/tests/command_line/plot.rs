@@ -129,6 +129,7 @@ fn no_limit_comes_last_on_its_axis() {
         .assert_code(0);
     let svg = fs::read_to_string(directory.join("out/mean-against-capacity.svg")).unwrap();
     assert!(svg.find(">77<").unwrap() < svg.find(">no limit<").unwrap());
+    netsplit(&directory, "merge out --plot x_scale=log").assert_code(0);
 }
 
 #[test]

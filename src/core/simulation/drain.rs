@@ -28,7 +28,8 @@ impl Engine {
     }
 
     /// Like [`drain`](Self::drain), but stops early once `is_stopped` returns true.
-    pub(crate) fn drain_unless(&mut self, mut metrics: Metrics, is_stopped: &dyn Fn() -> bool) -> Metrics {
+    #[doc(hidden)]
+    pub fn drain_unless(&mut self, mut metrics: Metrics, is_stopped: &dyn Fn() -> bool) -> Metrics {
         metrics.ended(self.now);
         metrics.drain = Some(Drain::default());
         metrics.regions = self.regions_of_nodes();

@@ -100,14 +100,11 @@ pub(super) fn lacks_latencies(runs: &Runs) -> bool {
 }
 
 /// Returns the settings in the order of the key `along`, in the direction in which `x` rises. If `x` is a measure, a line can turn back.
-fn ordered<'a>(
-    sweep: &SweepData<'a>,
-    along: Option<usize>,
-    x: &dyn Fn(&Runs) -> Option<f64>,
-) -> Vec<&'a Runs> {
+fn ordered<'a>(sweep: &SweepData<'a>, it: &Complete, x: &dyn Fn(&Runs) -> Option<f64>) -> Vec<&'a Runs> {
+    let along = it.along;
     let mut settings = sweep.settings.clone();
     let Some(key) = along else { return settings };
-    let (_, numbers) = sweep.positions(&sweep.keys[key]);
+    let (_, numbers) = sweep.positions(&sweep.keys[key], &it.plot);
     settings.cold_sort_by(|a, b| numbers[sweep.place(a, key)].total_cmp(&numbers[sweep.place(b, key)]));
 
     let mut of_first_line = settings
@@ -126,7 +123,7 @@ pub(super) fn lines(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotError
     let measured = (!it.x.quantity().is_empty()).then(|| single(sweep, &it.x, 0)).transpose()?;
     let (mut x_axis, places) = match (&measured, key) {
         (Some((_, axis)), _) => (axis.clone(), Vec::new()),
-        (None, Some(key)) => key_axis(sweep, key, it.kind),
+        (None, Some(key)) => key_axis(sweep, key, it),
         (None, None) => (Quantity::names("", vec![String::new()]), Vec::new()),
     };
     let measured = measured.map(|(x, _)| x);
@@ -138,7 +135,7 @@ pub(super) fn lines(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotError
     for name in sweep.settings.iter().map(|runs| sweep.label(runs, it.along)) {
         names.extend((!names.contains(&name)).then_some(name));
     }
-    let settings = ordered(sweep, it.along, &x);
+    let settings = ordered(sweep, it, &x);
     let (is_latency, count, mut series) =
         (it.y[0].quantity() == "latency", names.len() * y.len(), Vec::new());
     let mut curves = Vec::new();
@@ -217,7 +214,7 @@ fn predicted<'r>(
 ) -> Vec<Point> {
     let Some(along) = it.along else { return Vec::new() };
     let key = &sweep.keys[along];
-    let (axis, numbers) = sweep.positions(key);
+    let (axis, numbers) = sweep.positions(key, &it.plot);
     // An axis of names has no places between its values.
     let onward = if axis.names.is_empty() { key.name.as_str() } else { "" };
     theory::curve(
@@ -248,11 +245,11 @@ fn without_values(sweep: &SweepData, it: &Complete, with: &[&Runs], without: &[&
 }
 
 /// Returns the horizontal axis of a key, and the place of each value.
-fn key_axis(sweep: &SweepData, key: &Key, kind: Kind) -> (Quantity, Vec<f64>) {
-    if kind != Kind::Line {
+fn key_axis(sweep: &SweepData, key: &Key, it: &Complete) -> (Quantity, Vec<f64>) {
+    if it.kind != Kind::Line {
         return key.categories();
     }
-    let (mut axis, places) = sweep.positions(key);
+    let (mut axis, places) = sweep.positions(key, &it.plot);
     // The name of a variable does not tell whether it is a fraction.
     let is_variable = sweep.settings.iter().any(|runs| runs.variables.0.contains_key(key.variable()));
     if is_variable && key.values.iter().all(|value| value.ends_with('%')) {

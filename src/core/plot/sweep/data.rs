@@ -12,6 +12,7 @@ use crate::base::variables::Variables;
 use crate::observe::metrics::TIME_UNTIL_VISIBLE;
 use crate::plot::axis::spans_decades;
 use crate::plot::chart::{Form, Quantity};
+use crate::plot::description::Plot;
 use crate::plot::drawing::PlotError;
 use crate::plot::grouping::Grouping;
 use crate::plot::lines::each_named;
@@ -221,8 +222,16 @@ impl SweepData<'_> {
     }
 
     /// Returns the axis of a key along a line, and the position of each value.
-    pub(super) fn positions(&self, key: &Key) -> (Quantity, Vec<f64>) {
+    pub(super) fn positions(&self, key: &Key, plot: &Plot) -> (Quantity, Vec<f64>) {
         let Some((axis, numbers)) = key.numbers() else { return key.categories() };
+        // These keys are written for an axis of numbers.
+        if plot.x_scale.is_some()
+            || plot.x_range.is_some()
+            || plot.x_unit.is_some()
+            || plot.reference.is_some()
+        {
+            return (axis, numbers);
+        }
         let unlimited = self.settings.iter().find_map(|runs| runs.unlimited.get(&key.name));
         let (Some(unlimited), true) = (unlimited, numbers.contains(&0.0)) else { return (axis, numbers) };
 
