@@ -1,6 +1,9 @@
 //! The faults that only random walks have, and the limits that they keep.
 
-use netsplit::check::{Sweep, Way};
+use netsplit::check::experiment::{End, Experiment};
+use netsplit::check::faults::FaultSchedule;
+use netsplit::check::shrink::{Case, Spell};
+use netsplit::check::{Property, Sweep, Way};
 use netsplit::fault::{Fault, FaultKind};
 use netsplit::nemesis::{self, Nemesis};
 use netsplit::prelude::*;
@@ -91,30 +94,82 @@ fn all_servers_lose_power_if_they_have_disks_or_on_request() {
     assert!(!are_all_down(true, nemesis::all().without(nemesis::crashes())));
 }
 
+/// Returns the cases of up to 200 walks.
+fn walks(servers: usize, nemesis: Nemesis, property: Property<'static>) -> Vec<Case> {
+    let experiment = Experiment {
+        scenario: Box::new(move |seed| {
+            let mut sim = Simulation::new(seed);
+            sim.add_group("bank", servers, |_, _| Bank::default());
+            sim.into()
+        }),
+        faults: FaultSchedule { nemesis: Some(nemesis), ..FaultSchedule::default() },
+        properties: vec![property],
+        promises: Vec::new(),
+        end: End::At(netsplit::time::Time::ZERO + seconds(10)),
+    };
+    (0..200).filter_map(|walk| Some(experiment.walk(walk..walk + 1, 1, &|| true)?.0)).collect()
+}
+
+/// Most walks violate this, and so return their faults.
+fn is_early() -> Property<'static> {
+    Property::always("it is early", |world| world.each::<Bank>().all(|it| it.sent < 7))
+}
+
+#[test]
+fn rounds_mostly_cut_off_the_largest_minority() {
+    let cases = walks(7, nemesis::partitions(), is_early());
+    let minorities =
+        Vec::from_iter(cases.iter().flat_map(|case| &case.faults).map(|spell| match &spell.fault {
+            Fault::Partition(links) => links.from.len().min(links.to.len()),
+            other => panic!("{other:?} is no partition"),
+        }));
+    let largest = minorities.iter().filter(|size| **size == 3).count();
+    assert!(2 * largest > minorities.len() && minorities.contains(&1), "{minorities:?}");
+}
+
+#[test]
+fn the_only_server_in_two_successive_majorities_restarts_between_them() {
+    let is_at_overlap = |faults: &[Spell], crash: &Spell| {
+        let Fault::Crash(node) = crash.fault else { return false };
+        let adjacent = faults.iter().filter(|cut| cut.at == crash.at || cut.until == Some(crash.at));
+        let minorities = adjacent.filter_map(|cut| match &cut.fault {
+            Fault::Partition(links) => [&links.from, &links.to].into_iter().min_by_key(|side| side.len()),
+            _ => None,
+        });
+        let cut_off = BTreeSet::from_iter(minorities.flatten());
+        cut_off.len() == 6 && !cut_off.contains(&node)
+    };
+
+    let cases = walks(7, nemesis::partitions().and(nemesis::crashes()), is_early());
+    let count =
+        cases.iter().filter(|case| case.faults.iter().any(|it| is_at_overlap(&case.faults, it))).count();
+    assert!(count >= 5, "{count}");
+}
+
+#[test]
+fn a_late_duplicate_does_not_count_against_a_check_that_reads_the_time() {
+    let violations = |reads_time: bool| {
+        let property = Property::always("three ids suffice", move |world| {
+            if reads_time {
+                world.now();
+            }
+            world.each::<Bank>().all(|it| it.oldest_duplicate < 3)
+        });
+        walks(3, nemesis::duplicates().and(nemesis::slow_links()), property).len()
+    };
+    assert!(violations(false) > 0);
+    assert_eq!(violations(true), 0);
+}
+
 #[test]
 fn rounds_and_restarts_keep_the_nodes_and_durations_of_the_nemesis() {
-    use netsplit::check::experiment::{End, Experiment};
-    use netsplit::check::{Property, faults::FaultSchedule};
-
     let nodes = [0, 1, 2].map(NodeId::new);
     let lasting = milliseconds(100)..=milliseconds(300);
     let crashes = nemesis::crashes().among("first", &nodes[..1], &nodes);
     let nemesis = nemesis::partitions().and(crashes).lasting(lasting.clone());
-    let experiment = Experiment {
-        scenario: Box::new(|seed| {
-            let mut sim = Simulation::new(seed);
-            sim.add_group("bank", 3, |_, _| Bank::default());
-            sim.into()
-        }),
-        faults: FaultSchedule { nemesis: Some(nemesis), ..FaultSchedule::default() },
-        // Most walks violate this, and so return their faults.
-        properties: vec![Property::always("it is early", |world| world.each::<Bank>().all(|it| it.sent < 7))],
-        promises: Vec::new(),
-        end: End::At(netsplit::time::Time::ZERO + seconds(10)),
-    };
 
     let mut kinds = BTreeSet::new();
-    for (case, _) in (0..200).filter_map(|walk| experiment.walk(walk..walk + 1, 1, &|| true)) {
+    for case in walks(3, nemesis, is_early()) {
         assert_eq!(case.edits, []);
         for spell in &case.faults {
             assert!(lasting.contains(&(spell.until.expect("a repair") - spell.at)), "{spell}");

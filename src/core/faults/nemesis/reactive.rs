@@ -2,7 +2,7 @@
 //!
 //! - A **round** cuts off the busiest server in a minority, and releases the last one. It ends after some deliveries, so the next
 //!   cut falls between the steps of a takeover.
-//! - A **strike** restarts a server at once after a rare step, such as a vote.
+//! - A **strike** restarts a server at once after a rare step, such as a vote, or when it is all that two successive majorities share.
 //!
 //! Both keep the limits of the nemesis: its kinds, their nodes, targets and durations, its end, and one fault of each kind at a time.
 
@@ -54,6 +54,8 @@ pub(crate) struct Reactive<'n> {
     /// For each server, the messages that it has sent in this round.
     sent: Vec<u64>,
     round: Round,
+    /// The minority of the previous round.
+    released: Vec<NodeId>,
     /// The faults and repairs that the walk has yet to schedule.
     pub(crate) due: FaultPlan,
 }
@@ -95,6 +97,7 @@ impl<'n> Reactive<'n> {
             free: vec![0; count],
             sent: vec![0; servers.len()],
             round: Round { latest_end: style.end, ..Round::default() },
+            released: Vec::new(),
             due: FaultPlan::default(),
         }
     }
@@ -143,6 +146,9 @@ impl<'n> Reactive<'n> {
             let is_idle = self.servers.len() < 3 && !self.round.faults.is_empty();
             let busiest = self.end_round(at);
             self.begin_round(at, busiest, is_idle, find);
+            if self.style.strikes_overlap {
+                self.strike_overlap(at, find);
+            }
         }
     }
 
@@ -150,9 +156,11 @@ impl<'n> Reactive<'n> {
     pub(crate) fn end_round(&mut self, at: u64) -> Option<NodeId> {
         let Round { action, faults, minority, .. } = std::mem::take(&mut self.round);
         self.repair(action, &faults, at);
+        self.released = minority;
 
         let counts = self.servers.iter().zip(self.sent.iter_mut().map(std::mem::take));
-        let ranked = counts.map(|(node, sent)| (!minority.contains(node), sent, self.stream.next(), *node));
+        let ranked =
+            counts.map(|(node, sent)| (!self.released.contains(node), sent, self.stream.next(), *node));
         Some(ranked.max()?.3)
     }
 
@@ -186,6 +194,15 @@ impl<'n> Reactive<'n> {
         let (shortest, longest) = action.spans(nanoseconds_of(self.nemesis.until));
         let cuts = if action.kind == AnyKind::Listed(Kind::Flapping) { FLAPS } else { 1 };
         (shortest.div_ceil(cuts), longest.div_ceil(cuts))
+    }
+
+    /// Strikes a server that is in the majority of this round and of the previous one. The released servers depend on its memory.
+    fn strike_overlap(&mut self, at: u64, find: Find<'_>) {
+        let is_in_both =
+            |node: &&NodeId| !self.released.contains(node) && !self.round.minority.contains(node);
+        if let Some(node) = self.servers.iter().find(is_in_both) {
+            self.strike(at, *node, find);
+        }
     }
 
     fn strike(&mut self, at: u64, node: NodeId, find: Find<'_>) {
@@ -246,12 +263,16 @@ impl<'n> Reactive<'n> {
     /// Puts `victim` into a minority of the servers among `nodes`, with half of the clients. Returns `None` if no node is left.
     fn cut_off(&mut self, victim: NodeId, nodes: &[NodeId]) -> Option<Fault> {
         let is_client = |node: &NodeId| self.servers.binary_search(node).is_err();
-        let servers = Vec::from_iter(Set::from_iter(nodes.iter().copied().filter(|node| !is_client(node))));
+        let mut servers =
+            Vec::from_iter(Set::from_iter(nodes.iter().copied().filter(|node| !is_client(node))));
 
         // Mostly the largest minority: one server that errs then gives it a quorum.
         let size = if self.stream.chance(75) { servers.len().saturating_sub(1) / 2 } else { 1 };
+
+        // The released servers stay together, so successive majorities overlap as little as possible.
+        servers.retain(|node| !self.released.contains(node));
         let mut minority = Set::from_iter([victim]);
-        while minority.len() < size {
+        while minority.len() < size.min(servers.len()) {
             minority.insert(one_of(&servers, &mut self.stream));
         }
 

@@ -16,6 +16,8 @@ pub(crate) struct Style {
     pub(super) round: u64,
     /// The chance of a fault after a rare step.
     pub(super) strikes: u64,
+    /// Whether each round begins with a fault at a server that stays in the majority.
+    pub(super) strikes_overlap: bool,
     /// Whether it has other faults than partitions in rounds, and restarts after steps.
     pub(super) is_mixed: bool,
     /// Whether a round loses all new messages, so that late ones still cross its cut.
@@ -54,7 +56,9 @@ impl Style {
             Style { timeout, length, end, horizon, liveness: 25, density: 75, salt, ..Style::default() };
         match theme {
             // Leaders fall before they have finished their takeover.
-            0..2 => Style { round: pick(&[2, 4]), ..plain },
+            0 => Style { round: pick(&[2, 4]), ..plain },
+            // A deposed leader returns at once, to a server that has restarted since its vote for the successor.
+            1 => Style { round: pick(&[1, 1, 2]), strikes_overlap: true, ..plain },
             // Candidates get the replies to their earlier attempts.
             2 => Style { round: 2, is_leaky: true, copied: 100, is_quiet: pick(&[0, 1]) > 0, ..plain },
             // A deposed leader still gets old messages, while its successor serves clients.
