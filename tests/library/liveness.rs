@@ -336,3 +336,26 @@ proptest! {
         prop_assert_eq!(violation.how.contains("a quorum is left"), exists);
     }
 }
+
+#[test]
+fn a_condition_on_what_processes_show_has_the_same_verdict_with_fewer_evaluations() {
+    use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+
+    static EVALUATIONS: AtomicU64 = AtomicU64::new(0);
+    let holds = |world: &World| {
+        EVALUATIONS.fetch_add(1, Relaxed);
+        accepted(world).len() == done(world).len()
+    };
+    let waiting = |jobs: &Async<Jobs>| jobs.accepted.len() - jobs.done.len();
+
+    let run = |shop: Shop, property| {
+        let report = shop.sweep().properties([property]).shrink_runs(0).report();
+        (report.violation.is_some(), EVALUATIONS.swap(0, Relaxed))
+    };
+    for (shop, is_stuck) in [(SHOP, false), (Shop { skips: 3, ..SHOP }, true)] {
+        let (plain, all) = run(shop, Property::converges("no job waits", holds));
+        let (cached, fewer) = run(shop, Property::converges_on("no job waits", waiting, holds));
+        assert_eq!([plain, cached], [is_stuck; 2]);
+        assert!(fewer < all, "{fewer} of {all}");
+    }
+}

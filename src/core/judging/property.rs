@@ -266,21 +266,28 @@ impl<'a> Property<'a> {
         shows: impl Fn(&P) -> Option<T> + Send + Sync + 'a,
         holds: impl Fn(&Map<NodeId, T>) -> A + Send + Sync + 'a,
     ) -> Self {
-        let start = (Map::new(), Checkpoint::default(), false);
-        Property::caching(name, start, move |(shown, seen, is_known), world| {
+        Property::of_shown(name, shows, move |shown, _| holds(shown))
+    }
+
+    /// Creates a property that keeps its answer until a process shows something else.
+    fn of_shown<P: Process, T: Value + PartialEq, A: Answer>(
+        name: &str,
+        shows: impl Fn(&P) -> Option<T> + Send + Sync + 'a,
+        holds: impl Fn(&Map<NodeId, T>, &World) -> A + Send + Sync + 'a,
+    ) -> Self {
+        let start = (Map::new(), Checkpoint::default(), None);
+        Property::caching(name, start, move |(shown, seen, answer), world| {
             for node in world.changed::<P>(seen) {
                 let now = world.get::<P>(node).and_then(&shows);
                 if shown.get(&node.id()) != now.as_ref() {
-                    *is_known = false;
+                    *answer = None;
                     match now {
                         Some(now) => shown.insert(node.id(), now),
                         None => shown.remove(&node.id()),
                     };
                 }
             }
-            let answer = if *is_known { Ok(()) } else { holds(shown).into_result() };
-            *is_known = answer.is_ok();
-            answer
+            answer.get_or_insert_with(|| holds(shown, world).into_result()).clone()
         })
     }
 

@@ -161,6 +161,11 @@ pub fn works(world: &World) -> bool {
         && key_value::serves::<Requests>(world)
 }
 
+/// Returns the term of a server, and for a leader the end of its log, which moves whenever its members change.
+pub(super) fn office(server: &Server) -> (Term, Option<Index>) {
+    (server.term(), server.leads().map(|_| server.log().last().1))
+}
+
 /// Returns true if all members are in the term of a leader, and have applied each request in its log.
 pub(super) fn has_settled(world: &World) -> bool {
     let Some(leader) = latest_leader(world).and_then(|id| world.get::<Server>(id)) else { return false };

@@ -2,7 +2,7 @@
 
 use super::checks::{
     committed_entries_stay, connected_leader, has_leader_in_office, has_no_planned_elections, has_settled,
-    one_leader_per_term,
+    office, one_leader_per_term,
 };
 use super::{
     Administrator, Committed, Leaders, Message, Operator, Parameters, Raft, Requests, Server, latest_leader,
@@ -108,10 +108,14 @@ impl Model for Raft {
                 Committed::default(),
                 committed_entries_stay,
             ),
-            Property::converges("all follow a leader that serves clients", has_settled),
+            Property::converges_on(
+                "all follow a leader that serves clients",
+                |server: &Server| (office(server), server.commit_index()),
+                has_settled,
+            ),
             Property::progress("clients are served")
                 .exercised_if(|world| clients_reach(connected_leader(world), world)),
-            Property::converges("a leader stays in office", has_leader_in_office)
+            Property::converges_on("a leader stays in office", office, has_leader_in_office)
                 .during(Phase::Faults)
                 .exercised_if(has_no_planned_elections),
         ])

@@ -10,9 +10,6 @@ use crate::judging::property::liveness::Decision;
 use crate::judging::relapses::Relapses;
 use crate::simulation::operations::Step;
 
-/// For each so many nodes, one event is skipped after a look.
-const NODES_PER_SKIPPED_EVENT: usize = 64;
-
 pub(super) struct Converging {
     /// The start of the wait for it.
     since: Moment,
@@ -22,21 +19,12 @@ pub(super) struct Converging {
     last_relapse: Option<Time>,
     /// When the latest operation that has succeeded was invoked, and its client.
     last_served: Option<(Time, NodeId)>,
-    /// The numbers of the events after which the condition is not evaluated.
-    skipped: std::ops::Range<usize>,
 }
 
 impl Converging {
     /// `relapses` are those of the run so far.
     pub(super) fn new(relapses: Relapses, start: Moment) -> Self {
-        Converging {
-            since: start,
-            holds_since: None,
-            relapses,
-            last_relapse: None,
-            last_served: None,
-            skipped: 0..0,
-        }
+        Converging { since: start, holds_since: None, relapses, last_relapse: None, last_served: None }
     }
 
     fn note_relapse(&mut self, held_since: Moment, view: &View<'_>) {
@@ -93,14 +81,7 @@ impl Watcher for Converging {
                 self.since = view.clock.now;
             }
         }
-
-        // Such a condition usually reads all nodes. One broadcast still gets dozens of looks.
-        let events = view.clock.now.events;
-        if view.property.skips(events) || self.skipped.contains(&events) {
-            return false;
-        }
-        self.skipped = events + 1..events + 1 + view.sim.world().count() / NODES_PER_SKIPPED_EVENT;
-        true
+        !view.property.skips(view.clock.now.events)
     }
 
     fn look(&mut self, view: &View<'_>, memory: &mut Memory) -> Option<Decision> {

@@ -4,6 +4,7 @@ use super::{Answer, Memory, Property, When};
 use crate::base::sorted::Set;
 use crate::base::time::{Duration, Time};
 use crate::judging::inconclusive::Inconclusive;
+use crate::protocol::process::{Process, Value};
 use crate::world::World;
 use std::sync::OnceLock;
 
@@ -117,6 +118,19 @@ impl<'a> Property<'a> {
     /// [`liveness`](crate::guide::liveness).
     pub fn converges<A: Answer>(name: &str, holds: impl Fn(&World) -> A + Send + Sync + 'a) -> Self {
         Property::new(When::EventuallyAfterHeal, name, holds).of_kind(Kind::Converges)
+    }
+
+    /// Like [`converges`](Self::converges), for a condition that depends only on what processes of type `P` show, and on which of them are up.
+    /// It is evaluated only after an event that changes this.
+    pub fn converges_on<P: Process, T: Value + PartialEq, A: Answer>(
+        name: &str,
+        shows: impl Fn(&P) -> T + Send + Sync + 'a,
+        holds: impl Fn(&World) -> A + Send + Sync + 'a,
+    ) -> Self {
+        let condition = std::any::type_name_of_val(&holds);
+        let property =
+            Property::of_shown(name, move |process| Some(shows(process)), move |_, world| holds(world));
+        Property { when: When::EventuallyAfterHeal, condition, ..property }.of_kind(Kind::Converges)
     }
 
     /// Creates a property that operations of each kind keep succeeding, also while faults last that leave a
