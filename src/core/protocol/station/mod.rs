@@ -4,13 +4,14 @@
 //! for the [next one to finish](Station::next_to_finish). When a timer expires, it asks whether the job is [finished](Station::finish).
 //! [`Server`](crate::service::server::Server) does all this for an async node.
 
+mod tree;
 mod waiting;
 
 use crate::base::sorted::LargeMap;
 use crate::base::time::{Duration, Time, nanoseconds_of};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt;
-use waiting::{Demand, Waiting};
+use waiting::Waiting;
 
 /// An order of service, or queueing discipline. No job is interrupted for another.
 #[derive(Clone, Copy, Debug, Default, Hash, PartialEq, Eq)]
@@ -32,6 +33,14 @@ pub enum Order {
     ShortestFirst,
     /// The oldest job of the lowest class is next.
     Priority,
+}
+
+/// The needs of a waiting job.
+#[derive(Clone, Copy, Hash)]
+struct Demand {
+    /// Lower ranks are served first.
+    rank: u64,
+    work: Option<Duration>,
 }
 
 /// The jobs that one server has taken together.
@@ -65,7 +74,7 @@ pub struct Station<J> {
 
 impl<J: fmt::Debug> fmt::Debug for Station<J> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_list().entries(self.waiting.jobs()).finish()
+        f.debug_list().entries(self.waiting.entries().map(|(job, _)| job)).finish()
     }
 }
 
@@ -122,7 +131,8 @@ impl<J: Copy + Ord> Station<J> {
         self.batch_size
     }
 
-    /// Returns the jobs that wait, the next one first. The first call after a change copies them; see also [`queue_length`](Self::queue_length).
+    /// Returns the jobs that wait, the next one first. It may have to copy a long queue that has changed in the middle, unlike
+    /// [`queue_length`](Self::queue_length).
     pub fn waiting(&self) -> &VecDeque<J> {
         self.waiting.list()
     }
