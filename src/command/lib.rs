@@ -234,7 +234,6 @@ pub fn main(models: Models) -> ExitCode {
         return ExitCode::SUCCESS;
     };
     interrupt::handle_signals();
-    keep_freed_memory();
     let exit = or_aborted(|| match command {
         #[cfg(not(target_family = "wasm"))]
         Command::Guide(options) => guide::guide(&models, &options, Arguments::command()),
@@ -265,12 +264,4 @@ pub fn main(models: Models) -> ExitCode {
             2
         }
     })
-}
-
-/// Lets glibc reuse the memory of one run for the next one, in place of new pages. It raises its thresholds for returning memory to
-/// the size of the largest block that was freed, up to 32 MiB; see `M_MMAP_THRESHOLD` in mallopt(3).
-fn keep_freed_memory() {
-    if cfg!(target_env = "gnu") {
-        drop(std::hint::black_box(Vec::<u8>::with_capacity(16 << 20)));
-    }
 }

@@ -452,6 +452,7 @@ impl Runner {
         let folding = Folding::drain(&mut sim, metrics, &|| !(observe.drain && is_whole) || is_interrupted());
         if self.add_measures(&mut finished, folding, observe).is_none() && !is_interrupted() {
             self.folds_early.store(false, Relaxed);
+            drop(sim);
             return self.run_with(trial, observe, reporting, more);
         }
         Ok(finished)

@@ -1,13 +1,9 @@
 //! `netsplit plot` gives the numbers of a sweep, and few figures that say what they show.
 
-use crate::support::{Capture, Output, empty_directory, netsplit_line, shell};
+use crate::support::{Capture, empty_directory, netsplit_line, shell};
 use netsplit_tests::sample;
 use std::fs;
 use std::path::Path;
-
-fn netsplit(directory: &Path, arguments: &str) -> Output {
-    shell(directory, &format!("{} {arguments}", env!("CARGO_BIN_EXE_netsplit"))).capture()
-}
 
 fn figures(out: &Path) -> Vec<String> {
     let names =
@@ -20,7 +16,7 @@ fn figures(out: &Path) -> Vec<String> {
 #[test]
 fn it_needs_no_flag_for_its_seeds_its_directory_or_its_title() {
     let directory = empty_directory("plot-defaults");
-    let output = netsplit(&directory, "plot raft --vary loss=0%,20% --duration 1s");
+    let output = netsplit_line(&directory, "plot raft --vary loss=0%,20% --duration 1s");
     output.assert_code(0).assert_contains("seeds 0..20").assert_contains("only measures");
     assert!(!output.stdout.contains("hold"), "{output:?}");
 
@@ -67,7 +63,7 @@ fn a_built_in_scenario_has_a_figure_and_the_numbers_of_its_sweep() {
 #[test]
 fn a_figure_that_needs_another_key_is_left_out() {
     let directory = empty_directory("plot-left-out");
-    let output = netsplit(&directory, "sweep queue_latency --seeds 1 --search-states 0 --out out");
+    let output = netsplit_line(&directory, "sweep queue_latency --seeds 1 --search-states 0 --out out");
     output.assert_code(0).assert_contains("is left out");
     assert_eq!(figures(&directory.join("out")), ["latency-cdf"]);
 }
@@ -75,25 +71,30 @@ fn a_figure_that_needs_another_key_is_left_out() {
 #[test]
 fn merge_prints_the_command_that_has_values_over_time() {
     let directory = empty_directory("plot-merge");
-    netsplit(&directory, "plot abd --seeds 1 --duration 2s --vary replicas=3,5").assert_code(0);
-    netsplit(&directory, "merge plots/abd --plot y=availability,lines=operation,name=types").assert_code(0);
+    netsplit_line(&directory, "plot abd --seeds 1 --duration 2s --vary replicas=3,5 --plot size=slide")
+        .assert_code(0);
+    netsplit_line(&directory, "merge plots/abd --plot y=availability,lines=operation,name=types")
+        .assert_code(0);
     assert!(!fs::read_to_string(directory.join("plots/abd/types.svg")).unwrap().contains("earlier version"));
 
-    let output = netsplit(&directory, "merge plots/abd --plot x=time,y=p50");
-    output.assert_code(2).assert_contains("no values over time");
-    shell(&directory, output.stderr.lines().last().unwrap()).capture().assert_code(0);
+    let output = netsplit_line(&directory, "merge plots/abd --plot x=time,y=p50");
+    output.assert_code(2).assert_contains("no values over time").assert_contains("size=slide");
+    let (_, arguments) = output.stderr.lines().last().unwrap().trim().split_once(' ').unwrap();
+    shell(&directory, &format!("{} {arguments}", env!("CARGO_BIN_EXE_netsplit"))).capture().assert_code(0);
     assert_eq!(figures(&directory.join("plots/abd")), ["p50-over-time"]);
 }
 
 #[test]
 fn unchecked_parts_give_no_verdict() {
     let directory = empty_directory("plot-parts");
-    netsplit(&directory, "plot paxos --seeds 2 --part 1/2").assert_code(0);
-    netsplit(&directory, "sweep paxos --seeds 2 --part 2/2 --out checked").assert_code(0);
-    netsplit(&directory, "merge plots/paxos checked").assert_code(2).assert_contains("cannot be mixed");
-    netsplit(&directory, "plot paxos --seeds 2 --part 2/2").assert_code(0);
-    netsplit(&directory, "merge plots/paxos").assert_code(0).assert_contains("only measures");
-    netsplit(&directory, "plot paxos --junit verdicts.xml").assert_code(2).assert_contains("has no verdicts");
+    netsplit_line(&directory, "plot paxos --seeds 2 --part 1/2").assert_code(0);
+    netsplit_line(&directory, "sweep paxos --seeds 2 --part 2/2 --out checked").assert_code(0);
+    netsplit_line(&directory, "merge plots/paxos checked").assert_code(2).assert_contains("cannot be mixed");
+    netsplit_line(&directory, "plot paxos --seeds 2 --part 2/2").assert_code(0);
+    netsplit_line(&directory, "merge plots/paxos").assert_code(0).assert_contains("only measures");
+    netsplit_line(&directory, "plot paxos --junit verdicts.xml")
+        .assert_code(2)
+        .assert_contains("has no verdicts");
 }
 
 #[test]
@@ -107,7 +108,7 @@ fn a_fault_of_size_zero_is_a_valid_point() {
     ] {
         let scenario = format!("model = 'abd'\nduration = '2s'\nfaults = [{{ at = '1s', {fault} }}]");
         fs::write(directory.join("zero.toml"), scenario).unwrap();
-        netsplit(&directory, "sweep zero.toml --seeds 1 --search-states 0").assert_code(0);
+        netsplit_line(&directory, "sweep zero.toml --seeds 1 --search-states 0").assert_code(0);
     }
 }
 
@@ -117,7 +118,7 @@ fn the_key_decides_whether_load_is_an_axis() {
     let scenario = "model = 'abd'\nduration = '1s'\nvariables.n = 1\nparameters.clients = '= n'";
     fs::write(directory.join("own.toml"), scenario).unwrap();
     for (varied, is_load) in [("n=1,2", true), ("loss=0%,30%", false)] {
-        let output = netsplit(&directory, &format!("plot own.toml --seeds 1 --vary {varied}"));
+        let output = netsplit_line(&directory, &format!("plot own.toml --seeds 1 --vary {varied}"));
         assert_eq!(output.assert_code(0).stdout.contains("latency-against-load"), is_load, "{output:?}");
     }
 }
@@ -125,15 +126,38 @@ fn the_key_decides_whether_load_is_an_axis() {
 #[test]
 fn no_limit_comes_last_on_its_axis() {
     let directory = empty_directory("plot-unlimited");
-    netsplit(&directory, "plot mm1 --seeds 1 --duration 12s --vary capacity=0,1,77 --plot y=mean --out out")
-        .assert_code(0);
+    netsplit_line(
+        &directory,
+        "plot mm1 --seeds 1 --duration 12s --vary capacity=0,1,77 --plot y=mean --out out",
+    )
+    .assert_code(0);
     let svg = fs::read_to_string(directory.join("out/mean-against-capacity.svg")).unwrap();
     assert!(svg.find(">77<").unwrap() < svg.find(">no limit<").unwrap());
-    netsplit(&directory, "merge out --plot x_scale=log").assert_code(0);
+    netsplit_line(&directory, "merge out --plot x_scale=log").assert_code(0);
 }
 
 #[test]
 fn a_run_that_is_known_to_be_too_large_is_refused() {
-    let output = netsplit(&empty_directory("plot-large"), "run mm1 --set servers=1000000");
+    let output = netsplit_line(&empty_directory("plot-large"), "run mm1 --set servers=1000000");
     output.assert_code(2).assert_contains("5500 million operations");
+}
+
+#[test]
+fn a_legend_says_no_limit_under_the_title_that_was_set() {
+    let directory = empty_directory("plot-legend");
+    let line = "plot mm1 --seeds 1 --duration 12s --vary capacity=0,1 --plot latency-cdf --set description=Mine --out out";
+    netsplit_line(&directory, line).assert_code(0);
+    let svg = fs::read_to_string(directory.join("out/latency-cdf.svg")).unwrap();
+    assert!(svg.contains("capacity: no limit") && svg.contains(">Mine<"));
+}
+
+#[test]
+fn random_failures_without_an_effect_get_a_warning_beside_that_of_a_written_fault() {
+    let directory = empty_directory("plot-inert");
+    let scenario = "model = 'abd'\nduration = '1s'
+        faults = [{ at = '500ms', clock = { node = 'replica-0', jump = '1s' } }]
+        failures = [{ crash = 'replica', mttf = '1000h', mttr = '1s' }]";
+    fs::write(directory.join("own.toml"), scenario).unwrap();
+    let output = netsplit_line(&directory, "plot own.toml --seeds 1");
+    output.assert_code(0).assert_contains("has no effect").assert_contains("had no effect under any seed");
 }

@@ -38,12 +38,12 @@ fn models_forget_operations_and_lose_nothing() {
     for (model, settings) in [
         (
             "mm1",
-            "duration='150s' [parameters] utilization=0.9 order='priority' patience.exponential='1s' clients=2",
+            "duration='200s' [parameters] utilization=0.9 order='priority' patience.exponential='1s' clients=2",
         ),
-        ("queue", "duration='30s' [parameters] arrivals.exponential='5ms' service='1ms' consumers=20"),
+        ("queue", "duration='75s' [parameters] arrivals.exponential='5ms' service='1ms' consumers=20"),
         (
             "dynamo",
-            "duration='60s' parameters.client.arrivals.open='15ms' failures=[{crash='replica',mttf='9s',mttr='1s'}]",
+            "duration='80s' parameters.client.arrivals.open='15ms' failures=[{crash='replica',mttf='9s',mttr='1s'}]",
         ),
     ] {
         let runner = runner(model, settings);
@@ -51,7 +51,7 @@ fn models_forget_operations_and_lose_nothing() {
         let [(early, kept), (late, all)] =
             [true, false].map(|is_early| fold(&mut (runner.experiment.scenario)(0), duration, is_early));
         assert!(early == late, "{model}");
-        assert!(kept + 3_000 < all, "{model}: {kept} of {all}");
+        assert!(2 * kept < all, "{model}: {kept} of {all}");
     }
 }
 

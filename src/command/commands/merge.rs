@@ -71,7 +71,7 @@ pub(crate) fn merge(models: &Models, options: &Options) -> Result<Exit> {
     for (path, part) in parts.values() {
         part.add_runs(path, &mut rows)?;
     }
-    figures::check_windows(plan, &rows, &options.report.plots.plot)?;
+    figures::check_windows(plan, &rows, &options.report.plots)?;
     let is_missing = |part: &u64| !parts.get(part).is_some_and(|(_, progress)| progress.is_finished());
     let shared = Shared::new(plan, rows, directory);
     shared.lock().missing = ranges((1..=sample.part().of).filter(is_missing));
@@ -114,7 +114,7 @@ fn redraw(models: &Models, directory: &Path, finished: &Progress, options: &Opti
     let plots = PlotOptions { earlier: finished.plots.clone(), ..options.plots.clone() };
     let (ref plan, mut rows) = restore(models, &path, finished, consent, &plots)?;
     finished.add_runs(&path, &mut rows)?;
-    figures::check_windows(plan, &rows, &plots.plot)?;
+    figures::check_windows(plan, &rows, &plots)?;
 
     let target = options.out.as_deref().unwrap_or(directory);
     let mut out = figures::prepare(target, &[], plan, &rows)?;

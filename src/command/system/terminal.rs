@@ -2,7 +2,7 @@
 
 use anyhow::anyhow;
 #[cfg(not(target_family = "wasm"))]
-use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
+use indicatif::{HumanDuration, ProgressBar, ProgressDrawTarget, ProgressState, ProgressStyle};
 use netsplit::check::report::{Document, terminal};
 use netsplit::simulation::Caveats;
 use netsplit_scenario::file::{Scenario, format_long};
@@ -178,7 +178,16 @@ pub(crate) fn progress_bar(length: Option<u64>, template: &str) -> ProgressBar {
 
 /// Returns a progress bar for a number of runs.
 pub(crate) fn runs_bar(runs: u64) -> ProgressBar {
-    progress_bar(Some(runs), "{bar:40} {pos} of {len} runs, {per_sec}, {eta} left{msg}")
+    let bar = progress_bar(Some(runs), "{bar:40} {pos} of {len} runs{pace}{msg}");
+    bar.set_style(bar.style().with_key("pace", write_pace));
+    bar
+}
+
+/// The pace is unknown until a run has ended.
+fn write_pace(state: &ProgressState, out: &mut dyn std::fmt::Write) {
+    if state.per_sec() > 0.0 {
+        let _ = write!(out, ", {:.1}/s, {:#} left", state.per_sec(), HumanDuration(state.eta()));
+    }
 }
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! Numbers as text: reads percentages, and writes integers.
+//! Numbers as text: percentages, integers, and rows of integers.
 
 use serde::de::{Deserialize, Deserializer, Error, Unexpected, Visitor};
 use std::fmt;
@@ -11,10 +11,32 @@ pub(crate) fn percentage(text: &str) -> Option<f64> {
 
 /// Appends the decimal digits of a number, without the overhead of a formatter.
 pub(crate) fn push_digits(text: &mut String, number: u64) {
+    if number >= 100 {
+        push_digits(text, number / 100);
+    }
     if number >= 10 {
-        push_digits(text, number / 10);
+        text.push(char::from(b'0' + (number / 10 % 10) as u8));
     }
     text.push(char::from(b'0' + (number % 10) as u8));
+}
+
+/// Returns the numbers of all rows, each with a space after it.
+#[cfg(feature = "plot")]
+pub(crate) fn rows_text<const N: usize>(rows: impl ExactSizeIterator<Item = [u64; N]>) -> String {
+    let mut text = String::with_capacity(6 * N * rows.len());
+    for number in rows.flatten() {
+        push_digits(&mut text, number);
+        text.push(' ');
+    }
+    text
+}
+
+/// Reverses [`rows_text`].
+#[cfg(feature = "plot")]
+pub(crate) fn parse_rows<const N: usize>(text: &str) -> Option<Vec<[u64; N]>> {
+    let numbers: Vec<u64> = text.split_ascii_whitespace().map(|it| it.parse().ok()).collect::<Option<_>>()?;
+    let (rows, []) = numbers.as_chunks() else { return None };
+    Some(rows.to_vec())
 }
 
 /// Deserializes `0.1`, or in human-readable formats also `"10%"`.

@@ -2,5 +2,6 @@
 
 mod cache;
 mod replication;
+mod seen;
 mod sharding;
 mod stores;

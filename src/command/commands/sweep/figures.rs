@@ -3,6 +3,7 @@
 use super::choice;
 use super::plan::Plan;
 use super::row::Row;
+use crate::arguments::PlotOptions;
 use crate::system::output::Directory;
 use crate::system::terminal::{program, quoted, report};
 use anyhow::{Context, Result, ensure};
@@ -22,11 +23,13 @@ pub(crate) fn prepare(out: &Path, files: &[&str], plan: &Plan, rows: &[Row]) -> 
     Directory::prepare(out, files, &Vec::from_iter(names.iter().map(String::as_str).chain(presets)))
 }
 
-/// Fails with the command to run if a figure needs values over time, and the saved runs have none. `flags` are those of `--plot`.
-pub(crate) fn check_windows(plan: &Plan, rows: &[Row], flags: &[String]) -> Result<()> {
+/// Fails with the command to run if a figure needs values over time, and the saved runs have none.
+pub(crate) fn check_windows(plan: &Plan, rows: &[Row], plots: &PlotOptions) -> Result<()> {
     let is_needed =
         plan.only_measures && choice::may_be_over_time(plan, &rows[0].runner.scenario, &plan.free_keys());
-    let flags: String = flags.iter().map(|flag| format!(" --plot {}", quoted(flag))).collect();
+    let is_style = |flag: &&String| flag.parse().is_ok_and(|plot: Plot| plot.is_style());
+    let flags = plots.earlier.iter().filter(is_style).chain(&plots.plot);
+    let flags: String = flags.map(|flag| format!(" --plot {}", quoted(flag))).collect();
     ensure!(
         !is_needed || rows.iter().all(|row| row.measured.runs.has_windows()),
         "the saved runs have no values over time, since their figures needed none; this command has them:\n  {}{flags}",
@@ -75,8 +78,7 @@ pub(crate) fn draw(plan: &Plan, rows: &[Row]) -> Figures {
     let chosen = chosen.into_iter().filter_map(|(name, plot)| Some((name, sweep.fitted(plot)?)));
 
     let is_described = !title.is_empty() && !scenario.content.description.is_empty();
-    // The description of a built-in scenario is written for its own figures.
-    let is_foreign = plan.only_measures && choice::is_built_in(scenario) && scenario.plots.listed.is_empty();
+    let is_foreign = choice::has_foreign_description(plan, scenario);
     let draw = |plot: &Plot| {
         if is_described && !is_foreign {
             return sweep.draw(plot);

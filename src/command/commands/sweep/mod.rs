@@ -90,7 +90,7 @@ pub(crate) fn sweep(models: &Models, options: &Options) -> Result<Exit> {
     };
     let mut progress = Progress::new(plan, &rows, part.unwrap_or(Part::WHOLE))?;
     let saved = out.map(|out| Saved::open(out, &mut progress, &mut rows, *resume)).transpose()?;
-    figures::check_windows(plan, &rows, &report.plots.plot)?;
+    figures::check_windows(plan, &rows, &report.plots)?;
 
     let driver = Driver {
         turns: progress.left(),

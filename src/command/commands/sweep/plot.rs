@@ -1,5 +1,6 @@
 //! `netsplit plot`: a sweep that only measures, and has other defaults.
 
+use super::row::Row;
 use super::state::SweepResults;
 use super::{Options, sweep};
 use crate::Exit;
@@ -46,11 +47,11 @@ pub(super) fn print_limits(SweepResults { rows, .. }: &SweepResults) {
     say("  this only measures; `netsplit sweep` also checks the runs, and searches for bugs");
 
     // A written fault without an effect has a warning of its own.
-    let tally = &rows[0].tally;
-    if tally.keys.values().any(Option::is_some) {
-        return;
-    }
-    for kind in tally.faults.keys().filter(|kind| !tally.optional.contains(*kind)) {
+    let Row { tally, runner, .. } = &rows[0];
+    let written =
+        Vec::from_iter(runner.scenario.content.faults.iter().filter_map(|it| it.get_ref().counted_as()));
+    for kind in tally.faults.keys().filter(|kind| !tally.optional.contains(*kind) && !written.contains(kind))
+    {
         if rows.iter().filter_map(|row| row.tally.faults.get(kind)).all(|(_, had_effect)| *had_effect == 0) {
             warn(&format!("{kind} had no effect under any seed"));
         }

@@ -149,6 +149,10 @@ impl Plan {
 }
 
 impl Row {
+    pub(super) fn has_checks(&self) -> bool {
+        !self.tally.checks.is_empty()
+    }
+
     /// Returns what it needs of each further run.
     pub(super) fn wanted(&self) -> Wanted {
         let wanted = Wanted::by(&self.measured.runs);

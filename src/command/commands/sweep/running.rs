@@ -15,7 +15,7 @@ use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 /// The least seconds between two checkpoints.
 const SAVE_EVERY: u64 = 10;
-/// Large checkpoints are so far apart that they take about a hundredth of the time.
+/// A larger checkpoint delays the next one, so that their fraction of the time is bounded.
 const SAVED_BYTES_PER_SECOND: u64 = 250_000;
 /// A sweep of fewer seconds does not announce its first failure, since its summary follows.
 const SHORT: u64 = 2;

@@ -133,7 +133,7 @@ fn measured(rows: &[Row]) -> Vec<Column> {
     let of_operations = |name: &str, cell: &dyn Fn(&Row) -> Option<String>| {
         column(name, &|row| cell(row).filter(|_| row.measured.operations != Default::default()))
     };
-    let has_checks = rows.iter().any(|row| !row.tally.checks.is_empty());
+    let has_checks = rows.iter().any(Row::has_checks);
     let mut columns = vec![
         of_seeds("seeds", |row| row.tally.seeds),
         column("failing", &|row| has_checks.then(|| row.tally.failing.to_string())).of(VERDICT),

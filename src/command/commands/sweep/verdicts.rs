@@ -154,7 +154,7 @@ fn print_common(sweep: &SweepResults, is_verbose: bool) {
 
     let (all, colon) =
         (if checks().all(holds) { "all" } else { "all other" }, if is_verbose { ":" } else { "" });
-    match rows.iter().all(|row| !row.tally.checks.is_empty()) {
+    match rows.iter().all(Row::has_checks) {
         true => say(&format!("  {all} checks hold in every row{colon}")),
         false => say(&format!("  some rows have no checks, and none is violated in the others{colon}")),
     }
@@ -172,7 +172,7 @@ fn print_common(sweep: &SweepResults, is_verbose: bool) {
 pub(super) fn allowing_stale_reads(sweep: &SweepResults) -> Option<String> {
     let allows_stale_reads = |row: &&Row| {
         let has_stale_reads = row.measured.runs.value(&Measure::StaleReads).is_some_and(|it| it.median > 0);
-        has_stale_reads && !row.tally.checks.is_empty() && sweep.verdicts(row).status == Status::Passed
+        has_stale_reads && row.has_checks() && sweep.verdicts(row).status == Status::Passed
     };
     Some(models(sweep.rows.iter().filter(allows_stale_reads)).join(", ")).filter(|models| !models.is_empty())
 }

@@ -58,8 +58,9 @@ impl Quad {
     #[inline]
     pub fn extent(&self, (x, y): Pixel) -> (i32, i32) {
         let product = |corner: usize| self.0[corner].0 * x + self.0[corner].1 * y;
-        let (a, b, c, d) = (product(0), product(1), product(2), product(3));
-        (a.min(b).min(c).min(d), a.max(b).max(c).max(d))
+        let lowest = product(0).min(product(1)).min(product(2)).min(product(3));
+        let highest = product(0).max(product(1)).max(product(2)).max(product(3));
+        (lowest, highest)
     }
 
     /// Applies the separating axis theorem.

@@ -42,6 +42,34 @@ impl Label<'_> {
     }
 }
 
+/// A place for a label. Most are never tried, so their corners are not computed yet.
+struct Position<'t> {
+    text: &'t str,
+    message: usize,
+    line: Segment,
+    along: i32,
+    width: i32,
+    top: i32,
+    cost: i32,
+}
+
+impl<'t> Position<'t> {
+    fn label(self, layout: &Layout<'_>) -> Label<'t> {
+        let Position { text, message, line, along, width, top, cost } = self;
+        let quad = line.strip([along, along + width], [top, top + LINE - 2]);
+        let is_outside =
+            quad.0.iter().any(|(x, _)| !(layout.lanes.left - EM / 2..=layout.lanes.right).contains(x));
+        Label {
+            text,
+            message,
+            quad,
+            at: line.at(along + width / 2, top + LINE - 7),
+            direction: line.direction(),
+            cost: cost + if is_outside { HIDES_TEXT } else { 0 },
+        }
+    }
+}
+
 /// Groups the messages that are equal, also in their times, and have one sender or one receiver.
 pub(super) fn fans(sequence: &Sequence<'_>) -> Vec<Vec<usize>> {
     let mut fans: Vec<Vec<usize>> = Vec::new();
@@ -98,14 +126,16 @@ fn cheapest<'t>(
         free.extend(positions(layout, *message, &text.long, text.widths[0], 0));
         free.extend(positions(layout, *message, &text.short, text.widths[1], SHORTENED));
     }
-    free.cold_sort_by_key(|label| label.cost);
+    free.cold_sort_by_key(|position| position.cost);
 
     let mut best: Option<Label<'t>> = None;
-    for mut label in free {
+    for position in free {
         let limit = best.as_ref().map_or(i32::MAX, |best| best.cost);
-        if label.cost >= limit {
+        if position.cost >= limit {
             break;
         }
+
+        let mut label = position.label(layout);
         for (quad, cost) in obstacles {
             if label.cost < limit && quad.overlaps(&label.quad) {
                 label.cost += cost;
@@ -146,27 +176,16 @@ fn positions<'t>(
     text: &'t str,
     width: i32,
     base: i32,
-) -> Vec<Label<'t>> {
+) -> Vec<Position<'t>> {
     let arrow @ Segment(start, end) = layout.arrows[message];
     let width = width + 4;
-    let label = |line: Segment, along: i32, top: i32, cost: i32| {
-        let quad = line.strip([along, along + width], [top, top + LINE - 2]);
-        let is_outside =
-            quad.0.iter().any(|(x, _)| !(layout.lanes.left - EM / 2..=layout.lanes.right).contains(x));
-        Label {
-            text,
-            message,
-            quad,
-            at: line.at(along + width / 2, top + LINE - 7),
-            direction: line.direction(),
-            cost: base + cost + if is_outside { HIDES_TEXT } else { 0 },
-        }
-    };
+    let position =
+        |line, along, top, cost: i32| Position { text, message, line, along, width, top, cost: base + cost };
 
     if start.0 == end.0 {
         let level = Segment(start, (start.0 + LOOP, start.1));
         let tops = (-LINE / 2..end.1 - start.1 - LINE / 2).step_by(STRIDE / 2);
-        return tops.map(|top| label(level, LOOP + 8, top, (top - 8).abs())).collect();
+        return tops.map(|top| position(level, LOOP + 8, top, (top - 8).abs())).collect();
     }
 
     let line = if start.0 < end.0 { arrow } else { arrow.reversed() };
@@ -176,15 +195,15 @@ fn positions<'t>(
     let mut positions = Vec::new();
     for along in (EM..=slack - EM).step_by(STRIDE) {
         let cost = (along - slack / 2).abs() / 2;
-        positions.push(label(line, along, 2 - LINE - distance, cost));
-        positions.push(label(line, along, distance, cost + BELOW_ARROW));
+        positions.push(position(line, along, 2 - LINE - distance, cost));
+        positions.push(position(line, along, distance, cost + BELOW_ARROW));
     }
 
     // A label that is longer than its arrow stands level, beside the middle of the arrow.
     let (x, y) = arrow.at(arrow.length() / 2, 0);
     for shift in (-width - EM..=EM).step_by(STRIDE).filter(|_| slack < 3 * EM) {
         let cost = OVERHANGS + (shift + width / 2).abs() / 2;
-        positions.push(label(Segment((x, y), (x + EM, y)), shift, -LINE / 2, cost));
+        positions.push(position(Segment((x, y), (x + EM, y)), shift, -LINE / 2, cost));
     }
     positions
 }

@@ -9,7 +9,7 @@ use crate::plot::chart::Value;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
 pub struct Counts {
-    /// Sorted by value. Files have them as one string, and earlier ones as a map.
+    /// Sorted by value. Text formats have them as one string. Binary formats and earlier files have a map.
     #[cfg_attr(feature = "data", serde(with = "as_text"))]
     counts: Vec<(u64, u64)>,
     is_rounded: bool,
@@ -17,7 +17,7 @@ pub struct Counts {
 
 #[cfg(feature = "data")]
 mod as_text {
-    use crate::base::number::push_digits;
+    use crate::base::number::{parse_rows, rows_text};
     use serde::de::{Error, MapAccess, Visitor};
     use serde::{Deserializer, Serializer};
     use std::fmt;
@@ -25,27 +25,17 @@ mod as_text {
     type Pairs = Vec<(u64, u64)>;
 
     pub fn serialize<S: Serializer>(counts: &[(u64, u64)], serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.serialize_str(&text(counts))
+        if !serializer.is_human_readable() {
+            return serializer.collect_map(counts.iter().copied());
+        }
+        serializer.serialize_str(&rows_text(counts.iter().map(|&(value, count)| [value, count])))
     }
 
     pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Pairs, D::Error> {
-        deserializer.deserialize_any(TextOrMap)
-    }
-
-    fn text(counts: &[(u64, u64)]) -> String {
-        let mut text = String::with_capacity(12 * counts.len());
-        for number in counts.iter().flat_map(|&(value, count)| [value, count]) {
-            push_digits(&mut text, number);
-            text.push(' ');
+        if !deserializer.is_human_readable() {
+            return deserializer.deserialize_map(TextOrMap);
         }
-        text
-    }
-
-    fn parse(text: &str) -> Option<Pairs> {
-        let numbers: Vec<u64> =
-            text.split_ascii_whitespace().map(|it| it.parse().ok()).collect::<Option<_>>()?;
-        let (pairs, []) = numbers.as_chunks::<2>() else { return None };
-        pairs.is_sorted().then(|| pairs.iter().map(|&[value, count]| (value, count)).collect())
+        deserializer.deserialize_any(TextOrMap)
     }
 
     struct TextOrMap;
@@ -58,7 +48,9 @@ mod as_text {
         }
 
         fn visit_str<E: Error>(self, text: &str) -> Result<Pairs, E> {
-            parse(text).ok_or_else(|| E::custom("expected counts as ascending pairs of numbers"))
+            let rows = parse_rows(text).filter(|rows| rows.is_sorted());
+            let rows = rows.ok_or_else(|| E::custom("expected counts as ascending pairs of numbers"))?;
+            Ok(rows.into_iter().map(|[value, count]| (value, count)).collect())
         }
 
         fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Pairs, A::Error> {
@@ -306,6 +298,16 @@ mod tests {
     fn the_ranks_go_on_smoothly_where_the_approximation_begins() {
         let (exact, near) = (median_ranks(1_000).expect("a band"), median_ranks(1_001).expect("a band"));
         assert!(exact.0.abs_diff(near.0) <= 1 && exact.1.abs_diff(near.1) <= 2, "{exact:?} {near:?}");
+    }
+
+    #[test]
+    #[cfg(feature = "data")]
+    fn binary_formats_keep_the_released_map() {
+        let released =
+            postcard::to_allocvec(&(std::collections::BTreeMap::from([(7u64, 2u64)]), false)).unwrap();
+        let counts: Counts = postcard::from_bytes(&released).unwrap();
+        assert_eq!(Vec::from_iter(counts.iter()), [(7, 2)]);
+        assert_eq!(postcard::to_allocvec(&counts).unwrap(), released);
     }
 
     #[test]

@@ -140,7 +140,13 @@ impl SweepData<'_> {
     pub(super) fn label(&self, runs: &Runs, without: Option<usize>) -> String {
         let values =
             self.keys.iter().zip(&runs.values).enumerate().filter(|(place, _)| Some(*place) != without);
-        Vec::from_iter(values.map(|(_, (key, value))| words::of_setting(&key.name, value))).join(", ")
+        let setting = |(_, (key, value)): (_, (&Key, &String))| match runs.unlimited.get(&key.name) {
+            Some(unlimited) if value.trim_end_matches(char::is_alphabetic) == "0" => {
+                format!("{}: {unlimited}", words::of_key(&key.name))
+            }
+            _ => words::of_setting(&key.name, value),
+        };
+        Vec::from_iter(values.map(setting)).join(", ")
     }
 
     /// Returns the words for the only key in which lines differ, if its values are names that need them, such as `acks`.

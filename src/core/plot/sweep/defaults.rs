@@ -5,6 +5,7 @@ use super::groups::STAGES;
 use super::{completed, names, words};
 use crate::plot::colour::COLOURS;
 use crate::plot::description::Plot;
+use crate::plot::grouping::Grouping;
 use crate::plot::measure::Measure;
 use crate::plot::presets::{Complete, NAMES};
 use crate::plot::values::Kind;
@@ -107,6 +108,9 @@ impl SweepData<'_> {
             Kind::Bars => format!("{subject} by {}", name(&it.x)),
             _ => format!("{subject} against {}", name(&it.x)),
         };
+        if it.grouping == Some(Grouping::Side) && !it.is_over_time() {
+            title += ", during the partition";
+        }
         if let Some(initial) = title.get_mut(..1) {
             initial.make_ascii_uppercase();
         }

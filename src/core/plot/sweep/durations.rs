@@ -5,7 +5,7 @@
 
 use super::counts::{Counts, OverSeeds, merge_sorted};
 use super::ratio::{Ratio, unseen};
-use crate::base::number::push_digits;
+use crate::base::number::{parse_rows, rows_text};
 use std::collections::BTreeMap;
 
 /// Fewer values give their mean no upper bound: they can easily miss a tail of 10 %, such as operations that are retried.
@@ -29,14 +29,9 @@ pub(super) struct Steps(pub Vec<(u64, [u64; 3])>);
 
 impl From<Steps> for String {
     fn from(Steps(steps): Steps) -> String {
-        let mut text = String::with_capacity(24 * steps.len());
-        for (value, [count, squares, products]) in steps {
-            for number in [value, count, squares, products] {
-                push_digits(&mut text, number);
-                text.push(' ');
-            }
-        }
-        text
+        rows_text(
+            steps.into_iter().map(|(value, [count, squares, products])| [value, count, squares, products]),
+        )
     }
 }
 
@@ -44,11 +39,8 @@ impl TryFrom<String> for Steps {
     type Error = &'static str;
 
     fn try_from(text: String) -> Result<Steps, Self::Error> {
-        let numbers: Result<Vec<u64>, _> = text.split_ascii_whitespace().map(str::parse).collect();
-        match numbers.as_deref().map(<[u64]>::as_chunks::<4>) {
-            Ok((steps, [])) => Ok(Steps(steps.iter().map(|[value, rise @ ..]| (*value, *rise)).collect())),
-            _ => Err("expected latencies as groups of four numbers"),
-        }
+        let rows = parse_rows::<4>(&text).ok_or("expected latencies as groups of four numbers")?;
+        Ok(Steps(rows.into_iter().map(|[value, rise @ ..]| (value, rise)).collect()))
     }
 }
 

@@ -200,7 +200,7 @@ impl Runs {
         }
     }
 
-    /// Adds the runs of another summary of the same setting.
+    /// Adds the runs of another summary of the same setting. Values over time remain only if all runs have the same window.
     pub fn merge(&mut self, others: &Runs) {
         self.merge_window(others);
         self.count += others.count;

@@ -189,7 +189,7 @@ fn about(results: &SweepResults) -> String {
         Status::Passed if results.plan.only_measures => {
             format!("{runs} runs were measured, and not checked.")
         }
-        Status::Passed if rows.iter().all(|row| row.tally.checks.is_empty()) => {
+        Status::Passed if !rows.iter().any(Row::has_checks) => {
             format!("{runs} runs without checks.")
         }
         Status::Passed if unjudged > 0 => {

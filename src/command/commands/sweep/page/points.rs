@@ -115,7 +115,7 @@ impl Points<'_> {
         let failing = rows
             .iter()
             .map(|Row { tally, .. }| json!({"text": format!("{} of {}", tally.failing, tally.seeds)}));
-        if rows.iter().any(|row| !row.tally.checks.is_empty()) {
+        if rows.iter().any(Row::has_checks) {
             columns.push(json!({"name": "failing seeds", "cells": Vec::from_iter(failing)}));
         }
 

@@ -67,9 +67,7 @@ impl Group {
 }
 
 /// Becomes the [`Groups`] of a run.
-#[derive(Default)]
 pub(super) enum Division {
-    #[default]
     Empty,
     One(String),
     Named(Map<String, Group>),

@@ -43,7 +43,9 @@ impl Folding {
         early: Option<Wanted>,
         progress: Arc<AtomicU64>,
     ) -> Observed<Folding> {
-        metrics.regions = sim.regions_of_nodes();
+        if early.is_some() {
+            metrics.regions = sim.regions_of_nodes();
+        }
         sim.observe(Folding { metrics, seed: sim.seed(), early, progress, ..Folding::default() })
     }
 
@@ -75,10 +77,15 @@ impl Folding {
             return;
         }
 
+        // The outcomes of sides come from the list.
+        if self.fold.is_none() && metrics.each_sides().next().is_some() {
+            self.early = None;
+            return;
+        }
+
         let fold = self.fold.get_or_insert_with(|| {
             let frame = Frame::new(wanted, self.seed, metrics, Duration::ZERO);
-            // The outcomes of sides come from the list. Without them, this frame differs from that of any run with sides.
-            Box::new(Fold::new(Frame { last: frame.measured.end, sides: Vec::new(), ..frame }, metrics))
+            Box::new(Fold::new(Frame { last: frame.measured.end, ..frame }, metrics))
         });
         let count = metrics.settled_operations();
         fold.add(metrics, count, metrics.end());
