@@ -159,13 +159,14 @@ impl Runner {
         Runner { others: None, only_measures: true, ..self }
     }
 
-    /// Says how far a long run is: `at 20s of 1h`.
+    /// Says how far a long run is: `at 2.5 %`.
     pub fn progress(&self) -> Option<String> {
-        let reached = netsplit::time::milliseconds(self.progress.load(Relaxed) / 1_000_000);
-        if reached.is_zero() {
+        let reached = self.progress.load(Relaxed) as f64 / self.scenario.content.duration.as_nanos() as f64;
+        if reached == 0.0 {
             return None;
         }
-        Some(format!("at {} of {}", format_long(reached), format_long(self.scenario.content.duration)))
+        // The phases of liveness can outlast the duration.
+        Some(format!("at {:.1} %", 100.0 * reached.min(1.0)))
     }
 
     fn with_checks(model: &Arc<dyn AnyModel>, scenario: &Arc<Scenario>, checks: Checks) -> Result<Runner> {

@@ -134,6 +134,14 @@ fn no_limit_comes_last_on_its_axis() {
     let svg = fs::read_to_string(directory.join("out/mean-against-capacity.svg")).unwrap();
     assert!(svg.find(">77<").unwrap() < svg.find(">no limit<").unwrap());
     netsplit_line(&directory, "merge out --plot x_scale=log").assert_code(0);
+
+    for plot in ["kind=bars", "reference=[]"] {
+        netsplit_line(&directory, &format!("merge out --plot name=other,y=mean,{plot}")).assert_code(0);
+        assert!(
+            fs::read_to_string(directory.join("out/other.svg")).unwrap().contains(">no limit<"),
+            "{plot}"
+        );
+    }
 }
 
 #[test]
@@ -160,4 +168,12 @@ fn random_failures_without_an_effect_get_a_warning_beside_that_of_a_written_faul
     fs::write(directory.join("own.toml"), scenario).unwrap();
     let output = netsplit_line(&directory, "plot own.toml --seeds 1");
     output.assert_code(0).assert_contains("has no effect").assert_contains("had no effect under any seed");
+}
+
+#[test]
+fn zeros_on_a_logarithmic_axis_get_one_warning() {
+    let line = "plot mm1 --seeds 1 --duration 12s --vary utilization=0.5,0.9 --vary capacity=0,1 --plot y=errors,y_scale=log";
+    let output = netsplit_line(&empty_directory("plot-log"), line);
+    output.assert_code(0).assert_contains("leaves out the points at 0");
+    assert!(!output.stderr.contains("y_range"), "{output:?}");
 }

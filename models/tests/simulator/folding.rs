@@ -62,8 +62,10 @@ fn a_run_is_repeated_if_it_turns_out_to_have_sides() {
         "duration='120s' parameters.clients=2 failures=[{links=['client-0','client-1'],mttf='20s',mttr='5s'}]",
     );
     let wanted = wanted(runner.scenario.content.duration);
+    assert_eq!(runner.progress(), None);
     let run = runner.run(&Trial::of(0), &Observe { fold: Some(wanted), ..Observe::MEASURES }).unwrap();
     let whole = runner.run(&Trial::of(0), &Observe::MEASURES).unwrap().metrics;
+    assert!(runner.progress().is_some_and(|reached| reached.starts_with("at 9")));
     assert!(!whole.sides().is_empty() && whole.operations().len() > 5_000);
     assert!(run.folded.runs == wanted.fold(&whole, Duration::ZERO));
 }

@@ -118,7 +118,7 @@ fn redraw(models: &Models, directory: &Path, finished: &Progress, options: &Opti
 
     let target = options.out.as_deref().unwrap_or(directory);
     let mut out = figures::prepare(target, &[], plan, &rows)?;
-    figures::draw(plan, &rows).drawn.iter().try_for_each(|figure| out.add_figure(figure))?;
+    figures::draw(plan, &mut rows).drawn.iter().try_for_each(|figure| out.add_figure(figure))?;
     say_written(&out.finish()?);
 
     if options.verbose {

@@ -178,7 +178,7 @@ pub(crate) fn progress_bar(length: Option<u64>, template: &str) -> ProgressBar {
 
 /// Returns a progress bar for a number of runs.
 pub(crate) fn runs_bar(runs: u64) -> ProgressBar {
-    let bar = progress_bar(Some(runs), "{bar:40} {pos} of {len} runs{pace}{msg}");
+    let bar = progress_bar(Some(runs), "{wide_bar} {pos} of {len} runs{pace}{msg}");
     bar.set_style(bar.style().with_key("pace", write_pace));
     bar
 }

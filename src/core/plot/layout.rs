@@ -248,14 +248,15 @@ impl Layout<'_> {
 /// Returns warnings about series that are outside the axes or covered by another, and about zeros on logarithmic ones.
 fn hidden(all: &[Series], area: &Area) -> Vec<String> {
     let is_zero =
-        |point: &&Point| area.x.is_log && point.x.middle <= 0.0 || area.y.is_log && point.y.middle <= 0.0;
-    let zeros = all.iter().flat_map(|series| &series.points).filter(is_zero).count();
+        |point: &Point| area.x.is_log && point.x.middle <= 0.0 || area.y.is_log && point.y.middle <= 0.0;
+    let has_zeros = all.iter().flat_map(|series| &series.points).any(is_zero);
     let is_outside = |series: &&Series| {
         !series.points.is_empty() && series.points.iter().all(|it| area.place(it).is_none())
     };
     let outside = all
         .iter()
         .filter(is_outside)
+        .filter(|series| !series.points.iter().all(is_zero))
         .map(|series| if series.name.is_empty() { "a series" } else { &series.name });
     let outside =
         outside.map(|name| format!("{name}: no point is inside the axes; x_range and y_range set them"));
@@ -267,10 +268,12 @@ fn hidden(all: &[Series], area: &Area) -> Vec<String> {
             let above = lines[index + 1..].iter().find(|other| places(other) == places(series))?;
             Some(format!("{} is hidden behind {}, which has the same values", series.name, above.name))
         });
-    outside
-        .chain(covered)
-        .chain((zeros > 0).then(|| format!("a logarithmic axis leaves out the points at 0 ({zeros})")))
-        .collect()
+
+    let mut warnings = Vec::from_iter(outside.chain(covered));
+    if has_zeros {
+        warnings.push("a logarithmic axis leaves out the points at 0".to_string());
+    }
+    warnings
 }
 
 /// Returns the label and the horizontal pixels of each band inside the axis. Short faults get two pixels.

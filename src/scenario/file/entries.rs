@@ -451,7 +451,7 @@ section! {
         /// The kinds to leave out of `"all"` or `"default"`, such as `["pauses"]`. `"partitions"` stands for all their kinds, and for `"losses"`.
         #[serde(default)]
         pub without: Vec<Spanned<DrawnKind>>,
-        /// The time by which all faults are repaired. Default: half of `duration`.
+        /// The time by which faults are repaired. Only a check of progress with a quorum lets some last beyond it and `lasting`. Default: half of `duration`.
         pub until: Option<Spanned<String>>,
         /// The min and max duration of a fault. Default: from 1 ms to a seventh of `until`.
         #[serde(default, deserialize_with = "two_spans")]

@@ -57,7 +57,7 @@ netsplit_scenario::parameters! {
         clients: usize = 1,
         /// most jobs in the system, waiting or served; further ones are refused, which the measure errors counts; 0: no limit
         capacity: usize = 0,
-        /// time after which a waiting job leaves, such as { exponential = "50ms" }, which the measure unanswered counts; 0s: never
+        /// time after which a waiting job leaves, such as { exponential = "50ms" }, which the measure unanswered counts; 0s: no limit
         patience: Distribution = constant(Duration::ZERO),
         /// order of service: first_come, last_come, processor_sharing, shortest_first or priority
         order: Order = Order::FirstCome,

@@ -7,7 +7,7 @@ use crate::arguments::PlotOptions;
 use crate::system::output::Directory;
 use crate::system::terminal::{program, quoted, report};
 use anyhow::{Context, Result, ensure};
-use netsplit::plot::sweep::{self, Key, Runs, SweepData};
+use netsplit::plot::sweep::{self, Key, SweepData};
 use netsplit::plot::{Drawing, Measure, Plot};
 use netsplit::time::Time;
 use std::collections::BTreeSet;
@@ -46,23 +46,25 @@ pub(crate) struct Figures {
 
 /// Draws the figures against the varied key, and the plots of the first scenario or all suitable ones if it lists none. A figure that
 /// cannot be drawn is reported, and costs no other result.
-pub(crate) fn draw(plan: &Plan, rows: &[Row]) -> Figures {
-    let (scenario, keys) = (&rows[0].runner.scenario, plan.free_keys());
+pub(crate) fn draw(plan: &Plan, rows: &mut [Row]) -> Figures {
+    let keys = plan.free_keys();
+    let unlimited = unlimited(&rows[0], &keys);
+    rows.iter_mut().for_each(|row| describe(row, &unlimited));
+
+    let scenario = &rows[0].runner.scenario;
     let has_title =
         plan.others.is_empty() || rows.iter().all(|row| row.runner.scenario.title() == scenario.title());
-    let mut settings: Vec<Runs> = rows.iter().map(described).collect();
-    for (key, words) in unlimited(&rows[0], &keys) {
-        settings.iter_mut().for_each(|runs| runs.set_unlimited(key, words));
-    }
+    let settings =
+        rows.iter().map(|Row { measured, .. }| measured.selected.as_ref().unwrap_or(&measured.runs));
 
     // A model that stands for a scenario gives it its name.
     let is_named_after = |row: &Row| row.runner.model.name() == scenario.title();
     let is_partial = rows.iter().any(is_named_after) && !rows.iter().all(is_named_after);
     let title = if has_title && !is_partial { scenario.title() } else { "" };
-    let sweep = SweepData { title, keys: &keys, settings: settings.iter().collect() };
+    let sweep = SweepData { title, keys: &keys, settings: settings.collect() };
 
     let mut chosen = choice::added(plan, scenario, &keys);
-    if !plan.only_measures && settings.iter().all(|runs| runs.operations() == 0) {
+    if !plan.only_measures && sweep.settings.iter().all(|runs| runs.operations() == 0) {
         chosen.clear();
     }
     // A flat line at 100 % is not worth a figure, unless it shows that faults do no harm.
@@ -124,8 +126,12 @@ fn is_undisturbed(Row { tally, measured, .. }: &Row) -> bool {
 fn unlimited<'k>(row: &Row, keys: &'k [Key]) -> Vec<(&'k str, &'static str)> {
     let parameters = row.runner.model.parameters(None).unwrap_or_default();
     let of_key = |key: &'k Key| {
-        let help = &parameters.iter().find(|it| it.name == key.name.trim_start_matches("parameters."))?.help;
-        let (_, meaning) = help.split_once("; 0: ").or(help.split_once("; 0s: "))?;
+        let name = key.name.trim_start_matches("parameters.");
+        let help_of = |name: &str| parameters.iter().find(|it| it.name == name).map(|it| &it.help);
+        let (_, meaning) = match name.split_once('.') {
+            Some((table, field)) => help_of(table)?.split_once(&format!("{field} (0: "))?,
+            None => ["; 0: ", "; 0s: "].iter().find_map(|zero| help_of(name)?.split_once(zero))?,
+        };
         Some((
             key.name.as_str(),
             ["no limit", "no locks", "never"].into_iter().find(|words| meaning.starts_with(words))?,
@@ -134,23 +140,22 @@ fn unlimited<'k>(row: &Row, keys: &'k [Key]) -> Vec<(&'k str, &'static str)> {
     keys.iter().filter_map(of_key).collect()
 }
 
-/// Returns the runs of a row, with what figures need beyond their metrics.
-fn described(Row { runner, measured, theory, .. }: &Row) -> Runs {
+/// Tells the runs of a row what figures need beyond their metrics. A copy would double the memory of a sweep.
+fn describe(Row { runner, measured, theory, .. }: &mut Row, unlimited: &[(&str, &str)]) {
     let scenario = &runner.scenario;
     let faults = scenario.content.faults.iter().map(|entry| entry.get_ref());
     let victims = faults.filter_map(|fault| {
         Some((Time::ZERO + scenario.span(fault.at.as_ref()?).ok()?, fault.victim()?.to_string()))
     });
     let counted = measured.counts.clone().into_iter().collect();
-    measured
-        .selected
-        .as_ref()
-        .unwrap_or(&measured.runs)
-        .clone()
+
+    let runs = measured.selected.as_mut().unwrap_or(&mut measured.runs);
+    *runs = std::mem::take(runs)
         .with_victims(victims.collect())
         .with_counted(counted)
         .with_variables(scenario.variables())
-        .with_theory(theory.clone())
+        .with_theory(theory.clone());
+    unlimited.iter().for_each(|(key, words)| runs.set_unlimited(key, words));
 }
 
 /// Returns whether a varied key sets the load, by itself or as a variable.

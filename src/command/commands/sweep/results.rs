@@ -78,8 +78,8 @@ impl ReportOptions {
         }
         report(failures::inspect(shared, self.logs));
         if has_page {
-            let results = shared.lock();
-            let page = page.get_or_init(|| SweepPage::new(&results));
+            let mut results = shared.lock();
+            let page = page.get_or_init(|| SweepPage::new(&mut results));
             drop(results);
             page.record(shared, self.jobs.threads());
         }
@@ -123,7 +123,10 @@ impl ReportOptions {
         page: &SweepPage,
         summary: &serde_json::Value,
     ) -> Result<()> {
-        page.figures.drawn.iter().try_for_each(|figure| directory.add_figure(figure))?;
+        // Without a finished run, the advice of an empty figure would blame the scenario.
+        if results.runs() > 0 {
+            page.figures.drawn.iter().try_for_each(|figure| directory.add_figure(figure))?;
+        }
         page.write(&mut directory, results)?;
         directory.add("sweep.csv", summary::csv(&results.rows))?;
         directory.add("summary.json", format!("{summary:#}\n"))?;

@@ -55,11 +55,6 @@ impl Order {
             }
         }
 
-        // A queue removes its lowest.
-        if self.blocks[0].first().is_some_and(|first| compare(*first as usize).is_eq()) {
-            return Ok(Place::default());
-        }
-
         let block = others.partition_point(is_before);
         let offset = self.blocks[block].binary_search_by(|index| compare(*index as usize));
         offset.map(|offset| Place(block, offset)).map_err(|offset| Place(block, offset))

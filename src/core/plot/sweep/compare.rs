@@ -247,7 +247,7 @@ fn without_values(sweep: &SweepData, it: &Complete, with: &[&Runs], without: &[&
 /// Returns the horizontal axis of a key, and the place of each value.
 fn key_axis(sweep: &SweepData, key: &Key, it: &Complete) -> (Quantity, Vec<f64>) {
     if it.kind != Kind::Line {
-        return key.categories();
+        return sweep.categories(key);
     }
     let (mut axis, places) = sweep.positions(key, &it.plot);
     // The name of a variable does not tell whether it is a fraction.
@@ -363,7 +363,7 @@ pub(super) fn heat_map(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotEr
         let links = Vec::from_iter(sweep.link(runs, &measure, Point::new(x, y)));
         series.push(Series { links, ..Series::new(text, Mark::Cell, colour, vec![Point::new(x, y)]) });
     }
-    let [x, y] = [across, 1 - across].map(|key| sweep.keys[key].categories().0);
+    let [x, y] = [across, 1 - across].map(|key| sweep.categories(&sweep.keys[key]).0);
     let signs = [
         ('(', "In brackets: under 99 % available."),
         ('*', "* The data gives no upper bound; run longer, or more seeds."),

@@ -49,16 +49,6 @@ impl Key {
         self.name.strip_prefix("variables.").unwrap_or(&self.name)
     }
 
-    /// Returns an axis with the names of the values, and their positions.
-    pub(super) fn categories(&self) -> (Quantity, Vec<f64>) {
-        let label = if self.name == "scenario" { String::new() } else { words::of_key(&self.name) };
-        let names = self.values.iter().map(|value| words::of_value(value)).collect();
-        (
-            Quantity { key: self.variable().to_string(), ..Quantity::names(&label, names) },
-            (1..=self.values.len()).map(|place| place as f64).collect(),
-        )
-    }
-
     /// Returns the values per second, if all are rates such as `50/s`.
     fn rates(&self) -> Option<Vec<f64>> {
         let rate = |value: &String| evaluate(value, &|_| None).ok().filter(|it| it.has_power(-1.0));
@@ -140,8 +130,8 @@ impl SweepData<'_> {
     pub(super) fn label(&self, runs: &Runs, without: Option<usize>) -> String {
         let values =
             self.keys.iter().zip(&runs.values).enumerate().filter(|(place, _)| Some(*place) != without);
-        let setting = |(_, (key, value)): (_, (&Key, &String))| match runs.unlimited.get(&key.name) {
-            Some(unlimited) if value.trim_end_matches(char::is_alphabetic) == "0" => {
+        let setting = |(_, (key, value)): (_, (&Key, &String))| match self.unlimited(key) {
+            Some(unlimited) if is_zero(value) => {
                 format!("{}: {unlimited}", words::of_key(&key.name))
             }
             _ => words::of_setting(&key.name, value),
@@ -227,27 +217,45 @@ impl SweepData<'_> {
         Ok((Key { name: name.to_string(), values }, groups))
     }
 
+    /// Returns the words for a key's zero, if that stands for infinity.
+    fn unlimited(&self, key: &Key) -> Option<&String> {
+        self.settings.iter().find_map(|runs| runs.unlimited.get(&key.name))
+    }
+
+    /// Returns an axis with the names of a key's values, and their positions.
+    pub(super) fn categories(&self, key: &Key) -> (Quantity, Vec<f64>) {
+        let name = |value: &String| match self.unlimited(key) {
+            Some(unlimited) if is_zero(value) => unlimited.clone(),
+            _ => words::of_value(value),
+        };
+        let label = if key.name == "scenario" { String::new() } else { words::of_key(&key.name) };
+        let axis = Quantity::names(&label, key.values.iter().map(name).collect());
+        let positions = (1..=key.values.len()).map(|place| place as f64).collect();
+        (Quantity { key: key.variable().to_string(), ..axis }, positions)
+    }
+
     /// Returns the axis of a key along a line, and the position of each value.
     pub(super) fn positions(&self, key: &Key, plot: &Plot) -> (Quantity, Vec<f64>) {
-        let Some((axis, numbers)) = key.numbers() else { return key.categories() };
+        let Some((axis, numbers)) = key.numbers() else { return self.categories(key) };
         // These keys are written for an axis of numbers.
         if plot.x_scale.is_some()
             || plot.x_range.is_some()
             || plot.x_unit.is_some()
-            || plot.reference.is_some()
+            || plot.reference.as_ref().is_some_and(|curves| !curves.is_empty())
         {
             return (axis, numbers);
         }
-        let unlimited = self.settings.iter().find_map(|runs| runs.unlimited.get(&key.name));
-        let (Some(unlimited), true) = (unlimited, numbers.contains(&0.0)) else { return (axis, numbers) };
+        if self.unlimited(key).is_none() || !numbers.contains(&0.0) {
+            return (axis, numbers);
+        }
 
         // No scale has a place for infinity, so the values are evenly spaced.
         let size = |number: &f64| if *number == 0.0 { f64::INFINITY } else { *number };
-        let (mut axis, mut positions) = key.categories();
+        let (mut axis, mut positions) = self.categories(key);
+        let names = axis.names.clone();
         for (place, number) in numbers.iter().enumerate() {
             let rank = numbers.iter().filter(|other| size(other) < size(number)).count();
-            axis.names[rank] =
-                if *number == 0.0 { unlimited.clone() } else { words::of_value(&key.values[place]) };
+            axis.names[rank].clone_from(&names[place]);
             positions[place] = rank as f64 + 1.0;
         }
         (axis, positions)
@@ -305,4 +313,9 @@ impl SweepData<'_> {
         let keys: String = self.keys.iter().map(|key| csv_cell(&key.name) + ",").collect();
         format!("{keys}{columns}\n")
     }
+}
+
+/// Returns whether a value is zero, in any unit.
+fn is_zero(value: &str) -> bool {
+    value.trim_matches('"').trim_end_matches(char::is_alphabetic).trim().parse() == Ok(0.0)
 }

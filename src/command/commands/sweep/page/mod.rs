@@ -44,8 +44,8 @@ pub(crate) struct SweepPage {
 }
 
 impl SweepPage {
-    pub(super) fn new(results: &SweepResults) -> SweepPage {
-        let figures = figures::draw(&results.plan, &results.rows);
+    pub(super) fn new(results: &mut SweepResults) -> SweepPage {
+        let figures = figures::draw(&results.plan, &mut results.rows);
         let (rows, first_seed) = (&results.rows, results.plan.seeds.start);
         let mut points = Points { rows, first_seed, all: Vec::new(), notes: Vec::new() };
         let (table, linked) = (points.table(), points.figures(&figures.drawn));
