@@ -1,6 +1,6 @@
 //! `netsplit plot` gives the numbers of a sweep, and few figures that say what they show.
 
-use crate::support::{Capture, empty_directory, netsplit_line, shell};
+use crate::support::{Capture, empty_directory, netsplit, netsplit_line, shell};
 use netsplit_tests::sample;
 use std::fs;
 use std::path::Path;
@@ -153,10 +153,13 @@ fn a_run_that_is_known_to_be_too_large_is_refused() {
 #[test]
 fn a_legend_says_no_limit_under_the_title_that_was_set() {
     let directory = empty_directory("plot-legend");
-    let line = "plot mm1 --seeds 1 --duration 12s --vary capacity=0,1 --plot latency-cdf --set description=Mine --out out";
+    let line = "plot mm1 --seeds 1 --duration 12s --vary utilization=0.1,0.5,0.9 --vary capacity=0,1 --set description=Mine --out out";
     netsplit_line(&directory, line).assert_code(0);
-    let svg = fs::read_to_string(directory.join("out/latency-cdf.svg")).unwrap();
-    assert!(svg.contains("capacity: no limit") && svg.contains(">Mine<"));
+    let svg = || fs::read_to_string(directory.join("out/latency-against-utilization.svg")).unwrap();
+    assert!(svg().contains("capacity (no limit)") && svg().contains(">Mine<"));
+
+    netsplit(&directory, &["merge", "out", "--plot", "rename=capacity 0: endless"]).assert_code(0);
+    assert!(svg().contains("endless"));
 }
 
 #[test]

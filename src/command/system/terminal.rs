@@ -179,11 +179,13 @@ pub(crate) fn progress_bar(length: Option<u64>, template: &str) -> ProgressBar {
 /// Returns a progress bar for a number of runs.
 pub(crate) fn runs_bar(runs: u64) -> ProgressBar {
     let bar = progress_bar(Some(runs), "{wide_bar} {pos} of {len} runs{pace}{msg}");
+    #[cfg(not(target_family = "wasm"))]
     bar.set_style(bar.style().with_key("pace", write_pace));
     bar
 }
 
 /// The pace is unknown until a run has ended.
+#[cfg(not(target_family = "wasm"))]
 fn write_pace(state: &ProgressState, out: &mut dyn std::fmt::Write) {
     if state.per_sec() > 0.0 {
         let _ = write!(out, ", {:.1}/s, {:#} left", state.per_sec(), HumanDuration(state.eta()));

@@ -140,7 +140,7 @@ fn unlimited<'k>(row: &Row, keys: &'k [Key]) -> Vec<(&'k str, &'static str)> {
     keys.iter().filter_map(of_key).collect()
 }
 
-/// Tells the runs of a row what figures need beyond their metrics. A copy would double the memory of a sweep.
+/// Tells the runs of a row what figures need beyond their metrics. They are too large to copy.
 fn describe(Row { runner, measured, theory, .. }: &mut Row, unlimited: &[(&str, &str)]) {
     let scenario = &runner.scenario;
     let faults = scenario.content.faults.iter().map(|entry| entry.get_ref());

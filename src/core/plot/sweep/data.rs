@@ -131,9 +131,7 @@ impl SweepData<'_> {
         let values =
             self.keys.iter().zip(&runs.values).enumerate().filter(|(place, _)| Some(*place) != without);
         let setting = |(_, (key, value)): (_, (&Key, &String))| match self.unlimited(key) {
-            Some(unlimited) if is_zero(value) => {
-                format!("{}: {unlimited}", words::of_key(&key.name))
-            }
+            Some(unlimited) if is_zero(value) => words::of_unlimited(&key.name, unlimited),
             _ => words::of_setting(&key.name, value),
         };
         Vec::from_iter(values.map(setting)).join(", ")
@@ -220,6 +218,19 @@ impl SweepData<'_> {
     /// Returns the words for a key's zero, if that stands for infinity.
     fn unlimited(&self, key: &Key) -> Option<&String> {
         self.settings.iter().find_map(|runs| runs.unlimited.get(&key.name))
+    }
+
+    /// Returns the other names that `rename` accepts for a setting and its value, each with the name that is drawn.
+    pub(super) fn aliases(&self, key: &Key, value: &str) -> Vec<(String, String)> {
+        let earlier = words::earlier_names(&key.name, value);
+        let drawn = match self.unlimited(key) {
+            Some(unlimited) if is_zero(value) => {
+                [words::of_unlimited(&key.name, unlimited), unlimited.clone()]
+            }
+            _ => return earlier.into(),
+        };
+        let both = earlier.into_iter().zip(drawn);
+        both.flat_map(|((first, second), drawn)| [(first, drawn.clone()), (second, drawn)]).collect()
     }
 
     /// Returns an axis with the names of a key's values, and their positions.

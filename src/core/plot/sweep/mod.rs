@@ -193,7 +193,7 @@ impl SweepData<'_> {
         }
         chart.scopes = self.scopes(&chart.series);
         for key in self.keys {
-            chart.aliases.extend(key.values.iter().flat_map(|value| words::earlier_names(&key.name, value)));
+            chart.aliases.extend(key.values.iter().flat_map(|value| self.aliases(key, value)));
         }
         if matches!(it.y[0].quantity(), "gauge" | "count") {
             return Ok(chart);

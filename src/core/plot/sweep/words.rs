@@ -69,6 +69,11 @@ pub(super) fn of_setting(key: &str, value: &str) -> String {
     }
 }
 
+/// Returns the words for a setting whose zero stands for infinity: `capacity (no limit)`.
+pub(super) fn of_unlimited(key: &str, meaning: &str) -> String {
+    format!("{} ({meaning})", of_key(key))
+}
+
 pub(super) fn needs_key(key: &str, value: &str) -> bool {
     key != "scenario" && (value.parse::<bool>().is_ok() || is_quantity(value) && !value.contains('{'))
 }
