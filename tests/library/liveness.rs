@@ -352,7 +352,11 @@ fn a_condition_on_what_processes_show_has_the_same_verdict_with_fewer_evaluation
         let report = shop.sweep().properties([property]).shrink_runs(0).report();
         (report.violation.is_some(), EVALUATIONS.swap(0, Relaxed))
     };
-    for (shop, is_stuck) in [(SHOP, false), (Shop { skips: 3, ..SHOP }, true)] {
+
+    // Jobs of the slow shop still wait when its client stops, so the answer must change.
+    for (shop, is_stuck) in
+        [(Shop { work: milliseconds(600), ..SHOP }, false), (Shop { skips: 3, ..SHOP }, true)]
+    {
         let (plain, all) = run(shop, Property::converges("no job waits", holds));
         let (cached, fewer) = run(shop, Property::converges_on("no job waits", waiting, holds));
         assert_eq!([plain, cached], [is_stuck; 2]);
