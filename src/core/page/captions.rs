@@ -50,6 +50,7 @@ impl Recording {
                 }),
                 ("question", &|json| json.text(&caption.question)),
                 ("choices", &|json| json.list(&caption.choices, |json, choice| json.text(choice))),
+                ("answer", &|json| json.text(&caption.answer)),
             ]);
         });
     }

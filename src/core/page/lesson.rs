@@ -33,6 +33,8 @@ pub struct Caption {
     /// A question that the next caption answers, or an empty text.
     pub question: String,
     pub choices: Vec<String>,
+    /// The right choice, or an empty text.
+    pub answer: String,
 }
 
 /// A question to a class. The page stops at its time, and shows the answer after a click.
@@ -66,6 +68,8 @@ pub struct Task {
     pub hints: Vec<String>,
     /// Changes that solve it: settings such as `replicas=5`, and lines of a [`Case`](crate::shrink::Case).
     pub solution: Vec<String>,
+    /// Why a solution works, or an empty text.
+    pub explanation: String,
     /// The largest number of changes that solves it, if there is one.
     pub most_changes: Option<usize>,
     /// Whether this run has the property.
@@ -138,6 +142,7 @@ impl Task {
             ("faultable", &|json| json.list(faultable, Json::plain)),
             ("hints", &|json| json.list(&task.hints, |json, hint| json.text(hint))),
             ("solution", &|json| json.list(&task.solution, |json, change| json.text(change))),
+            ("explanation", &|json| json.text(&task.explanation)),
             ("most", &|json| match task.most_changes {
                 Some(most) => json.plain(most),
                 None => json.plain("null"),

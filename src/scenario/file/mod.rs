@@ -249,6 +249,7 @@ impl Scenario {
         scenario.check_nodes()?;
         scenario.check_readiness()?;
         scenario.check_images()?;
+        scenario.check_answers()?;
         if let Some(entry) = &scenario.content.topology {
             let at = entry.round_trip_times.span().start;
             let read = matrix(entry.round_trip_times.get_ref());

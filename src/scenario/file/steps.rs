@@ -1,6 +1,8 @@
 //! The sections `steps` of a scenario file: captions for the first events of its run.
 
+use super::Scenario;
 use super::keys::section;
+use anyhow::Result;
 use std::collections::BTreeMap;
 use toml::Spanned;
 
@@ -21,5 +23,22 @@ section! {
         /// The predictions to choose from.
         #[serde(default)]
         pub choices: Vec<String>,
+        /// The right one of the `choices`. With it, the page marks a prediction as right or wrong.
+        pub answer: Option<Spanned<String>>,
+    }
+}
+
+impl Scenario {
+    pub(super) fn check_answers(&self) -> Result<()> {
+        for StepEntry { answer, choices, .. } in &self.content.steps {
+            if let Some(answer) = answer
+                && !choices.contains(answer.get_ref())
+            {
+                let text = answer.get_ref();
+                let problem = format!("the answer {text:?} is not one of the step's `choices`, {choices:?}");
+                return Err(self.error(answer.span(), problem));
+            }
+        }
+        Ok(())
     }
 }

@@ -19,6 +19,9 @@ section! {
         /// Settings such as `"replicas=5"`, and lines of a case such as `"drop n3>n1#4 (Accept)"`.
         #[serde(default)]
         pub solution: Vec<String>,
+        /// Why a solution works. It is shown for every solution, so it should hold for all of them.
+        #[serde(default)]
+        pub explanation: String,
         /// A solution with more changes does not count.
         #[serde(alias = "most_changes")]
         pub max_changes: Option<usize>,

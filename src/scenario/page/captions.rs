@@ -42,7 +42,8 @@ pub fn captions(scenario: &Scenario, recording: &Recording) -> Result<Vec<Captio
         }
 
         let (text, question, choices) = (step.caption.clone(), step.question.clone(), step.choices.clone());
-        captions.push(Caption { events: told, text, states, question, choices });
+        let answer = step.answer.as_ref().map(|answer| answer.get_ref().clone()).unwrap_or_default();
+        captions.push(Caption { events: told, text, states, question, choices, answer });
     }
 
     ensure!(mistakes.is_empty(), "{}", Vec::from_iter(mistakes.iter().map(ToString::to_string)).join("\n"));

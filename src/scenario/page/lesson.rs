@@ -193,9 +193,15 @@ pub fn tasks(scenario: &Scenario, finished: &Finished) -> Result<Vec<Task>> {
             reached &= is_true;
             now.push(with_unit(name, *measures.get(&**name).unwrap_or(&0.0), &finished.metrics));
         }
-        let TaskEntry { text, hints, solution, max_changes, .. } = entry;
-        let (text, hints, solution) = (text.trim().replace('\n', " "), hints.clone(), solution.clone());
-        Ok(Task { text, hints, solution, most_changes: *max_changes, reached, now: now.join(", ") })
+        Ok(Task {
+            text: entry.text.trim().replace('\n', " "),
+            hints: entry.hints.clone(),
+            solution: entry.solution.clone(),
+            explanation: entry.explanation.trim().replace('\n', " "),
+            most_changes: entry.max_changes,
+            reached,
+            now: now.join(", "),
+        })
     };
     scenario.content.tasks.iter().map(task).collect()
 }
