@@ -3,7 +3,7 @@
 //! A client asks the *frontend*, which asks other services before it answers. A service has a number of *threads*. A
 //! request takes one until its response is sent, also while it waits for other services. The requests that find no free
 //! thread wait in the *backlog*, and are refused when that is full (*load shedding*). Any [`Order`] can serve the backlog. With
-//! priorities, first attempts come before retries. With processor sharing, all requests share as many processors as there are threads.
+//! priorities, first attempts come before retries. With an order that preempts, all requests compete for as many processors as there are threads.
 //!
 //! ```text
 //! client          frontend         service-0
@@ -162,7 +162,7 @@ impl Service {
         if self.options.backlog > 0 && self.backlog.is_queue_full(self.options.backlog) {
             return self.stub.sockets.answer(id.client, Message::Response(id, StatusCode::Unavailable), ctx);
         }
-        let work = (self.backlog.order() == Order::ShortestFirst).then(|| ctx.sample(&self.options.work));
+        let work = self.backlog.order().is_by_size().then(|| ctx.sample(&self.options.work));
         self.backlog.arrive(id, stub::is_retry(id).into(), work);
         *self.waiting.entry(id).or_default() += 1;
         self.serve(ctx);
@@ -187,7 +187,7 @@ impl Service {
         ctx.gauge(BACKLOG, self.backlog.queue_length() as u64);
     }
 
-    /// With processor sharing, each change moves the end of the work on all requests.
+    /// With an order that preempts, each change can move the end of the work on all requests.
     fn time_next(&self, ctx: &mut Context<Self>) {
         if let Some((id, after)) = self.backlog.next_to_finish() {
             ctx.set_timer(Timer::Worked(id), after);
@@ -197,6 +197,9 @@ impl Service {
     /// Its own work is done. Calls all other services, or responds if it needs none.
     fn on_worked(&mut self, id: RequestId, ctx: &mut Context<Self>) {
         let is_done = self.backlog.finish(id);
+        if self.backlog.upcoming().is_some() {
+            self.serve(ctx);
+        }
         self.time_next(ctx);
         if !is_done {
             return;

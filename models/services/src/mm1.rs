@@ -35,7 +35,7 @@ use netsplit::prelude::*;
 use netsplit::process::station;
 use std::time::Duration;
 
-/// The duration from the arrival of a job until it is served, or leaves.
+/// The duration from the arrival of a job until its service first begins, or it leaves.
 pub const WAITING_TIME: &str = "waiting time";
 /// The gauge with the number of jobs that wait.
 pub const QUEUE_LENGTH: &str = "queue length";

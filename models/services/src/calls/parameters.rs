@@ -60,7 +60,7 @@ netsplit_scenario::parameters! {
 
 netsplit_scenario::parameters! {
     struct Discipline {
-        /// order of the backlog: first_come, last_come, processor_sharing, shortest_first, or priority for first attempts
+        /// order of the backlog: first_come, last_come, processor_sharing, shortest_first, shortest_remaining, or priority for first attempts
         order: Order = Order::FirstCome,
         /// waiting requests that a thread takes at once; they share one time of work
         batch_size: usize = 1,

@@ -59,7 +59,7 @@ netsplit_scenario::parameters! {
         capacity: usize = 0,
         /// time after which a waiting job leaves, such as { exponential = "50ms" }, which the measure unanswered counts; 0s: no limit
         patience: Distribution = constant(Duration::ZERO),
-        /// order of service: first_come, last_come, processor_sharing, shortest_first or priority
+        /// order of service: first_come, last_come, processor_sharing, shortest_first, shortest_remaining (preemptive) or priority
         order: Order = Order::FirstCome,
         /// weights of Class1, Class2 and so on; Class1 has the highest priority; []: two halves with priority, else none
         classes: Weights = Vec::new(),

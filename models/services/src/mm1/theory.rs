@@ -1,5 +1,7 @@
 //! The closed forms for the steady state of the queue. Times are in seconds.
 
+mod by_size;
+
 use super::{BUSY_SERVERS, Parameters, QUEUE_LENGTH, System, WAITING_TIME};
 use netsplit::distribution::{Decimal, Distribution};
 use netsplit::metrics::Prediction;
@@ -19,17 +21,19 @@ struct Means {
     refused: f64,
     /// The fraction of arrivals that leave the queue.
     left: f64,
+    /// The time for which a job is preempted after its service has begun.
+    preempted: f64,
 }
 
 /// Returns all that is known about these parameters.
 pub(super) fn of(parameters: &Parameters) -> Vec<Prediction> {
     let Some(means) = means(parameters) else { return Vec::new() };
-    let Means { load, queue_length, busy, refused, left } = means;
+    let Means { load, queue_length, busy, refused, left, preempted } = means;
     let service = parameters.work().mean().as_secs_f64();
 
     // Little's law. With processor sharing, this is the time that sharing adds, and no job waits.
     let waiting = queue_length / (load * (1.0 - refused));
-    let waited = if parameters.order == Order::ProcessorSharing { 0.0 } else { waiting };
+    let waited = if parameters.order == Order::ProcessorSharing { 0.0 } else { waiting - preempted };
     let mut all = vec![
         Prediction::new("load", load),
         Prediction::new("throughput", load * (1.0 - refused - left)),
@@ -65,7 +69,7 @@ fn means(parameters: &Parameters) -> Option<Means> {
 
     // Processor sharing and loss systems depend only on the mean service time.
     let is_insensitive = order == Order::ProcessorSharing || capacity == servers;
-    let is_markov = is_insensitive || is_exponential(parameters) && order != Order::ShortestFirst;
+    let is_markov = is_insensitive || is_exponential(parameters) && !order.is_by_size();
     if !parameters.timeout.is_zero() || parameters.arrival_variability != Decimal::ONE {
         return None;
     }
@@ -78,9 +82,7 @@ fn means(parameters: &Parameters) -> Option<Means> {
         _ if servers > 1 || !is_plain(parameters) => return None,
         (_, 2..) => return batches(load, busy, batch_size).filter(|_| is_markov),
         _ if busy >= 1.0 => return None,
-        (Order::ShortestFirst, _) => {
-            is_exponential(parameters).then(|| shortest_first(busy) * busy * busy / load)?
-        }
+        _ if order.is_by_size() => return by_size::means(order, load, &work),
         // Pollaczek and Khinchine. It holds for each order that ignores the service times.
         _ => load * second_moment(&work)? / (2.0 * (1.0 - busy)),
     };
@@ -127,6 +129,7 @@ fn birth_and_death(parameters: &Parameters) -> Option<Means> {
                 busy,
                 refused: refused / load,
                 left: queue_length * impatience / load,
+                preempted: 0.0,
             });
         }
     }
@@ -148,18 +151,6 @@ fn batches(load: f64, offered: f64, size: usize) -> Option<Means> {
     }
     let busy = offered / (offered + 1.0 - low);
     Some(Means { load, queue_length: busy * low / (1.0 - low), busy, ..Means::default() })
-}
-
-/// Returns the mean of 1 / (1 - the load of shorter jobs)², for exponential service times.
-fn shortest_first(busy: f64) -> f64 {
-    const STEP: f64 = 0.005;
-    let term = |step: u32| {
-        let size = (f64::from(step) + 0.5) * STEP;
-        let density = libm::exp(-size);
-        let idle = 1.0 - busy * (1.0 - density * (1.0 + size));
-        STEP * density / (idle * idle)
-    };
-    (0..6_000).map(term).sum()
 }
 
 /// Returns the percentiles of M/M/c with first come, first served. The waits that are not zero are exponential, and with one server so is

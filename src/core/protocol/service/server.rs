@@ -149,10 +149,10 @@ impl<R: Request> Server<R> {
     }
 
     /// Sets the order in which the [workers](Self::workers) serve requests. By default, the first to come is the first to be served.
-    /// Shortest first and processor sharing go by the [service time](Self::service_time).
+    /// The orders by size and processor sharing go by the [service time](Self::service_time).
     ///
     /// # Panics
-    /// Panics if the server has no workers yet, or if processor sharing meets batches.
+    /// Panics if the server has no workers yet, or if an order that preempts meets batches.
     #[track_caller]
     pub fn order(self, order: Order) -> Self {
         self.configure(Some(order), None)
@@ -170,7 +170,7 @@ impl<R: Request> Server<R> {
     /// Lets a worker take up to `size` waiting requests at once. They share one [service time](Self::service_time).
     ///
     /// # Panics
-    /// Panics if the server has no workers yet, if `size` is zero, or with processor sharing.
+    /// Panics if the server has no workers yet, if `size` is zero, or with an order that preempts.
     #[track_caller]
     pub fn batches(self, size: usize) -> Self {
         self.configure(None, Some(size))

@@ -5,7 +5,7 @@ use super::runtime::{Action, BoxFuture, Kind, Place, Runtime, Waiting, Wakeup, W
 use crate::base::sorted::LargeMap;
 use crate::base::time::Time;
 use crate::protocol::effect::Other;
-use crate::protocol::station::{Order, Station};
+use crate::protocol::station::Station;
 use std::future::poll_fn;
 use std::task::{Context, Waker};
 use std::time::Duration;
@@ -45,17 +45,17 @@ pub(super) fn with_worker(
     })
 }
 
-/// Reads the clock if the workers of a pool are shared. Exhaustive search applies to the others.
+/// Reads the clock if the order of a pool preempts. Exhaustive search applies to the others.
 fn clock(pool: usize) -> Option<Time> {
-    let shares = with(|runtime| runtime.pools[pool].station.order() == Order::ProcessorSharing);
-    shares.then(|| Node::<()>::new().monotonic())
+    let preempts = with(|runtime| runtime.pools[pool].station.order().preempts());
+    preempts.then(|| Node::<()>::new().monotonic())
 }
 
 async fn wait(mut waiting: Waiting, kind: Kind, at: Place) {
     poll_fn(|cx| with(|runtime| runtime.poll(&mut waiting, (kind, at), cx, &mut |_, _| {}))).await;
 }
 
-/// Waits until processor sharing has finished a job.
+/// Waits for the end of a job that others can delay.
 async fn share(job: Job) {
     loop {
         let sleep = with(|runtime| {
@@ -140,6 +140,7 @@ impl Runtime {
 
         let is_finished = workers.station.finish(job.number);
         if is_finished {
+            self.start_requests(job.pool);
             self.time_next(job);
             self.report_queue_length();
         }

@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt;
 use waiting::Waiting;
 
-/// An order of service, or queueing discipline. No job is interrupted for another.
+/// An order of service, or queueing discipline.
 #[derive(Clone, Copy, Debug, Default, Hash, PartialEq, Eq)]
 #[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
 #[non_exhaustive]
@@ -33,6 +33,21 @@ pub enum Order {
     ShortestFirst,
     /// The oldest job of the lowest class is next.
     Priority,
+    /// The jobs with the least remaining work are served, and a shorter one preempts the longest of them (SRPT).
+    #[cfg_attr(feature = "data", serde(alias = "srpt", alias = "srtf"))]
+    ShortestRemaining,
+}
+
+impl Order {
+    /// Returns whether a later job can delay one that has started.
+    pub(crate) fn preempts(self) -> bool {
+        matches!(self, Order::ProcessorSharing | Order::ShortestRemaining)
+    }
+
+    /// Returns whether the work of a job must be known when it arrives.
+    pub fn is_by_size(self) -> bool {
+        matches!(self, Order::ShortestFirst | Order::ShortestRemaining)
+    }
 }
 
 /// The needs of a waiting job.
@@ -59,17 +74,19 @@ pub struct Station<J> {
     order: Order,
     batch_size: usize,
     waiting: Waiting<J>,
-    /// The jobs that have started, each with the number of its batch. If they share the servers, with its key in `ends`.
+    /// The jobs that have started, each with the number of its batch. If the order preempts, with its key in `ends` or `preempted`.
     serving: LargeMap<J, u64>,
     /// The number of jobs that are left of each batch, beside the last one.
     companions: BTreeMap<u64, usize>,
     latest: Batch,
     busy: usize,
-    /// The nanoseconds of service that a job would have got by sharing since the start, as of `now`.
+    /// The nanoseconds of service that a job would have got by being in `ends` since the start, as of `now`.
     attained: u64,
     now: Time,
-    /// The jobs that share the servers, by the value of `attained` at which they are finished.
+    /// If the order preempts, the jobs in service, by the value of `attained` at which they are finished.
     ends: BTreeSet<(u64, J)>,
+    /// The jobs that have lost their server, by the nanoseconds of work that remain.
+    preempted: BTreeSet<(u64, J)>,
 }
 
 impl<J: fmt::Debug> fmt::Debug for Station<J> {
@@ -98,6 +115,7 @@ impl<J: Copy + Ord> Station<J> {
             attained: 0,
             now: Time::ZERO,
             ends: BTreeSet::new(),
+            preempted: BTreeSet::new(),
         }
     }
 
@@ -105,13 +123,18 @@ impl<J: Copy + Ord> Station<J> {
     /// Call it before the first job arrives.
     ///
     /// # Errors
-    /// If `batch_size` is zero, or above one with processor sharing.
+    /// If `batch_size` is zero, or above one with an order that preempts.
     pub fn configure(&mut self, order: Order, batch_size: usize) -> Result<(), String> {
         match (order, batch_size) {
             (_, 0) => return Err("batch_size is 0: expected at least 1".to_string()),
             (Order::ProcessorSharing, 2..) => {
                 return Err(format!(
                     "batch_size is {batch_size}: expected 1, as no job waits with processor sharing"
+                ));
+            }
+            (Order::ShortestRemaining, 2..) => {
+                return Err(format!(
+                    "batch_size is {batch_size}: expected 1, as a batch cannot be preempted"
                 ));
             }
             _ => {}
@@ -131,7 +154,7 @@ impl<J: Copy + Ord> Station<J> {
         self.batch_size
     }
 
-    /// Returns the jobs that wait, the next one first. It may have to copy a long queue that has changed in the middle, unlike
+    /// Returns the jobs that have not started, the next one first. It may have to copy a long queue that has changed in the middle, unlike
     /// [`queue_length`](Self::queue_length).
     pub fn waiting(&self) -> &VecDeque<J> {
         self.waiting.list()
@@ -147,9 +170,9 @@ impl<J: Copy + Ord> Station<J> {
         self.busy + self.ends.len().min(self.servers)
     }
 
-    /// Returns the number of jobs that wait. With processor sharing, it is the number beyond one for each server.
+    /// Returns the number of jobs that wait, to start or to resume. With processor sharing, it is the number beyond one for each server.
     pub fn queue_length(&self) -> usize {
-        self.waiting.len() + self.ends.len().saturating_sub(self.servers)
+        self.waiting.len() + self.preempted.len() + self.ends.len().saturating_sub(self.servers)
     }
 
     /// Returns whether one more job would make the queue longer than `max`.
@@ -157,13 +180,9 @@ impl<J: Copy + Ord> Station<J> {
         self.busy() == self.servers && self.queue_length() >= max
     }
 
-    fn shares(&self) -> bool {
-        self.order == Order::ProcessorSharing
-    }
-
-    /// Accounts for the service up to now. Call it before each change. Only processor sharing reads the `clock`.
+    /// Accounts for the service up to now. Call it before each change. Only an order that preempts reads the `clock`.
     pub fn advance(&mut self, clock: impl FnOnce() -> Time) {
-        if self.shares() {
+        if self.order.preempts() {
             let now = clock();
             let elapsed = u128::from(nanoseconds_of(now.since(self.now)));
             self.attained += (elapsed * self.busy() as u128 / self.ends.len().max(1) as u128) as u64;
@@ -171,10 +190,10 @@ impl<J: Copy + Ord> Station<J> {
         }
     }
 
-    /// Adds a job to the queue. Its `work` can be left open until it starts, unless the shortest is served first.
+    /// Adds a job to the queue. Its `work` can be left open until it starts, unless the order is [by size](Order::is_by_size).
     pub fn arrive(&mut self, job: J, class: u32, work: Option<Duration>) {
         let rank = match self.order {
-            Order::ShortestFirst => work.map_or(0, nanoseconds_of),
+            order if order.is_by_size() => work.map_or(0, nanoseconds_of),
             Order::Priority => class.into(),
             _ => 0,
         };
@@ -184,6 +203,11 @@ impl<J: Copy + Ord> Station<J> {
 
     /// Returns the job that can start now.
     pub fn upcoming(&self) -> Option<J> {
+        if self.order == Order::ShortestRemaining && self.ends.len() == self.servers {
+            let (job, demand) = self.waiting.entries().next()?;
+            let (last_end, _) = self.ends.last()?;
+            return if self.attained + demand.rank < *last_end { Some(*job) } else { None };
+        }
         if self.busy < self.servers || self.latest.joining > 0 { self.waiting.first() } else { None }
     }
 
@@ -206,10 +230,9 @@ impl<J: Copy + Ord> Station<J> {
         }
 
         let work = demand.work.unwrap_or_else(sample);
-        if self.shares() {
-            let end = self.attained + nanoseconds_of(work);
-            self.ends.insert((end, job));
-            self.serving.insert(job, end);
+        if self.order.preempts() {
+            self.preempt();
+            self.run(job, nanoseconds_of(work));
             return Some((job, work));
         }
 
@@ -223,7 +246,35 @@ impl<J: Copy + Ord> Station<J> {
         Some((job, work))
     }
 
-    /// With processor sharing, returns the job that finishes next, and the time until then.
+    fn run(&mut self, job: J, remaining: u64) {
+        let end = self.attained + remaining;
+        self.ends.insert((end, job));
+        self.serving.insert(job, end);
+    }
+
+    /// Frees a server for a shorter job, if all are busy.
+    fn preempt(&mut self) {
+        if self.order == Order::ShortestRemaining
+            && self.ends.len() == self.servers
+            && let Some((end, job)) = self.ends.pop_last()
+        {
+            let remaining = end - self.attained;
+            self.preempted.insert((remaining, job));
+            self.serving.insert(job, remaining);
+        }
+    }
+
+    /// Ends the service of a job, and returns whether it was in service.
+    fn stop(&mut self, job: J, end: u64) -> bool {
+        let was_running = self.ends.remove(&(end, job));
+        // If a job that has not started is shorter still, it preempts this one before any time passes.
+        if was_running && let Some((remaining, next)) = self.preempted.pop_first() {
+            self.run(next, remaining);
+        }
+        was_running
+    }
+
+    /// If the order preempts, returns the job that finishes next, and the time until then.
     pub fn next_to_finish(&self) -> Option<(J, Duration)> {
         let &(end, job) = self.ends.first()?;
         let left = u128::from(end.saturating_sub(self.attained));
@@ -231,22 +282,23 @@ impl<J: Copy + Ord> Station<J> {
         Some((job, Duration::from_nanos(time as u64)))
     }
 
-    /// Returns whether the work of a job is done, when its timer has expired. Processor sharing can have slowed it down since.
+    /// Returns whether the work of a job is done, when its timer has expired. Other jobs can have delayed it since.
     ///
-    /// The job keeps its server until it [leaves](Self::leave), but no share of the processors.
+    /// The job keeps its server until it [leaves](Self::leave), unless the order preempts.
     pub fn finish(&mut self, job: J) -> bool {
-        if !self.shares() {
+        if !self.order.preempts() {
             return true;
         }
-        let end = self.serving.get(&job).filter(|end| **end <= self.attained);
-        end.is_some_and(|end| self.ends.remove(&(*end, job)))
+        let Some(&end) = self.serving.get(&job) else { return false };
+        end <= self.attained && self.stop(job, end)
     }
 
     /// Removes a job that has started, finished or not. Returns whether there was one.
     pub fn leave(&mut self, job: J) -> bool {
         let Some(key) = self.serving.remove(&job) else { return false };
-        if self.shares() {
-            self.ends.remove(&(key, job));
+        if self.order.preempts() {
+            self.preempted.remove(&(key, job));
+            self.stop(job, key);
             return true;
         }
 
