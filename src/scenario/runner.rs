@@ -221,6 +221,10 @@ impl Runner {
             cues.iter().for_each(|cue| sim.declare_cue(cue));
             file.configure_links(&mut sim);
             sim.label_messages(label);
+            // A run with captions is short, and its readers add writes of their own.
+            if !file.content.steps.is_empty() {
+                sim.number_writes_in_order();
+            }
             sim
         };
         let mut experiment = Experiment { scenario: Box::new(simulation), faults, properties, promises, end };

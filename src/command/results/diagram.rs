@@ -4,6 +4,7 @@ use crate::system::terminal::say_document;
 use anyhow::{Result, anyhow};
 use netsplit::check::experiment::Trial;
 use netsplit::check::report::Document;
+use netsplit::node::Names;
 use netsplit::story::Story;
 use netsplit_scenario::runner::{Runner, reason};
 
@@ -15,7 +16,7 @@ pub(crate) fn say_diagram(runner: &Runner, trial: &Trial<'_>) -> Result<()> {
     let story = run.sim.observer(story.expect("the observer was attached"));
 
     let mut document = Document::default();
-    runner.names.scope(|| document.story(story));
+    Names::of(run.sim.world()).scope(|| document.story(story));
     if document.render(None).trim().is_empty() {
         document = "nothing to draw: no message arrives and no timer fires".into();
     }

@@ -5,14 +5,16 @@
 
 use crate::base::sorted::{Map, Set};
 use std::cell::RefCell;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
-use std::sync::Arc;
+use std::hash::{Hash, Hasher};
+use std::sync::{Arc, Mutex};
 
 /// Looks up names, which are not copied: a simulation can have millions of nodes.
 pub(crate) trait Directory: Send + Sync {
     fn name_at(&self, index: usize) -> Option<&str>;
     fn place_at(&self, index: usize) -> Option<Place>;
+    fn writes(&self) -> Option<&Writes>;
 }
 
 /// The place of a node among those of its role.
@@ -33,9 +35,36 @@ impl Place {
     }
 }
 
-/// For some roles, the letters before the numbers of their operations: `T` gives T1, T2 and so on.
+/// For some roles, the letters before the numbers of their operations: `T` gives T1, T2 and so on. Without letters, the numbers
+/// are the values of a store, and come from the [`Writes`] if the run keeps these.
 #[derive(Clone, Debug, Default, Hash)]
-pub(crate) struct Prefixes(pub Map<String, &'static str>);
+pub(crate) struct Prefixes(pub Map<String, &'static str>, pub Option<Writes>);
+
+/// Numbers the writes of a run as they begin. Clones share the numbers, since observers take their names before the run.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Writes(Arc<Mutex<BTreeMap<(usize, u64), u64>>>);
+
+impl Writes {
+    pub(crate) fn add(&self, client: usize, operation: u64) {
+        let mut numbers = self.0.lock().expect("no holder panics");
+        let next = numbers.len() as u64 + 1;
+        numbers.entry((client, operation)).or_insert(next);
+    }
+
+    pub(crate) fn number(&self, client: usize, operation: u64) -> Option<u64> {
+        self.0.lock().expect("no holder panics").get(&(client, operation)).copied()
+    }
+
+    /// Returns those of the current [scope](Names::scope).
+    pub(crate) fn current() -> Option<Writes> {
+        Names::current().0?.writes().cloned()
+    }
+}
+
+/// The numbers are only printed, and are no part of a state.
+impl Hash for Writes {
+    fn hash<H: Hasher>(&self, _: &mut H) {}
+}
 
 /// Returns `replica` for the name `replica-3`. A name without a number is its own role.
 pub fn role_of(name: &str) -> &str {
@@ -46,7 +75,7 @@ pub fn role_of(name: &str) -> &str {
 }
 
 /// A copy of the names, for an observer, which does not see the world.
-pub(crate) struct Listed(Vec<(String, Place)>);
+pub(crate) struct Listed(Vec<(String, Place)>, Option<Writes>);
 
 impl Listed {
     pub(crate) fn new(names: &[&str], prefixes: &Prefixes) -> Listed {
@@ -63,7 +92,7 @@ impl Listed {
         let place =
             |(role, index)| Place { index, count: counts[role], prefix: prefixes.0.get(*role).copied() };
         let places = roles.iter().zip(indices).map(place);
-        Listed(names.iter().map(|name| name.to_string()).zip(places).collect())
+        Listed(names.iter().map(|name| name.to_string()).zip(places).collect(), prefixes.1.clone())
     }
 }
 
@@ -74,6 +103,10 @@ impl Directory for Listed {
 
     fn place_at(&self, index: usize) -> Option<Place> {
         Some(self.0.get(index)?.1)
+    }
+
+    fn writes(&self) -> Option<&Writes> {
+        self.1.as_ref()
     }
 }
 

@@ -1,8 +1,8 @@
 //! The ids, replies and backoff of requests, for clients and for calls.
 
 use crate::base::distribution::{Decimal, Distribution, uniform};
-use crate::base::names::mention_operation;
-use crate::base::node::{NodeId, Place, place_of, prints_names};
+use crate::base::names::{Writes, mention_operation};
+use crate::base::node::{NodeId, place_of, prints_names};
 use crate::base::time::seconds;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::fmt;
@@ -35,14 +35,23 @@ impl<'de> Deserialize<'de> for RequestId {
 impl fmt::Debug for RequestId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         mention_operation(self.client.index(), self.operation);
-        match place_of(self.client) {
-            Some(place @ Place { prefix: Some(prefix), .. }) => {
-                write!(f, "{prefix}{}", place.number(self.operation))
-            }
+        match textbook_name(*self) {
+            Some((prefix, number)) => write!(f, "{prefix}{number}"),
             _ if prints_names() => write!(f, "op{}.{}", self.client.index(), self.operation),
             _ => write!(f, "{}/{}", self.client, self.operation),
         }
     }
+}
+
+/// Returns the parts of a name such as `T2`, if reports have one for this operation.
+fn textbook_name(RequestId { client, operation }: RequestId) -> Option<(&'static str, u64)> {
+    let place = place_of(client)?;
+    let prefix = place.prefix?;
+    let number = match Writes::current() {
+        Some(writes) if prefix.is_empty() => writes.number(client.index(), operation)?,
+        _ => place.number(operation),
+    };
+    Some((prefix, number))
 }
 
 /// The meaning of a server's message to a client.

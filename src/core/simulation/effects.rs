@@ -137,6 +137,7 @@ impl Engine {
             Other::Timeout(timeout) => self.record_fact(node, &timeout),
             Other::Invoke { operation, ref value } => {
                 self.has_invoked = true;
+                self.number_write(&**value);
                 self.record(What::Invoked { client: node, operation, value: &**value });
                 if let Some(operations) = &mut self.operations {
                     operations.invoke((node, operation), value.clone(), self.now);

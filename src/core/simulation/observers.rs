@@ -8,6 +8,7 @@ use crate::observe::digest::Digest;
 use crate::observe::record::{Observer, Record, What};
 use crate::observe::story::Story;
 use crate::observe::trace::Label;
+use crate::protocol::client::KeyValueOperation;
 use crate::protocol::process::AnyValue;
 use crate::world::World;
 use std::any::Any;
@@ -77,6 +78,22 @@ impl Engine {
     pub fn number_operations(&mut self, role: &str, prefix: &'static str) {
         self.world.set_prefix(role, prefix);
         self.record_fact(NodeId::new(0), &self.world.prefixes().clone());
+    }
+
+    /// Lets reports print the values of a store as 1, 2, 3 in the order of their writes, and not by the turns of the clients.
+    /// This takes memory for each write.
+    #[doc(hidden)]
+    pub fn number_writes_in_order(&mut self) {
+        self.world.keep_writes();
+        self.record_fact(NodeId::new(0), &self.world.prefixes().clone());
+    }
+
+    pub(super) fn number_write(&self, operation: &dyn AnyValue) {
+        if let Some(writes) = &self.world.prefixes().1
+            && let Some(KeyValueOperation::Write { value, .. }) = operation.downcast_ref()
+        {
+            writes.add(value.client.index(), value.operation);
+        }
     }
 
     /// Gives messages these texts in all views.

@@ -25,6 +25,10 @@ impl World {
         &self.roster.prefixes
     }
 
+    pub(crate) fn keep_writes(&mut self) {
+        Arc::make_mut(&mut self.roster).prefixes.1.get_or_insert_default();
+    }
+
     pub(crate) fn set_prefix(&mut self, role: &str, prefix: &'static str) {
         Arc::make_mut(&mut self.roster).prefixes.0.insert(role.to_string(), prefix);
     }

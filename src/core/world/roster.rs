@@ -1,7 +1,7 @@
 //! The names, roles and initial processes of all nodes. It only grows, and copies of a world share it.
 
 use super::process::{AnyProcess, TypedProcess};
-use crate::base::names::{Directory, Place, Prefixes};
+use crate::base::names::{Directory, Place, Prefixes, Writes};
 use crate::base::node::{NodeId, NodeKey, RoleKey};
 use crate::protocol::effect::Names;
 use crate::protocol::mail::{AnyMail, Letter};
@@ -144,6 +144,10 @@ impl Directory for Roster {
         let (group, at) = (index < self.count).then(|| self.group(index))?;
         let prefix = self.prefixes.0.get(&group.role).copied();
         Some(Place { index: (group.index + at) as u64, count: self.count(&group.role) as u64, prefix })
+    }
+
+    fn writes(&self) -> Option<&Writes> {
+        self.prefixes.1.as_ref()
     }
 }
 
