@@ -83,7 +83,7 @@ pub(crate) fn list(models: &Models, options: &Options) -> Result<Exit> {
     } else if name == "zoo" {
         say_bugs(models);
     } else if let Some(lesson) = Lesson::find(models, name) {
-        say(&format!("{}\n`netsplit lab {}` opens this lesson.", lesson.title(), lesson.name()));
+        say(&format!("{}\n`netsplit lab {}` opens this {}.", lesson.title(), lesson.name(), lesson.kind()));
         say_scenarios(&|listed| lesson.uses(&listed.name));
     } else {
         let known = models.iter().map(|model| model.name()).chain(all.iter().map(|listed| &*listed.name));
@@ -186,7 +186,7 @@ fn say_scenario(models: &Models, listed @ Listed { name, scenario }: &Listed) {
         Err(error) => say(&format!("\n  {name}\n      error: {error:#}")),
     }
     for lesson in Lesson::all(models).filter(|lesson| lesson.uses(name)) {
-        say(&format!("      lesson   netsplit lab {}: {}", lesson.name(), lesson.title()));
+        say(&format!("      {}   netsplit lab {}: {}", lesson.kind(), lesson.name(), lesson.title()));
     }
 }
 

@@ -29,6 +29,11 @@ impl Lesson {
         self.marked("<!-- subject: ")
     }
 
+    /// Only the introduction to a subject is called a lesson.
+    pub(crate) fn kind(&self) -> &'static str {
+        if self.subject().is_some() { "lesson" } else { "case study" }
+    }
+
     fn marked(&self, start: &str) -> Option<&'static str> {
         self.text.lines().find_map(|line| line.strip_prefix(start)?.strip_suffix(" -->"))
     }
