@@ -172,11 +172,11 @@ enum Phase {
     /// No ballot is under way.
     Waiting,
     /// Phase 1: the acceptors that have promised, with the votes they reported.
-    Preparing(Map<NodeId, Option<Vote>>),
+    Preparing(Ballot, Map<NodeId, Option<Vote>>),
     /// Phase 2: the proposed value, and the acceptors that have accepted it.
-    Accepting(Value, Set<NodeId>),
+    Accepting(Ballot, Value, Set<NodeId>),
     /// The ballot succeeded: this value is chosen.
-    Decided(Value),
+    Decided(Ballot, Value),
 }
 
 /// The timers of a proposer.
@@ -232,7 +232,7 @@ impl Proposer {
     /// Returns the chosen value, if it knows it.
     pub fn decided(&self) -> Option<Value> {
         match self.phase {
-            Phase::Decided(value) => Some(value),
+            Phase::Decided(_, value) => Some(value),
             _ => None,
         }
     }
@@ -240,7 +240,7 @@ impl Proposer {
     /// Returns the number of answers that the current phase needs.
     fn quorum(&self) -> usize {
         let Quorums { phase_1, phase_2 } = self.quorums;
-        let quorum = if matches!(self.phase, Phase::Preparing(_)) { phase_1 } else { phase_2 };
+        let quorum = if matches!(self.phase, Phase::Preparing(..)) { phase_1 } else { phase_2 };
         quorum - usize::from(self.mistake == Mistake::SmallQuorum)
     }
 
@@ -249,9 +249,8 @@ impl Proposer {
     }
 
     /// Returns true if `ballot` is under way.
-    fn is_current(&self, ballot: Ballot, ctx: &Context<Self>) -> bool {
-        let under_way = matches!(self.phase, Phase::Preparing(_) | Phase::Accepting(..));
-        under_way && ballot == self.ballot(ctx)
+    fn is_current(&self, ballot: Ballot) -> bool {
+        matches!(self.phase, Phase::Preparing(own, _) | Phase::Accepting(own, ..) if own == ballot)
     }
 
     fn invoke_once(&mut self, operation: u64, ctx: &mut Context<Self>) {
@@ -266,7 +265,7 @@ impl Proposer {
     /// it again after a crash.
     fn prepare(&mut self, ctx: &mut Context<Self>) {
         self.round += 1;
-        self.phase = Phase::Preparing(Map::new());
+        self.phase = Phase::Preparing(self.ballot(ctx), Map::new());
         if !self.has_restarted && self.round == 1 {
             self.invoke_once(1, ctx);
         }
@@ -282,25 +281,25 @@ impl Proposer {
     /// Phase 2a: enabled when a quorum has promised. Proposes the value of the highest vote that the promises
     /// report, or its own if they report none.
     fn accept(&mut self, ctx: &mut Context<Self>) {
-        let Phase::Preparing(promises) = &self.phase else { return };
+        let Phase::Preparing(_, promises) = &self.phase else { return };
         if promises.len() < self.quorum() {
             return;
         }
         let reported = promises.values().flatten().max();
         let reported = reported.filter(|_| self.mistake != Mistake::IgnoresAcceptedValues);
         let value = reported.map_or(ctx.id(), |vote| vote.value);
-        self.phase = Phase::Accepting(value, Set::new());
+        self.phase = Phase::Accepting(self.ballot(ctx), value, Set::new());
         ctx.broadcast(&self.acceptors, Message::Accept(Vote { ballot: self.ballot(ctx), value }));
     }
 
     /// Enabled when a quorum has accepted.
     fn decide(&mut self, ctx: &mut Context<Self>) {
-        let Phase::Accepting(value, accepted) = &self.phase else { return };
+        let Phase::Accepting(_, value, accepted) = &self.phase else { return };
         if accepted.len() < self.quorum() {
             return;
         }
         let value = *value;
-        self.phase = Phase::Decided(value);
+        self.phase = Phase::Decided(self.ballot(ctx), value);
         ctx.cancel_timer(&Timer::TimeOut);
         let operation = self.operation.expect("a ballot is part of an operation");
         ctx.respond(operation, Outcome::Ok, value);
@@ -336,21 +335,21 @@ impl Process for Proposer {
     /// Answers to earlier ballots are ignored.
     fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<Self>) {
         match message {
-            Message::Promise(ballot, vote) if self.is_current(ballot, ctx) => {
-                if let Phase::Preparing(promises) = &mut self.phase {
+            Message::Promise(ballot, vote) if self.is_current(ballot) => {
+                if let Phase::Preparing(_, promises) = &mut self.phase {
                     promises.insert(from, vote);
                     self.accept(ctx);
                 }
             }
             Message::Accepted(ballot)
-                if self.is_current(ballot, ctx) || self.mistake == Mistake::CountsBallotsTogether =>
+                if self.is_current(ballot) || self.mistake == Mistake::CountsBallotsTogether =>
             {
-                if let Phase::Accepting(_, accepted) = &mut self.phase {
+                if let Phase::Accepting(.., accepted) = &mut self.phase {
                     accepted.insert(from);
                     self.decide(ctx);
                 }
             }
-            Message::Rejected(ballot, promised) if self.is_current(ballot, ctx) => {
+            Message::Rejected(ballot, promised) if self.is_current(ballot) => {
                 self.round = self.round.max(promised.round);
                 self.give_up(ctx);
             }

@@ -1,14 +1,14 @@
-//! The states of acceptors and proposers in words. Each value has a colour, so disagreement shows at a glance.
+//! The states of acceptors and proposers in words. Each ballot has a colour, which its messages take, too.
 
 use super::text::shown;
-use super::{Acceptor, Phase, Proposer, Vote};
+use super::{Acceptor, Ballot, Phase, Proposer, Vote};
 use netsplit::prelude::*;
 use netsplit_models_common::words::counted;
 
 pub(super) fn of_acceptor(acceptor: &Acceptor) -> Status {
     let Some(Vote { ballot, value }) = acceptor.vote else {
         return match acceptor.promised {
-            Some(promised) => Status::routine(format_args!("promised ballot {promised:?}")),
+            Some(promised) => Status::new(format_args!("promised ballot {promised:?}"), colour(promised)),
             None => Status::routine("knows nothing yet"),
         };
     };
@@ -17,7 +17,7 @@ pub(super) fn of_acceptor(acceptor: &Acceptor) -> Status {
         Some(promised) => format!("has {}, promised ballot {promised:?}", shown(value)),
         None => format!("accepted {} in ballot {ballot:?}", shown(value)),
     };
-    Status::new(text, value.index() as u64)
+    Status::new(text, colour(acceptor.promised.unwrap_or(ballot).max(ballot)))
 }
 
 pub(super) fn of_proposer(proposer: &Proposer) -> Status {
@@ -25,16 +25,20 @@ pub(super) fn of_proposer(proposer: &Proposer) -> Status {
     match phase {
         Phase::Waiting if *round == 0 => Status::routine("waits to begin a ballot"),
         Phase::Waiting => Status::routine("waits to try a higher ballot"),
-        Phase::Preparing(promises) => {
+        Phase::Preparing(ballot, promises) => {
             let missing = counted(quorum - promises.len(), "more promise");
-            Status::routine(format_args!("needs {missing}"))
+            Status::new(format_args!("needs {missing}"), colour(*ballot))
         }
-        Phase::Accepting(value, accepted) => {
+        Phase::Accepting(ballot, value, accepted) => {
             let missing = counted(quorum - accepted.len(), "acceptor");
-            Status::new(format_args!("proposes {}, waits for {missing}", shown(*value)), value.index() as u64)
+            Status::new(format_args!("proposes {}, waits for {missing}", shown(*value)), colour(*ballot))
         }
-        Phase::Decided(value) => {
-            Status::new(format_args!("knows that {} is chosen", shown(*value)), value.index() as u64)
+        Phase::Decided(ballot, value) => {
+            Status::new(format_args!("knows that {} is chosen", shown(*value)), colour(*ballot))
         }
     }
+}
+
+fn colour(ballot: Ballot) -> u64 {
+    ballot.number().unwrap_or(ballot.round)
 }

@@ -56,9 +56,9 @@ impl fmt::Debug for Phase {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Phase::Waiting => write!(f, "Waiting"),
-            Phase::Preparing(promises) => write!(f, "Preparing({promises:?})"),
-            Phase::Accepting(value, voters) => write!(f, "Accepting({}, {voters:?})", shown(*value)),
-            Phase::Decided(value) => write!(f, "Decided({})", shown(*value)),
+            Phase::Preparing(_, promises) => write!(f, "Preparing({promises:?})"),
+            Phase::Accepting(_, value, voters) => write!(f, "Accepting({}, {voters:?})", shown(*value)),
+            Phase::Decided(_, value) => write!(f, "Decided({})", shown(*value)),
         }
     }
 }
