@@ -76,7 +76,8 @@ async function solveTasks(patience) {
     // A fault has a control for its end.
     for (const [, name] of solution.map((change) => /^(?!faults\.\d+\.for=)([\w.]+)=/.exec(change) ?? [])) {
       const row = document.getElementById(`parameter-${name}`)?.closest(".parameter");
-      if (name && !row?.checkVisibility()) wrong.push(`no control for ${name}`);
+      const onFigure = document.querySelector(`#station [name="${name}"]`);
+      if (name && !row?.checkVisibility() && !onFigure?.checkVisibility()) wrong.push(`no control for ${name}`);
     }
     for (const [shown, hint] of hints.entries()) {
       click(`Hint ${shown + 1} of ${hints.length}`);
@@ -219,6 +220,7 @@ export const ofAStudent = (fronts) => ({
     await enter(page, "timeout", "600");
     assert.match((await page.getByRole("alert").textContent()) ?? "", /^timeout: check_interval is 500ms/);
     await enter(page, "check_interval", "30000");
+    await press(page, "Start the task");
     await page.getByText("not allowed in this task: timeout").waitFor();
     assert.deepEqual(await page.locator("#changes code").allTextContents(), ["timeout=600ms", "check_interval=30000ms"]);
   },
@@ -242,11 +244,15 @@ export const ofAStudent = (fronts) => ({
     await showAllControls(page);
     await page.locator(".until input").fill("20.1");
     await page.keyboard.press("Enter");
+    await press(page, "Start the task");
     await page.getByText("not allowed in this task: fault durations").waitFor();
+    await press(page, "Leave the task");
+    await page.locator("#panel").waitFor({ state: "hidden" });
+    await showAllControls(page);
     await page.getByRole("checkbox").click();
-    await page.getByText("not allowed in this task: removing a fault").waitFor();
 
     await press(page, "Start the task");
+    await page.getByText("not allowed in this task: removing a fault").waitFor();
     await page.getByText("You may change: check_interval").waitFor();
     assert.deepEqual(await page.locator("#panel label:visible").allTextContents(), ["check_interval"]);
     await page.locator(".head .name").first().click();

@@ -1,6 +1,7 @@
 // Uses the page of a run as a reader does: `npm test -- PAGE.html... http://127.0.0.1:PORT/SCENARIO/...`. An address is a
 // page of `netsplit lab` or of the site, on which runs can be changed. Its ending chooses other tests, from `lessons.js`: `#tasks`
-// for a lesson, `#student` for the lesson `election_partition`, `#lessons` for a front page, and `#subjects` for that of a lab.
+// for a lesson, `#student` for the lesson `election_partition`, `#lessons` for a front page, and `#subjects`,
+// `#feedback` and `#labels` for that of a lab.
 // The tests that pages export are written to `exported.rs` in the folder of the environment variable `OUT`.
 
 import assert from "node:assert/strict";
@@ -11,7 +12,10 @@ import { pathToFileURL } from "node:url";
 import { ofActions } from "./actions.js";
 import { assertAccessible } from "./axe.js";
 import { start } from "./browser.js";
+import { OF_FEEDBACK } from "./feedback.js";
+import { OF_LABELS } from "./labels.js";
 import { OF_A_LESSON, OF_STEPS, ofASite, ofAStudent, tabTo } from "./lessons.js";
+import { OF_A_STATION } from "./queue.js";
 import { OF_THE_SUBJECTS } from "./subjects.js";
 
 /** @import { Browser, Page } from "playwright-core" */
@@ -414,6 +418,9 @@ const BY_HASH = {
   "#tasks": OF_A_LESSON,
   "#steps": OF_STEPS,
   "#subjects": OF_THE_SUBJECTS,
+  "#feedback": OF_FEEDBACK,
+  "#labels": OF_LABELS,
+  "#queue": OF_A_STATION,
   "#actions": ofActions(exported),
   "#student": ofAStudent(ending("#student").map((target) => new URL("/", target).href)),
   "#lessons": ofASite([...ending("#tasks"), ...ending("#steps")].map((target) => /(\w+)(\/|\.html)#/.exec(target)?.[1] ?? "")),

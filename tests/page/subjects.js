@@ -7,26 +7,26 @@ import { SLIDERS, tabTo } from "./lessons.js";
 /** @import { Frame, Page } from "playwright-core" */
 /** @import { Tests } from "./page.js" */
 
-const PHONE = { width: 390, height: 844 };
+export const PHONE = { width: 390, height: 844 };
 
 /**
  * @param {Page} page a page of the lab
  * @param {string} path
  */
-const visit = (page, path) => page.goto(new URL(path, page.url()).href);
+export const visit = (page, path) => page.goto(new URL(path, page.url()).href);
 
 /**
  * @param {Page | Frame} page
  * @param {string} name
  */
-const click = (page, name) => page.getByRole("button", { name, exact: true }).click();
+export const click = (page, name) => page.getByRole("button", { name, exact: true }).click();
 
 /**
  * @param {Page | Frame} page
  * @param {string} selector
  * @param {string | RegExp} hasText
  */
-const shows = (page, selector, hasText) => page.locator(selector, { hasText }).first().waitFor();
+export const shows = (page, selector, hasText) => page.locator(selector, { hasText }).first().waitFor();
 
 /**
  * Chooses an action of a node, and waits until the diagram has it.
@@ -34,7 +34,7 @@ const shows = (page, selector, hasText) => page.locator(selector, { hasText }).f
  * @param {string} node
  * @param {string} action
  */
-async function act(page, node, action) {
+export async function act(page, node, action) {
   const before = await page.locator("#sketch > svg").elementHandle();
   await click(page, node);
   await click(page, action);
@@ -66,7 +66,7 @@ async function assertPlain(page) {
  * @param {Page} page
  * @param {string} scenario
  */
-async function embedded(page, scenario) {
+export async function embedded(page, scenario) {
   const frame = page.locator(`iframe[src*=${scenario}]`);
   await frame.scrollIntoViewIfNeeded();
   const run = await (await frame.elementHandle())?.contentFrame();
@@ -174,7 +174,7 @@ export const OF_THE_SUBJECTS = {
       await tabTo(page, name);
       await page.keyboard.press("Enter");
     }
-    await shows(page, "#steps", "the network drops Put(x = 1) from replica-0");
+    await shows(page, "#steps", "(Put) is dropped, client-1 ends with “read x, and found no value”");
     await click(page, "Undo");
     await page.keyboard.press("End");
     await page.locator(".target", { hasText: "Put(x = 1)" }).click();
@@ -198,7 +198,7 @@ export const OF_THE_SUBJECTS = {
       for (const name of SLIDERS) {
         await visit(page, `/${name}/`);
         assert.ok(await slide(page), name);
-        await page.locator(name === "mm1_load" ? "#queues .waiting" : "#sketch > svg").waitFor();
+        await page.locator(name === "mm1_load" ? "#station .line" : "#sketch > svg").waitFor();
         await assertPlain(page);
       }
     }

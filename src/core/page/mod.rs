@@ -23,8 +23,9 @@
 //!   outcome: [line, ..], outcomeAt,
 //!   point:   { text, window: [from, to], nodes, messages, slow, gauge } or null,
 //!   captions: [{ rows, text, states: [{ node, text }], question, choices, answer }],
-//!   sketch:  { narration: [{ rows, text }], footnote, sheets: [{ box, lanes, depths, arrows, shapes }] } or null,
+//!   sketch:  { narration: [{ rows, text }], timers, footnote, sheets: [{ box, lanes, depths, arrows, shapes }] } or null,
 //!   stop:    { xLabel, yLabel, unit, value, x, readings: [{ label, y, theory }] } or null,
+//!   station: { servers, work: [..], phases: [{ from, serving: [job, ..], waiting: [job, ..] }] } or null,
 //!   account: [{ at, kind, node, text, details }],
 //!   cause:   { check, ids, lanes, hasNumbers, numbered, rows: [{ kind, clock, ends, text, changes, rows }], footnote, waiting, moment, fields, case } or null,
 //!   moments: [{ at, question, answer }],
@@ -49,7 +50,7 @@
 //! texts begin with another word, and `numbered` the rows of the events #1, #2 and so on.
 //! `faults` describes each row of the kind `fault`; `end` is the row of its repair, or -1.
 //! A check that is not `judged` holds, and `how` says why there is no verdict. A caption is shown after its number of `rows`.
-//! `sketch` is the space-time diagram of a short run, and `stop` the place of the run on a slider.
+//! `sketch` is the space-time diagram of a short run, whose `timers` are rows of the kind `fired`. `stop` is the place of the run on a slider.
 //!
 //! | kind | `of` | `text` | `number` |
 //! |---|---|---|---|
@@ -82,6 +83,7 @@ mod lesson;
 mod measures;
 mod recording;
 mod slider;
+mod station;
 #[cfg(feature = "plot")]
 mod sweep;
 mod trace;
@@ -215,6 +217,7 @@ impl Run {
             ("captions", &|json| self.recording.write_captions(json)),
             ("sketch", &|json| json.plain(self.recording.sketch.as_deref().unwrap_or("null"))),
             ("stop", &|json| slider::write_stop(json, self.recording.stop.as_ref())),
+            ("station", &|json| self.recording.write_station(json)),
             ("account", &|json| json.list(&self.recording.account, Entry::write)),
             ("cause", &|json| self.recording.write_cause(json)),
             ("hidesIds", &|json| json.plain(self.recording.hides_ids)),
@@ -295,10 +298,14 @@ const MODULES: &[&str] = &[
     include_str!("web/run/hues.js"),
     include_str!("web/run/messages.js"),
     include_str!("web/run/queues.js"),
+    include_str!("web/run/station.js"),
+    include_str!("web/run/jobs.js"),
     include_str!("web/run/gauges.js"),
     include_str!("web/run/prices.js"),
     include_str!("web/run/captions.js"),
     include_str!("web/run/run.js"),
+    include_str!("web/run/compare.js"),
+    include_str!("web/run/effect.js"),
     include_str!("web/controls/case.js"),
     include_str!("web/controls/changes.js"),
     include_str!("web/controls/tasks.js"),
@@ -322,8 +329,8 @@ const MODULES: &[&str] = &[
     include_str!("web/diagram/pointer.js"),
     include_str!("web/diagram/verdict.js"),
     include_str!("web/diagram/stage.js"),
+    include_str!("web/diagram/countdown.js"),
     include_str!("web/diagram/sketch.js"),
-    include_str!("web/run/compare.js"),
     include_str!("web/controls/comparison.js"),
     include_str!("web/controls/cause.js"),
     include_str!("web/controls/events.js"),
@@ -346,13 +353,21 @@ const MODULES: &[&str] = &[
     include_str!("web/controls/setup.js"),
     include_str!("web/controls/slider.js"),
     include_str!("web/controls/source.js"),
+    include_str!("web/diagram/line.js"),
+    include_str!("web/diagram/schedule.js"),
+    include_str!("web/controls/clock.js"),
+    include_str!("web/controls/station.js"),
     include_str!("web/view/frame.js"),
     include_str!("web/view/theme.js"),
     include_str!("web/main.js"),
 ];
 
-const STYLE: &str =
-    concat!(include_str!("web/base.css"), include_str!("web/style.css"), include_str!("web/plain.css"));
+const STYLE: &str = concat!(
+    include_str!("web/base.css"),
+    include_str!("web/style.css"),
+    include_str!("web/plain.css"),
+    include_str!("web/station.css")
+);
 
 /// Joins the modules to one script, which works in a page opened as a file. Comments and indentation are left out.
 fn script(modules: &[&str]) -> String {
@@ -415,7 +430,7 @@ impl Page {
             }),
         ]);
         include_str!("web/index.html")
-            .replace("/* style */", STYLE)
+            .replace("/* style */", &Vec::from_iter(STYLE.lines().map(str::trim_start)).join("\n"))
             .replace("/* script */", &script(MODULES))
             .replace("/* data */", &data.0)
     }

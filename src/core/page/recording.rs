@@ -3,6 +3,7 @@
 use super::account::Entry;
 use super::lesson::{Caption, TaskControls};
 use super::slider::Stop;
+use super::station::Schedule;
 use crate::base::node::NodeId;
 use crate::base::sorted::Map;
 use crate::base::time::Time;
@@ -13,6 +14,7 @@ use crate::observe::record::{Observer, Record, What};
 use crate::observe::trace::{Detail, Kind, LONGEST, Label, Symptom, Trace, shortened};
 use crate::protocol::client::RequestId;
 use crate::protocol::process::{AnyValue, Mark};
+use crate::protocol::station::Snapshot;
 use std::fmt;
 use std::ops::Range;
 use std::sync::Arc;
@@ -32,6 +34,7 @@ pub struct Recording {
     /// The JSON of the space-time diagram, which `plot/spacetime/screen.rs` writes.
     pub(crate) sketch: Option<String>,
     pub(super) stop: Option<Stop>,
+    pub(super) schedule: Arc<Schedule>,
     pub(super) task_controls: Vec<Option<TaskControls>>,
     pub(super) account: Vec<Entry>,
     pub(crate) cause: Option<Cause>,
@@ -184,6 +187,9 @@ impl Observer for Recording {
     }
 
     fn observe_fact(&mut self, time: Time, node: NodeId, fact: &dyn AnyValue) {
+        if let Some(snapshot) = fact.downcast_ref::<Option<Snapshot>>() {
+            return Arc::make_mut(&mut self.schedule).add(time, snapshot.as_ref());
+        }
         match fact.downcast_ref() {
             Some(timeout) => self.metrics.add_timeout(node, timeout),
             None => Arc::make_mut(&mut self.trace).observe_fact(time, node, fact),

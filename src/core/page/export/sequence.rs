@@ -22,6 +22,8 @@ pub(crate) struct Sequence<'r> {
     pub messages: Vec<Message<'r>>,
     /// By the rows that begin them.
     pub periods: Map<usize, Period<'r>>,
+    /// The start and the end of each timer that is drawn while it runs out, by the row at which it fires.
+    pub countdowns: Map<usize, (Time, Time)>,
     /// The number of [minor](crate::record::is_minor) messages that are left out.
     pub folded: usize,
     /// The number of repeated messages that are left out.
@@ -309,11 +311,13 @@ impl Sequence<'_> {
         self.events.retain(|(_, event)| !matches!(event, Event::Note(Note { topic: Topic::Status, .. })));
     }
 
-    /// Draws timers without their names, which only a reader of the source knows.
-    pub fn hide_names_of_timers(&mut self) {
+    /// Draws timers while they run out, and without their names, which only a reader of the source knows.
+    pub fn count_timers_down(&mut self, trace: &Trace) {
         for (_, event) in &mut self.events {
             if let Event::Note(Note { topic: Topic::Timer, node: Some(node), row: Some(row), .. }) = *event {
                 *event = Event::Mark(node, Mark::Timer, row);
+                let Row { of: set, time, .. } = trace.rows[row];
+                self.countdowns.insert(row, (set.map_or(time, |set| trace.rows[set].time), time));
             }
         }
     }
@@ -339,7 +343,7 @@ fn with_value(word: &str, value: &str) -> String {
     if value == "()" { word.to_string() } else { format!("{word}: {value}") }
 }
 
-fn rounded(latency: Duration) -> String {
+pub(crate) fn rounded(latency: Duration) -> String {
     match latency.as_micros() {
         ..1_000 => format!("{} µs", latency.as_micros()),
         microseconds => format!("{} ms", (microseconds + 500) / 1_000),

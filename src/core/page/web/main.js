@@ -28,10 +28,11 @@ import { createSketch } from "./diagram/sketch.js";
 import { createSlider } from "./controls/slider.js";
 import { followFrame } from "./view/frame.js";
 import { sourceOf } from "./controls/source.js";
-import { createSteps, isUntold } from "./controls/steps.js";
+import { createSteps, hasOpenQuestion, isUntold } from "./controls/steps.js";
 import { createStory } from "./controls/story.js";
 import { Tasks } from "./controls/tasks.js";
 import { Stage } from "./diagram/stage.js";
+import { StationFigure, fitsStation } from "./controls/station.js";
 import { readColours } from "./view/theme.js";
 import { between, limited, showing, whole, zoomed } from "./view/time.js";
 import { atStep, atTime, beyondThePoint, captionOf, causesTrace, changed, firstWindow, homeOf, inWindow, near, opened, stepped, withOrder } from "./view/view.js";
@@ -75,7 +76,7 @@ const lab =
     ?.replace(/ run /, " lab ")
     .replace(/ --seed.*/, "") ?? "netsplit lab NAME";
 const changes = new Changes(byId("changes"), source, showChanged);
-const tasks = new Tasks(byId("task"), changes, () => location.href.split("#")[0] + linked(), showTask);
+const tasks = new Tasks(byId("task"), byId("solved"), changes, () => location.href.split("#")[0] + linked(), showTask);
 const menu = createMenu(byId("menu"), change, changes, tasks, lab);
 const stage = new Stage(byId("stage"), change, menu);
 const comparison = new Comparison(byId("other"), stage, change, menu);
@@ -84,6 +85,7 @@ const drawCaption = createSteps(byId("steps"), change);
 const drawSketch = createSketch(byId("sketch"), byId("names"), menu);
 const drawOutcome = createOutcome(byId("outcome"));
 const drawQueues = createQueues(byId("queues"));
+const stationFigure = new StationFigure(byId("station"), change, changes);
 const drawStory = createStory(byId("story"), (step, time) => glideTo(step, time));
 const drawAccount = createAccount(byId("account"), (step, time) => glideTo(step, time));
 const drawCause = createCause(byId("cause"), change);
@@ -142,7 +144,8 @@ function showChanged(run, isNew) {
   // The part that a point shows says little about a changed run.
   const isAtPoint = view.run.json.point && String(window) === String(firstWindow(view.run));
   const caption = captionOf(view);
-  if (caption && run.captions.length) change(() => atStep(kept, captionInPlaceOf(run, caption, timeOfAction(view.run, now)).step));
+  const at = byId("station").hidden ? timeOfAction(view.run, now) : stationFigure.clock.time;
+  if (caption && run.captions.length) change(() => atStep(kept, captionInPlaceOf(run, caption, at).step));
   else change(() => (!run.json.sketch && (isNew || isAtPoint || run.json.point) ? fresh : atTime(kept, now)));
   remember();
   drawHeader();
@@ -312,7 +315,6 @@ function draw() {
   document.body.classList.toggle("low", width > 760 && innerHeight / view.zoom < LOW_PAGE);
   details.setAttribute("aria-pressed", String(!byId("panel").hidden && !view.showsCause));
   drawLegend(view);
-  drawCaption(view);
   drawAccount(view);
   drawCause(view);
   drawStory(view);
@@ -322,12 +324,16 @@ function draw() {
   const isVeiled = question.isWaiting || (isUntold(view) && !tasks.isStarted);
   view = view.isVeiled === isVeiled ? view : changed(view, { isVeiled });
   document.body.classList.toggle("veiled", view.isVeiled);
+  document.body.classList.toggle("asking", isVeiled && hasOpenQuestion(view));
+  drawCaption(view);
   drawOutcome(view);
   drawSlider?.(view, place);
   if (!byId("setup").hidden) drawSetup?.(byId("setup"), tasks.controls);
   drawSketch(view);
   drawQueues(view);
-  byId("stages").hidden = caption !== null || (isPlain && view.run.queues.length > 0);
+  const station = isPlain && fitsStation(tasks.controls) ? view.run.station : null;
+  stationFigure.draw(view, station, tasks.controls);
+  byId("stages").hidden = caption !== null || station !== null;
   if (!byId("stages").hidden) {
     stage.draw(view);
     comparison.draw(view);
@@ -337,7 +343,7 @@ function draw() {
   }
   clearTimeout(linking);
   linking = setTimeout(() => history.replaceState(history.state, "", linked() + tasks.parts()), 400);
-  const said = caption ? `${caption.text} ${caption.question}` : spoken(view.run, whatHappened(view.run, view.step));
+  const said = caption ? (document.querySelector(".caption > span")?.textContent ?? caption.text) : spoken(view.run, whatHappened(view.run, view.step));
   if (!player.isPlaying && byId("now").textContent !== said) byId("now").textContent = said;
 }
 
@@ -390,10 +396,16 @@ function toggleTrace() {
 /** @param {number} factor */
 const zoom = (factor) => change((now) => inWindow(now, zoomed(now.window, factor, now.now, now.run.recording.end)));
 
+function play() {
+  if (!byId("station").hidden) stationFigure.clock.toggle();
+  else if (captionOf(view)) change((now) => stepped(now, 1));
+  else player.toggle();
+}
+
 const keys = [
   { keys: ["ArrowRight", "ArrowDown", "j"], does: "next event", act: () => change((now) => stepped(now, 1)) },
   { keys: ["ArrowLeft", "ArrowUp", "k"], does: "previous event", act: () => change((now) => stepped(now, -1)) },
-  { keys: [" "], does: "play", act: () => (captionOf(view) ? change((now) => stepped(now, 1)) : player.toggle()) },
+  { keys: [" "], does: "play", act: play },
   {
     keys: ["v"],
     does: "violation",
@@ -453,5 +465,5 @@ Promise.resolve(repeated).then(() => {
 });
 followFrame();
 const sizes = new ResizeObserver(resized);
-for (const id of ["stage", "sketch"]) sizes.observe(byId(id));
+for (const id of ["stage", "sketch", "station"]) sizes.observe(byId(id));
 matchMedia("(prefers-color-scheme: dark)").addEventListener("change", resized);

@@ -57,10 +57,8 @@ impl Quad {
     /// Returns the lowest and the highest product of a corner with a direction.
     #[inline]
     pub fn extent(&self, (x, y): Pixel) -> (i32, i32) {
-        let product = |corner: usize| self.0[corner].0 * x + self.0[corner].1 * y;
-        let lowest = product(0).min(product(1)).min(product(2)).min(product(3));
-        let highest = product(0).max(product(1)).max(product(2)).max(product(3));
-        (lowest, highest)
+        let [a, b, c, d] = self.0.map(|corner| corner.0 * x + corner.1 * y);
+        (a.min(b).min(c).min(d), a.max(b).max(c).max(d))
     }
 
     /// Applies the separating axis theorem.

@@ -12,7 +12,13 @@ pub(super) const MAX_LANES: usize = 12;
 /// The least distance between lanes.
 const GAP: i32 = 270;
 /// On a screen, the distance is between these.
-const SCREEN_GAPS: (i32, i32) = (96, 520);
+const SCREEN_GAPS: (i32, i32) = (68, 520);
+/// Lanes that are closer than this have no room for notes side by side.
+const NARROW: i32 = 112;
+/// The width for the notes on such lanes. It ends before the next lane.
+const STAGGERED: i32 = 2 * SCREEN_GAPS.0;
+/// The notes on the two outer lanes together reach so far beyond them.
+const OVERHANG: i32 = STAGGERED - EM / 2;
 /// The width of the loop of a message from a node to itself.
 pub(super) const LOOP: i32 = 36;
 
@@ -70,9 +76,11 @@ impl Lanes {
 
         let between_margins = (room - 2 * (MARGIN + EM)) / (count - 1).max(1);
         let has_margins = between_margins >= GAP;
-        let gap =
-            if has_margins { between_margins } else { room / count }.clamp(SCREEN_GAPS.0, SCREEN_GAPS.1);
-        let first = left + ((room - gap * (count - 1)) / 2).max(SCREEN_GAPS.0 / 2);
+        let between_notes = (room / count).min((room - OVERHANG) / (count - 1).max(1));
+        let gap = if has_margins { between_margins } else { between_notes };
+        let gap = gap.clamp(SCREEN_GAPS.0, SCREEN_GAPS.1);
+        let right = width.max(left + gap * (count - 1) + OVERHANG);
+        let first = (left + right - gap * (count - 1)) / 2;
 
         let lane = |(place, node): (usize, &NodeId)| Lane {
             node: *node,
@@ -80,13 +88,12 @@ impl Lanes {
             x: first + gap * place as i32,
             side: if has_margins { side(sequence, &nodes, place) } else { 0 },
         };
-        let right = width.max(left + SCREEN_GAPS.0 * count);
         Lanes {
             all: nodes.iter().enumerate().map(lane).collect(),
             times,
             left,
             right,
-            gap,
+            gap: if gap < NARROW { STAGGERED } else { gap },
             margin: first - left - EM,
         }
     }

@@ -5,6 +5,7 @@ use super::lanes::{LOOP, Lane, Lanes};
 use super::words::{self, LINE, SMALL};
 use crate::base::node::NodeId;
 use crate::base::sorted::Map;
+use crate::base::time::Time;
 use crate::page::sequence::{Condition, Event, Fate, Mark, Message, Note, Sequence, When};
 use crate::plot::canvas::Pixel;
 use crate::plot::text::{EM, text_width};
@@ -109,6 +110,15 @@ impl<'s> Layout<'s> {
         self.take_all(tick);
     }
 
+    /// Returns the time and the height of each instant.
+    pub fn instants(&self) -> impl Iterator<Item = (Time, i32)> {
+        let instants = self.sequence.events.chunk_by(|a, b| a.0 == b.0).zip(&self.ticks);
+        instants.filter_map(|(instant, tick)| match instant[0].0 {
+            When::At(time) => Some((time, *tick)),
+            _ => None,
+        })
+    }
+
     pub fn x(&self, node: NodeId) -> i32 {
         self.lanes.of(node).expect("active nodes have lanes").x
     }
@@ -187,7 +197,11 @@ impl<'s> Layout<'s> {
             Some(Some(&Lane { x, side: 0, .. })) => {
                 let departures = self.arrows.iter().filter(|arrow| arrow.0.0 == x);
                 let top = departures.map(|arrow| arrow.0.1 + 3 * STEP).fold(self.free[&x], i32::max);
-                let card = Card::new(note, self.lanes.gap, (x, top));
+                let mut card = Card::new(note, self.lanes.gap, (x, top));
+                // On a phone, notes can be wider than the distance between their lanes.
+                while let Some(other) = self.cards.iter().rfind(|other| other.quad().overlaps(&card.quad())) {
+                    card.centre.1 = other.below() + card.extent.1;
+                }
                 self.take(x, card.below());
                 card
             }
@@ -245,7 +259,10 @@ impl<'s> Layout<'s> {
             Fate::Blocked => self.first_wall(arrow).unwrap_or(short),
             Fate::Lost | Fate::InFlight => short,
         };
-        vec![start, tip]
+        // The cross of a steep arrow must not hide a note of its receiver.
+        let cross = Quad::around(tip, (4, 4));
+        let hides_note = self.cards.iter().any(|card| card.centre.0 == end.0 && card.quad().overlaps(&cross));
+        vec![start, if hides_note { end } else { tip }]
     }
 
     fn first_wall(&self, arrow: Segment) -> Option<Pixel> {

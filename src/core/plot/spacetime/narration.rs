@@ -3,8 +3,8 @@
 use super::labels::fans;
 use super::words;
 use crate::base::node::NodeId;
-use crate::observe::trace::Trace;
-use crate::page::sequence::{Event, Mark, Message, Note, Sequence, Topic, When};
+use crate::observe::trace::{Kind, Trace};
+use crate::page::sequence::{Event, Mark, Message, Note, Sequence, Topic, When, rounded};
 
 /// The max length of a message in a caption.
 const LONGEST: usize = 60;
@@ -21,12 +21,18 @@ pub(super) fn narrate(trace: &Trace, sequence: &Sequence<'_>) -> Vec<(usize, Str
         let mut sentences =
             Vec::from_iter(events().filter_map(|it| sentence(trace, sequence, &fans, instant, it)));
         if sentences.is_empty() {
-            let marks = events().skip(1).filter(|event| matches!(event, Event::Mark(..)));
-            sentences.extend(events().take(1).chain(marks).filter_map(|it| beginning(trace, sequence, it)));
+            sentences = beginnings(trace, sequence, instant);
         }
 
+        // Other events of the instant may only coincide with a timer.
+        let is_caused =
+            events().filter_map(|event| sequence.row_of(event)).all(|row| follows_timer(trace, row));
+        let mut parts = vec![timeouts(sequence, instant), sentences.join("; ")];
+        parts.retain(|part| !part.is_empty());
+        let text = parts.join(if is_caused { ", so " } else { "; " });
+
         let row = events().filter_map(|event| sequence.row_of(event)).max().unwrap_or_default();
-        captions.push((row, format!("At {time}, {}.", sentences.join("; "))));
+        captions.push((row, format!("At {time}, {text}.")));
     }
     captions
 }
@@ -64,12 +70,45 @@ fn sentence(
     }
 }
 
-/// Tells an event of an instant at which nothing arrives or changes.
-fn beginning(trace: &Trace, sequence: &Sequence<'_>, event: &Event) -> Option<String> {
-    match *event {
-        // Only a reader of the source knows the names of timers.
-        Event::Mark(_, Mark::Timer, row) => Some(trace.sentence(row, 0)),
-        _ => Some(trace.sentence(sequence.row_of(event)?, LONGEST)),
+/// Tells an instant at which nothing arrives or changes, without its timers.
+fn beginnings(trace: &Trace, sequence: &Sequence<'_>, instant: &[(When, Event)]) -> Vec<String> {
+    let sends = instant.iter().any(|(_, event)| matches!(event, Event::Send(_)));
+    let mut rows = Vec::new();
+    for (_, event) in instant {
+        match *event {
+            Event::Mark(_, Mark::Timer, _) => {}
+            // The message says more than an operation without a value.
+            Event::Mark(_, Mark::Invoked, row) if sends && trace.text(row) == "()" => {}
+            Event::Mark(.., row) => rows.push(row),
+            _ if rows.is_empty() => rows.extend(sequence.row_of(event)),
+            _ => {}
+        }
+    }
+    rows.into_iter().map(|row| trace.sentence(row, LONGEST)).collect()
+}
+
+/// Tells the timers that fire at an instant. Only a reader of the source knows their names.
+fn timeouts(sequence: &Sequence<'_>, instant: &[(When, Event)]) -> String {
+    let timers = Vec::from_iter(instant.iter().filter_map(|(_, event)| match event {
+        Event::Mark(node, Mark::Timer, row) => {
+            let (set, fired) = sequence.countdowns[row];
+            Some((*node, fired - set))
+        }
+        _ => None,
+    }));
+    let sentences = timers.chunk_by(|a, b| a.1 == b.1).map(|equal| {
+        let nodes = listed(sequence, equal.iter().map(|(node, _)| *node));
+        format!("a timer of {nodes} runs out after {}", rounded(equal[0].1))
+    });
+    Vec::from_iter(sentences).join("; ")
+}
+
+/// Returns whether a row is an effect of a timer, at once or after a sync.
+fn follows_timer(trace: &Trace, row: usize) -> bool {
+    let event = &trace.rows[trace.rows[row].event];
+    match (event.kind, event.of) {
+        (Kind::Synced, Some(begun)) => trace.rows[begun].time == event.time && follows_timer(trace, begun),
+        (kind, _) => kind == Kind::Fired,
     }
 }
 

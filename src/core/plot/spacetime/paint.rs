@@ -6,13 +6,15 @@ use super::layout::{Card, Layout, TOP};
 use super::words::{self, LARGE, LINE, SMALL};
 use crate::page::sequence::{Condition, Fate, Mark, Topic};
 use crate::plot::canvas::{Anchor, Canvas, Pixel, Shape};
-use crate::plot::colour::{BLACK, BLUE, Colour, GREY, PALE, VERMILLION, WHITE};
+use crate::plot::colour::{BLACK, BLUE, Colour, GREY, PALE, PURPLE, VERMILLION, WHITE};
 use crate::plot::text::EM;
 
 pub(super) const STATUS: Colour = [253, 243, 205];
 pub(super) const OPERATION: Colour = [185; 3];
 /// Half of the width of a bar on a lane.
 const BAR: i32 = 5;
+/// Half of the width of a timer that was just set.
+const WEDGE: i32 = 13;
 
 /// The row of the end of a message that is still in flight. It is the same number in WebAssembly.
 const NEVER: Option<usize> = Some(u32::MAX as usize);
@@ -68,6 +70,7 @@ pub(super) fn paint(layout: &Layout<'_>, labels: &[Label<'_>]) -> Painted {
         let line = Shape::line(vec![(lane.x, TOP - 8), (lane.x, layout.bottom)], 2);
         painted.add(Some(0), |canvas| canvas.draw(line, GREY));
     }
+    painted.add(None, |canvas| countdowns(canvas, layout));
     painted.add(None, |canvas| periods(canvas, layout));
 
     // Arrows stay faintly visible behind texts, so that they can be followed. Lanes do not.
@@ -122,7 +125,7 @@ pub(super) fn legend(layout: &Layout<'_>) -> String {
     parts.extend(has_stops.then(|| "wide bar: down or paused".to_string()));
     parts.extend(has_losses.then(|| "✕ lost".to_string()));
     parts.extend(has(Mark::Synced).then(|| "■ written to disk".to_string()));
-    parts.extend(has(Mark::Timer).then(|| "○ timer".to_string()));
+    parts.extend(has(Mark::Timer).then(|| "wedge: a timer runs out, and fires at ○".to_string()));
     parts.extend((idle > 0).then(|| format!("nodes without events, not shown: {idle}")));
     parts.extend((sequence.folded > 0).then(|| format!("minor messages, not shown: {}", sequence.folded)));
     if sequence.repeated > 0 {
@@ -150,6 +153,23 @@ fn mark(canvas: &mut Canvas, mark: Mark, at: Pixel) {
             canvas.draw(Shape::disc(at, 5), WHITE);
         }
         Mark::Invoked => {}
+    }
+}
+
+/// Draws each timer as a wedge whose width at each instant is the fraction of its time that is left.
+fn countdowns(canvas: &mut Canvas, layout: &Layout<'_>) {
+    for &(_, (x, y), row) in &layout.marks {
+        let Some(&(set, fired)) = layout.sequence.countdowns.get(&row) else { continue };
+        let top = layout.instants().take_while(|(time, _)| *time <= set).last().map_or(TOP, |(_, y)| y);
+        let mut edge = vec![(WEDGE, top)];
+        for (time, y) in layout.instants().filter(|(time, _)| set < *time && *time < fired) {
+            let left = (fired - time).div_duration_f64(fired - set);
+            edge.push(((f64::from(WEDGE) * left).ceil() as i32, y));
+        }
+
+        let down = edge.iter().map(|(half, y)| (x - half, *y));
+        let up = edge.iter().rev().map(|(half, y)| (x + half, *y));
+        canvas.shapes.push((Shape::polygon(down.chain([(x, y)]).chain(up).collect()), PURPLE, 0.3));
     }
 }
 

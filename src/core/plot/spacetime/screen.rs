@@ -11,10 +11,10 @@ use crate::page::Recording;
 use crate::page::json::Json;
 use crate::page::sequence::{Sequence, When};
 use crate::plot::canvas::{Anchor, Position, Shape, position, unit};
-use crate::plot::colour::{BLUE, Colour, GREY, PALE, VERMILLION, WHITE};
+use crate::plot::colour::{BLUE, Colour, GREY, PALE, PURPLE, VERMILLION, WHITE};
 
 /// The widths that the diagram is laid out for: a page, the room beside a slider, and a phone.
-const WIDTHS: [i32; 3] = [1860, 1320, 660];
+const WIDTHS: [i32; 3] = [1860, 1220, 556];
 
 /// A screen scrolls, so it has room for more than a sheet of paper.
 const MAX_SCROLLED: usize = 2 * MAX_MESSAGES;
@@ -35,7 +35,7 @@ impl Recording {
     pub fn add_sketch(&mut self) {
         let end = self.end_of_sketch();
         let mut sequence = self.sequence(&(Time::ZERO..=end.unwrap_or(Time::MAX)));
-        sequence.hide_names_of_timers();
+        sequence.count_timers_down(&self.trace);
 
         let sheets = WIDTHS.map(|width| {
             let lanes = |_: &[_], _| Some(Lanes::across(&sequence, width));
@@ -48,6 +48,7 @@ impl Recording {
         let mut json = Json::default();
         json.object(&[
             ("narration", &|json| write_narration(json, &self.trace, &sequence)),
+            ("timers", &|json| json.list(sequence.countdowns.keys(), Json::plain)),
             ("footnote", &|json| json.text(&format!("{}{cut}", sheets[0].1))),
             ("sheets", &|json| json.list(&sheets, |json, (sheet, _)| json.plain(sheet))),
         ]);
@@ -147,10 +148,11 @@ fn points(path: &[Position]) -> String {
     Vec::from_iter(path.iter().map(|(x, y)| format!("{x},{y}"))).join(" ")
 }
 
-/// Returns the variable of `web/base.css` that stands for a colour, so that the diagram follows the reader's theme.
+/// Returns the variable of CSS that stands for a colour, so that the diagram follows the reader's theme.
 fn variable(colour: Colour) -> &'static str {
     match colour {
-        BLUE => "hue-1",
+        BLUE => "arrow",
+        PURPLE => "price",
         GREY => "faint",
         PALE => "rule",
         VERMILLION => "fault",

@@ -4,8 +4,11 @@
 //! for the [next one to finish](Station::next_to_finish). When a timer expires, it asks whether the job is [finished](Station::finish).
 //! [`Server`](crate::service::server::Server) does all this for an async node.
 
+mod snapshot;
 mod tree;
 mod waiting;
+
+pub(crate) use snapshot::Snapshot;
 
 use crate::base::sorted::LargeMap;
 use crate::base::time::{Duration, Time, nanoseconds_of};

@@ -2,7 +2,9 @@
 
 import { button, copyButton, element, fill, keepingFocus } from "../view/dom.js";
 import { withCaptions } from "../run/captions.js";
-import { nanoseconds, rounded } from "../run/format.js";
+import { effectOfChange } from "../run/effect.js";
+import { exact, nanoseconds, rounded } from "../run/format.js";
+import { effectOnJobs } from "../run/jobs.js";
 import { readRun } from "../run/run.js";
 import { withNames } from "../run/words.js";
 import { addedLines, isManual, linesOf, rebased, timedFault, withoutEnd } from "./case.js";
@@ -189,6 +191,7 @@ export class Changes {
         const original = this.versions[0].run;
         const json = await this.source.run({ ...request, sketch: Boolean(original.json.sketch) });
         const run = withCaptions(readRun(json), original);
+        if (json.sketch) run.effect = await this.effectOf(run, request.settings);
         const drawn = "seed" in request ? run.json.case : this.current.drawn;
         const tasksAtOwnEnd = await this.tasksAtOwnEnd(run, request.settings);
         this.versions.push({ run, settings: request.settings, drawn, tasksAtOwnEnd });
@@ -203,6 +206,27 @@ export class Changes {
     }
     this.waiting--;
     this.draw();
+  }
+
+  /**
+   * Says what the step from the current run to another has caused.
+   * @param {Run} run
+   * @param {string[]} settings
+   */
+  async effectOf(run, settings) {
+    const { json } = run;
+    const { run: before, settings: old } = this.current;
+    if (run.station && before.station) return effectOnJobs(run.station, before.station);
+
+    const added = addedLines(json.case, before.json.case);
+    const isOneLine = added.length === 1 && !addedLines(before.json.case, json.case).length && String(settings) === String(old);
+    const change = isOneLine ? rounded(json.caseSentences[timedFault(added[0])?.fault ?? added[0]] ?? "") : "";
+    if (json.outcomeAt === before.json.outcomeAt || [...settings, ...old].some(isDuration)) return effectOfChange(run, before, change);
+
+    // A changed run goes on for longer. What happens in that time anyway is no effect of the change.
+    const request = { settings: [...old, `duration=${exact(json.outcomeAt ?? 0)}`], case: before.json.case };
+    const equallyLong = await this.source?.run(request).catch(() => undefined);
+    return equallyLong && effectOfChange(run, readRun(equallyLong), change);
   }
 
   /**

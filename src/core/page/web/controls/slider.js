@@ -9,8 +9,8 @@ import { duration } from "../run/format.js";
 
 /** @typedef {{xLabel: string, yLabel: string, unit: string, value: string, x: number, readings: Reading[]}} Stop */
 
-/** The edges of the curve in its drawing. */
-const FRAME = { left: 44, right: 376, top: 34, bottom: 214 };
+/** The edges of the curve in its drawing. On a phone it is flat, so that the run fits below it. */
+const FRAME = { left: 44, right: 376, top: 34, bottom: matchMedia("(max-width: 760px)").matches ? 114 : 214 };
 
 /**
  * Returns the function that draws the slider.
@@ -31,8 +31,10 @@ export function createSlider(parent, stops, open, player) {
   fill(parent, element("label", { for: "stop" }, `${stops[0].xLabel}: `, value), input, drawing, readings, element("p", {}, play, clock));
 
   let drawn = -1;
-  return (/** @type {View} */ { run: { json }, now }, /** @type {number} */ place) => {
-    clock.textContent = json.sketch ? "" : `At ${duration(now)}. The point measures all ${duration(json.outcomeAt ?? 0)} of the run.`;
+  return (/** @type {View} */ { run: { json, station } }, /** @type {number} */ place) => {
+    clock.textContent = json.sketch ? "" : `The point measures all ${duration(json.outcomeAt ?? 0)} of the run.`;
+    // The figure of a station has its own clock.
+    if (station && !parent.hidden) player.toggle(false);
     play.textContent = player.isPlaying ? "Pause" : "Play";
     if (drawn === place) return;
 
@@ -83,6 +85,6 @@ function curveOf(stops) {
   const dots = (/** @type {Stop} */ stop) =>
     stop.readings.map(({ y }, curve) => y !== null && shape("circle", { cx: xOf(stop), cy: yOf(y), r: 3, class: `curve-${curve % 2}` }));
   const rings = stops.map((stop) => shape("g", {}, ...dots(stop)));
-  const attributes = { viewBox: "0 0 400 262", role: "img", "aria-label": `${first.yLabel} against ${first.xLabel}` };
+  const attributes = { viewBox: `0 0 400 ${bottom + 48}`, role: "img", "aria-label": `${first.yLabel} against ${first.xLabel}` };
   return { drawing: shape("svg", attributes, ...grid, ...lines, ...rings), rings };
 }

@@ -7,6 +7,12 @@ import { atStep, captionOf, stepped } from "../view/view.js";
 /** @import { Caption } from "../run/captions.js" */
 /** @import { View } from "../view/view.js" */
 
+/** @param {View} view */
+export function hasOpenQuestion(view) {
+  const caption = captionOf(view);
+  return caption !== null && view.run.captions.some(({ step, question }) => question && step >= caption.step);
+}
+
 /**
  * Returns whether the steps behind the cursor are hidden, because the author's captions will tell them. A reader who has changed the
  * run sees the effect at once, unless it answers a question.
@@ -16,8 +22,20 @@ export function isUntold(view) {
   const { captions, isChanged } = view.run;
   const caption = captionOf(view);
   if (!caption) return false;
-  if (isChanged) return captions.some(({ step, question }) => question && step >= caption.step);
+  if (isChanged) return hasOpenQuestion(view);
   return captions.some(({ step, isNarrated }) => !isNarrated && step > caption.step);
+}
+
+/**
+ * Marks the reader's answer to the question of a caption.
+ * @param {Caption} caption
+ * @param {string} choice
+ */
+function markOf({ answer }, choice) {
+  const chosen = ["You chose ", element("q", {}, choice)];
+  if (!answer) return element("i", {}, ...chosen, ". ");
+  if (choice === answer) return element("b", { class: "good" }, "✓ Right. ", ...chosen, ". ");
+  return element("b", { class: "bad" }, "✗ Wrong. ", ...chosen, ", but it is ", element("q", {}, answer), ". ");
 }
 
 /**
@@ -35,9 +53,10 @@ export function createSteps(parent, change) {
   /**
    * @param {Caption[]} captions
    * @param {Caption} caption
+   * @param {string} text
    */
-  function told(captions, caption) {
-    const { text, question, choices } = caption;
+  function told(captions, caption, text) {
+    const { question, choices } = caption;
     const place = captions.indexOf(caption);
     const last = captions[captions.length - 1];
     const answer = answers.get(captions[place - 1]);
@@ -50,9 +69,13 @@ export function createSteps(parent, change) {
       element(
         "div",
         { class: "caption" },
-        answer && element("i", {}, "You chose ", element("q", {}, answer), ". "),
-        ...unbroken(text),
-        question && element("strong", {}, ` ${question} `),
+        element(
+          "span",
+          {},
+          answer && markOf(captions[place - 1], answer),
+          ...unbroken(text),
+          question && element("strong", {}, ` ${question} `),
+        ),
         ...choices.map((choice) => button(choice, choose(choice), { class: "go" })),
       ),
       element(
@@ -71,9 +94,13 @@ export function createSteps(parent, change) {
     const caption = run.json.stop ? null : captionOf(view);
     parent.hidden = !caption;
     if (drawn[0] === run && drawn[1] === caption) return;
+
+    // The effect of a change stands in place of the caption until the reader takes a step, and sums the run up at its end.
+    const isEnd = caption?.isNarrated && caption === run.captions.at(-1);
+    const effect = (drawn[0] !== run || isEnd) && !view.isVeiled && run.effect;
     drawn = [run, caption];
     const hadFocus = parent.contains(document.activeElement);
-    fill(parent, ...(caption ? told(run.captions, caption) : []));
+    fill(parent, ...(caption ? told(run.captions, caption, effect || caption.text) : []));
     const next = parent.querySelector(".group button:last-child");
     if (hadFocus && next instanceof HTMLElement) next.focus({ preventScroll: true });
   };

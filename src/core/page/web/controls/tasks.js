@@ -13,6 +13,7 @@ import { counted, duration } from "../run/format.js";
  * @property {number[]} faultable the nodes whose faults are among them
  * @property {string[]} hints
  * @property {string[]} solution
+ * @property {string} explanation why a solution works
  * @property {number | null} most the largest number of changes that solves it
  * @property {boolean} reached
  * @property {string} now what it depends on, in this run
@@ -22,12 +23,14 @@ import { counted, duration } from "../run/format.js";
 export class Tasks {
   /**
    * @param {HTMLElement} parent
+   * @param {HTMLElement} banner announces a solution beside the caption, since the task can be off the screen
    * @param {Changes} changes
    * @param {() => string} link returns the address of what is shown
    * @param {() => void} showControls is called when the reader starts or leaves the task
    */
-  constructor(parent, changes, link, showControls) {
+  constructor(parent, banner, changes, link, showControls) {
     this.parent = parent;
+    this.banner = banner;
     this.changes = changes;
     this.link = link;
     this.showControls = showControls;
@@ -101,6 +104,7 @@ export class Tasks {
     const { changes, parent } = this;
     const tasks = changes.source ? (changes.current?.run.json.tasks ?? []) : [];
     parent.hidden = !tasks[this.place];
+    fill(this.banner);
     if (parent.hidden) return;
 
     const { task, count, scope } = this.graded(tasks[this.place]);
@@ -110,10 +114,16 @@ export class Tasks {
     const isEvaded = task.solution.length > 0 && changes.lacksFault;
     const isSolved = isReached && !isEvaded && (task.most === null || count <= task.most);
     if (isSolved) this.solved.add(this.place);
+    if (isSolved && (task.explanation || changes.current.run.json.sketch)) {
+      fill(this.banner, element("b", { class: "good" }, "✓ Solved the task. "), task.explanation);
+    }
+
     const next = tasks.findIndex((_, place) => !this.solved.has(place));
     const made = counted(count, "change");
+    // A lesson also invites changes that have nothing to do with its task.
+    const progress = this.isStarted || this.isHandedIn ? [count && "Not yet", task.now] : [];
     const unsolved = !isReached
-      ? [count && "Not yet", (count || this.isStarted) && task.now].filter(Boolean).join(": ")
+      ? progress.filter(Boolean).join(": ")
       : isEvaded
         ? "Reached, but only because a fault was removed. Restore it."
         : `Reached, but with ${made}. Try it with ${task.most}.`;

@@ -1,8 +1,11 @@
 // The space-time diagram of a short run. `src/core/plot/spacetime` has laid it out, as for a PDF. Steps only reveal its shapes.
 
 import { button, element, fill, shape } from "../view/dom.js";
+import { createCountdown } from "./countdown.js";
+import { ROW } from "../run/recording.js";
 import { captionOf } from "../view/view.js";
 /** @import { Menu } from "../controls/menu.js" */
+/** @import { Run } from "../run/run.js" */
 /** @import { View } from "../view/view.js" */
 
 /**
@@ -15,10 +18,22 @@ import { captionOf } from "../view/view.js";
  * @property {{row: number | null, tag: string, attributes: Record<string, string>, text: string}[]} shapes
  */
 
-/** @typedef {{narration: {rows: number, text: string}[], footnote: string, sheets: Sheet[]}} Sketch The widest sheet is first. */
+/** @typedef {{narration: {rows: number, text: string}[], timers: number[], footnote: string, sheets: Sheet[]}} Sketch The widest sheet is first. */
 
 /** In pixels for each unit, with normal type. A sheet that would be smaller gives way to the next. */
 const SCALES = { min: 0.55, max: 0.72 };
+
+/**
+ * Gives a part of a message or of a status the colour of its ballot or term.
+ * @param {Run} run
+ * @param {SVGElement} part
+ * @param {number} row
+ */
+function tint({ recording, messages, hues }, part, row) {
+  const isStatus = recording.kind[row] === ROW.status;
+  const hue = isStatus ? hues.byKey.get(String(recording.number[row])) : hues.ofMessage[messages.ofRow[row]];
+  if (hue) part.style.cssText = `--arrow: var(--hue-${hue}); --new: var(--wash-${hue})`;
+}
 
 /**
  * Returns the function that draws the diagram.
@@ -36,9 +51,14 @@ export function createSketch(parent, names, menu) {
    * @param {string} footnote
    */
   function build(sheet, footnote) {
-    const { recording, messages } = view.run;
+    const { recording, messages, states } = view.run;
     const [, , width] = sheet.box;
     const parts = sheet.shapes.map(({ row, tag, attributes, text }) => ({ row, part: shape(tag, attributes, text) }));
+    // Without statuses that have keys, hues stand for values, which only the debugger explains.
+    if (states.spans.flat().length) {
+      for (const { row, part } of parts) tint(view.run, part, Number(part.dataset.sent ?? row));
+    }
+
     const targets = sheet.arrows.map(({ row, label, points }) => {
       const onclick = (/** @type {MouseEvent} */ { x, y }) => menu.message(view, messages.ofRow[row], x, y + 8);
       const part = shape("polyline", { points, class: "target", onclick }, shape("title", {}, label));
@@ -57,9 +77,12 @@ export function createSketch(parent, names, menu) {
     const heads = sheet.lanes.map(([node, x]) => {
       const name = button(recording.nodes[node].name, () => menu.node(view, node, name), { class: "name" });
       const state = element("small");
-      return { node, state, head: element("div", { style: `--x: ${(100 * x) / width}%` }, name, state) };
+      const countdown = createCountdown(view.run, node);
+      const style = `--x: ${(100 * x) / width}%`;
+      countdown.part.style.cssText = style;
+      return { node, state, countdown, head: element("div", { style }, name, state) };
     });
-    fill(names, ...heads.map(({ head }) => head));
+    fill(names, ...heads.flatMap(({ head, countdown }) => [head, countdown.part]));
     return { sheet, events, bars, cursor, drawing, heads, step: view.step };
   }
 
@@ -89,8 +112,19 @@ export function createSketch(parent, names, menu) {
     bars.setAttribute("height", String(isVeiled ? depth : top + height));
     cursor.setAttribute("transform", `translate(0 ${depth})`);
     cursor.classList.toggle("over", isOver);
-    for (const { node, state } of heads) state.textContent = caption?.states[node] ?? "";
 
+    const { first } = run.recording;
+    const told = run.captions.findLast((it) => it.step < step)?.step ?? -1;
+    for (const { node, state, countdown } of heads) {
+      state.textContent = caption?.states[node] ?? "";
+      countdown.draw(first[told + 1], first[step + 1]);
+    }
+
+    // On a phone, the run of a slider scrolls within the room that is left below it.
+    if (run.json.stop) parent.tabIndex = 0;
+    if (shown.step !== step) parent.scrollTop = ((depth - top) * drawing.clientWidth) / width - 0.8 * parent.clientHeight;
+
+    cursor.style.scrollMarginTop = `${(names.parentElement?.offsetHeight ?? 0) + 100}px`;
     const isStepping = shown.step !== step && !run.json.stop && document.hasFocus();
     if (isStepping) cursor.scrollIntoView({ block: "nearest" });
     shown.step = step;

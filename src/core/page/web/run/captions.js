@@ -1,12 +1,14 @@
 // The captions of a short run: those of its scenario as far as they fit, and then the simulator's narration.
 
+import { narrationOfJobs } from "./jobs.js";
 import { ROW } from "./recording.js";
 /** @import { Recording } from "./recording.js" */
 /** @import { Run, RunJson } from "./run.js" */
 
 /**
  * A caption as the page contains it. `src/core/page/mod.rs` describes it.
- * @typedef {{rows: number, text: string, states: {node: number, text: string}[], question: string, choices: string[]}} CaptionJson
+ * @typedef {{rows: number, text: string, states: {node: number, text: string}[], question: string, choices: string[],
+ *   answer: string}} CaptionJson
  */
 
 /**
@@ -16,23 +18,26 @@ import { ROW } from "./recording.js";
  * @property {string[]} states by node, in the author's words
  * @property {string} question
  * @property {string[]} choices
+ * @property {string} answer the right choice, if the author names it
  * @property {boolean} isNarrated whether the simulator has written it
  */
 
 /**
  * @param {RunJson} json
  * @param {Recording} recording
+ * @param {Run["station"]} station
  * @returns {Caption[]}
  */
-export function captionsOf({ captions = [], sketch }, recording) {
+export function captionsOf({ captions = [], sketch }, recording, station) {
   const stepOf = (/** @type {number} */ rows) => recording.step[Math.max(0, rows - 1)];
   let states = recording.nodes.map(() => "");
   const written = captions.map((caption) => {
     states = states.map((was, node) => caption.states.findLast((state) => state.node === node)?.text ?? was);
     return { ...caption, step: stepOf(caption.rows), states, isNarrated: false };
   });
-  const plain = { states: [], question: "", choices: [], isNarrated: true };
-  return followedBy(written, (sketch?.narration ?? []).map(({ rows, text }) => ({ ...plain, step: stepOf(rows), text })));
+  const plain = { states: [], question: "", choices: [], answer: "", isNarrated: true };
+  const narration = sketch && station ? narrationOfJobs(station, recording) : (sketch?.narration ?? []);
+  return followedBy(written, narration.map(({ rows, text }) => ({ ...plain, step: stepOf(rows), text })));
 }
 
 /**
@@ -48,6 +53,9 @@ const followedBy = (written, narrated) => [...written, ...narrated.filter(({ ste
  * @returns {Run}
  */
 export function withCaptions(run, original) {
+  // Even a job after the last caption changes the means that the captions of a station state.
+  if (run.station) return { ...run, isChanged: true };
+
   const same = original.captions.length && commonSteps(run.recording, original.recording);
   const kept = original.captions.filter(({ step, isNarrated }) => step < same && !isNarrated);
 

@@ -31,16 +31,17 @@ const MOST_VALUES = 8;
  */
 export function huesOf(recording, messages, { spans }) {
   const hasStatuses = spans.some((all) => all.length > 0);
-  const colours = hasStatuses ? byStatus(messages, spans) : byValue(recording, messages);
+  const colours = hasStatuses ? byStatus(recording, messages, spans) : byValue(recording, messages);
   const own = spans.map((all) => new Set(all.map(({ key }) => colours.byKey.get(String(key)))));
   return { ...colours, heard: heardBy(recording, messages, colours.ofMessage, own) };
 }
 
 /**
+ * @param {Recording} recording
  * @param {Messages} messages
  * @param {Span[][]} spans
  */
-function byStatus({ count, from, row }, spans) {
+function byStatus({ first, step }, { count, from, row }, spans) {
   /** @type {Map<string, number>} */
   const byKey = new Map();
   for (const { key } of spans.flat().sort((a, b) => a.row - b.row)) {
@@ -48,7 +49,9 @@ function byStatus({ count, from, row }, spans) {
   }
   const ofMessage = new Uint8Array(count);
   for (let message = 0; message < count; message++) {
-    const span = spanAt(spans[from[message]], row[message]);
+    // The first message of a ballot is recorded before the status that names the ballot.
+    const own = spans[from[message]];
+    const span = spanAt(own, first[step[row[message]] + 1] - 1) ?? spanAt(own, row[message]);
     if (span) ofMessage[message] = byKey.get(String(span.key)) ?? 0;
   }
   return { byKey, ofMessage };

@@ -12,6 +12,7 @@ import { pricesOf } from "./prices.js";
 import { queuesOf } from "./queues.js";
 import { decode, stepAt } from "./recording.js";
 import { statesOf } from "./states.js";
+import { stationOf } from "./station.js";
 /** @import { Caption, CaptionJson } from "./captions.js" */
 /** @import { Unit } from "./format.js" */
 /** @import { Recording, RecordingJson } from "./recording.js" */
@@ -96,6 +97,7 @@ import { statesOf } from "./states.js";
  * @property {CaptionJson[]} [captions]
  * @property {import("../diagram/sketch.js").Sketch | null} [sketch]
  * @property {import("../controls/slider.js").Stop | null} [stop]
+ * @property {import("./station.js").StationJson | null} [station]
  * @property {{at: number, kind: string, node: string, text: string, details: string[]}[]} [account]
  * @property {Cause | null} [cause]
  * @property {boolean} [hidesIds] whether nodes are called only by their names, and never `n0`
@@ -131,9 +133,11 @@ import { statesOf } from "./states.js";
  * @property {Hues} hues
  * @property {Gauge[]} gauges
  * @property {Queue[]} queues
+ * @property {import("./station.js").Station | null} station
  * @property {Prices} prices
  * @property {Caption[]} captions
  * @property {boolean} isChanged whether the reader has changed it
+ * @property {string} [effect] what the last change of a short run has caused, in a sentence
  * @property {Violation | null} violation the first one
  */
 
@@ -153,6 +157,7 @@ export function readRun(json) {
   kinds.ofMessage.forEach((which, message) => {
     if (emphasized[which]) hues.ofMessage[message] = 1 + ((emphasized[which] - 1) % HUES);
   });
+  const station = stationOf(json, messages);
   const run = {
     json,
     recording,
@@ -164,8 +169,9 @@ export function readRun(json) {
     operations,
     gauges: gaugesOf(recording, json.point?.gauge),
     queues: queuesOf(recording),
+    station,
     prices: pricesOf(json.prices ?? [], operations, json.point?.slow ?? Infinity),
-    captions: captionsOf(json, recording),
+    captions: captionsOf(json, recording, station),
     isChanged: false,
     kinds,
     hues,
