@@ -36,6 +36,7 @@ const SCENARIOS: &[(&str, &str)] = netsplit_scenario::scenarios![
     "mm1_even.toml",
     "mm1_load.toml",
     "mm1_nemesis.toml",
+    "mm1_order.toml",
     "serverless_edge.toml",
     "serverless_keep_alive.toml",
     "serverless_nemesis.toml",

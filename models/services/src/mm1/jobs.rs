@@ -7,6 +7,9 @@ use netsplit::time::format_span;
 use std::fmt;
 use std::time::Duration;
 
+const SHORT: &str = "send a short job";
+const LONG: &str = "send a long job";
+
 /// A client's operation. It prints as `Job(12ms)`, or with its class as `Class1(12ms)`.
 #[derive(Clone, Copy, Hash, PartialEq, Eq)]
 #[non_exhaustive]
@@ -55,11 +58,16 @@ impl Workload for Jobs {
     }
 
     fn manual_requests(&self) -> &'static [&'static str] {
-        &["send a job"]
+        &[SHORT, "send a job", LONG]
     }
 
-    fn manual_operation(&mut self, _: &str, _: RequestId) -> Option<Job> {
-        Some(Job { class: u32::from(!self.classes.is_empty()), work: self.work.mean() })
+    fn manual_operation(&mut self, request: &str, _: RequestId) -> Option<Job> {
+        let work = match request {
+            SHORT => self.work.mean() / 4,
+            LONG => self.work.mean() * 2,
+            _ => self.work.mean(),
+        };
+        Some(Job { class: u32::from(!self.classes.is_empty()), work })
     }
 }
 

@@ -263,8 +263,7 @@ impl Model for Mm1 {
     fn outcome(&self, run: &Ended<'_>) -> Vec<String> {
         let metrics = run.metrics();
         let served = metrics.operations().iter().filter_map(Operation::latency).count();
-        let summary =
-            format!("the station served {served} of {}", counted(metrics.operations().len(), "job"));
+        let summary = format!("{served} of {} returned a result", counted(metrics.operations().len(), "job"));
         [summary].into_iter().chain(halted(run.world())).collect()
     }
 
