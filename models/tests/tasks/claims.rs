@@ -40,7 +40,7 @@ fn lesson(name: &str) -> String {
 }
 
 /// Returns the part of a lesson before its commands and sources, in one line.
-fn body(name: &str) -> String {
+pub fn body(name: &str) -> String {
     lesson(name).split("## Go further").next().expect("a first part").replace('\n', " ")
 }
 
@@ -132,6 +132,25 @@ fn each_lesson_has_one_slider_and_its_diagrams_have_no_ids() {
                 let has_decimals = text.contains('.');
                 assert!(!has_decimals && !text.contains(['/', '#', '{', '"', '…']), "{name}: {text}");
             }
+        }
+    }
+}
+
+#[test]
+fn each_lesson_begins_with_a_run_and_responds_to_answers_and_solutions() {
+    for name in LESSONS {
+        let text = body(name);
+        let (opening, _) = text.split_once("`netsplit lab ").expect("a run");
+        assert!(opening.split_whitespace().count() <= 50, "{name} begins with: {opening}");
+
+        for scenario in embedded(name) {
+            let runner = super::runner(&shipped(&scenario), &[]).expect("a valid scenario");
+            let content = &runner.scenario.content;
+            assert!(
+                content.steps.iter().all(|it| it.question.is_empty() || it.answer.is_some()),
+                "{scenario}"
+            );
+            assert!(content.tasks.iter().all(|it| !it.explanation.is_empty()), "{scenario}");
         }
     }
 }

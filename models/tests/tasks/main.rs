@@ -3,6 +3,7 @@
 mod actions;
 mod claims;
 mod extremes;
+mod rules;
 mod slider;
 mod steps;
 #[path = "../support/mod.rs"]

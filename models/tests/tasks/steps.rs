@@ -33,7 +33,7 @@ fn steps_that_do_not_fit_the_run_are_refused() {
     assert!(other_value.starts_with("paxos_crash.toml:"), "{other_value}");
     assert!(other_value.contains("closest event is \"acceptor-2 receives Accept(n4@1.n4)"), "{other_value}");
     assert!(error(&crash, "network.delay=11ms").contains("at 0.011s"));
-    assert!(error(&crash, "duration=90ms").ends_with("the run has no further event"));
+    assert!(error(&crash, "duration=95ms").ends_with("the run has no further event"));
 }
 
 /// Returns a run of twelve events, in four rounds, with these steps from line 7 on.
@@ -48,6 +48,15 @@ fn ballot(steps: &[&str]) -> Portable {
 fn a_step_ends_with_the_next_event_that_fits() {
     assert_eq!(captioned(&ballot(&["events = ['acceptor-1 receives Accept']"]), &[]), Ok((8, 12)));
     assert_eq!(captioned(&ballot(&["events = ['proposer-0 receives']"; 2]), &[]), Ok((5, 12)));
+}
+
+#[test]
+fn an_answer_is_one_of_the_choices() {
+    let read = |keys| super::runner(&ballot(&[keys]), &[]).map(drop).map_err(|error| error.to_string());
+    assert_eq!(read("choices = ['A', 'B'], answer = 'B'"), Ok(()));
+
+    let error = read("choices = ['A', 'B'], answer = 'C'").expect_err("no such choice");
+    assert_eq!(error, r#"ballot.toml:7: the answer "C" is not one of the step's `choices`, ["A", "B"]"#);
 }
 
 #[test]
