@@ -84,6 +84,7 @@ pub struct Log {
     pub sent: Vec<Event<Arc<dyn AnyValue>>>,
     pub received: Vec<Event<Arc<dyn AnyValue>>>,
     pub lost: Vec<Event<Arc<dyn AnyValue>>>,
+    pub fired: Vec<(NodeId, Time)>,
     /// The times at which anything happens.
     pub instants: Vec<Time>,
 }
@@ -99,6 +100,7 @@ impl Observer for Log {
             What::Sent { address, message } => (&mut self.sent, address, message),
             What::Delivered { address, message, .. } => (&mut self.received, address, message),
             What::Dropped { address, message, .. } => (&mut self.lost, address, message),
+            What::Fired { node, .. } => return self.fired.push((node, time)),
             _ => return,
         };
         events.push(Event { place, at: time, address, message: message.to_shared() });

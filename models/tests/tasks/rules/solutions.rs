@@ -10,6 +10,7 @@ use netsplit::time::{Duration, Time, format_span};
 use netsplit_scenario::file::tasks::TaskEntry;
 use netsplit_scenario::page::tasks;
 use netsplit_scenario::runner::{Observe, Runner};
+use std::cell::LazyCell;
 use std::hash::{DefaultHasher, Hash, Hasher};
 
 /// The number of random orders that each attempt is graded in.
@@ -71,12 +72,17 @@ pub(super) fn check_explanation(name: &str, Rule { says, holds }: Rule) {
     println!("{solutions:>7} solutions: {says}");
 }
 
-/// Moves each arrival by up to a microsecond, which shuffles it among the arrivals and timers of its instant.
+/// Shuffles the simultaneous arrivals and timers of each node, by moving these arrivals by up to a microsecond.
 fn shuffled(run: &Run, order: u64) -> Case {
     let mut case = run.case.clone();
     for sent in &run.log().sent {
         let address = sent.address;
         let Some(arrival) = run.log().received.iter().find(|it| it.address == address) else { continue };
+        let arrivals = run.log().received.iter().map(|it| (it.address.to, it.at));
+        let events = arrivals.chain(run.log().fired.iter().copied());
+        if events.filter(|event| *event == (address.to, arrival.at)).count() == 1 {
+            continue;
+        }
 
         let mut hasher = DefaultHasher::new();
         (order, address).hash(&mut hasher);
@@ -104,11 +110,11 @@ fn no_task_depends_on_the_order_of_simultaneous_events() {
     for scenario in with_section("steps") {
         for task in Task::all_of(&scenario.name) {
             task.each_attempt(&mut |run| {
-                let is_solved = task.is_solved_by(&run.case);
-                for order in 0..ORDERS {
-                    let other = task.is_solved_by(&shuffled(run, order));
+                let is_solved = LazyCell::new(|| task.is_solved_by(&run.case));
+                for case in (0..ORDERS).map(|order| shuffled(run, order)).filter(|case| *case != run.case) {
+                    let other = task.is_solved_by(&case);
                     assert_eq!(
-                        is_solved, other,
+                        *is_solved, other,
                         "the order decides a task of {}:\n{}",
                         scenario.name, run.case
                     );
