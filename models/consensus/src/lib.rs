@@ -85,5 +85,14 @@ fn validate_timeouts(heartbeat_interval: Duration, election_timeout: Duration) -
     }
 }
 
+/// Checks the index of the replica that campaigns at the start.
+#[cfg(feature = "stories")]
+fn validate_leader(leader: usize, replicas: usize) -> Result<(), String> {
+    if leader >= replicas {
+        return Err(format!("leader is {leader}: expected a replica, 0 to {}", replicas.saturating_sub(1)));
+    }
+    Ok(())
+}
+
 /// The duration in which no running replica of a log leads. One that is cut off leads until it steps down.
 const TIME_WITHOUT_LEADER: &str = "time without a leader";

@@ -11,7 +11,7 @@
 //! random time *campaigns*: it runs phase 1 in a higher ballot, proposes the commands that the promises report
 //! again, fills gaps with commands that do nothing, and becomes the leader. As in [`paxos`](crate::paxos), the two
 //! phases can have different quorums: a small one makes each command faster, and an election then needs more replicas. With
-//! `batch_size`, several commands share a round of phase 2.
+//! `batch_size`, several commands share a round of phase 2. The leader resends only proposals that take longer than others do.
 //!
 //! Assumed: messages may be lost, delayed, duplicated and reordered, not forged; nodes crash and restart with their
 //! promise and their votes, which are durable before they are sent. The chosen commands are not stored: a replica
@@ -76,7 +76,7 @@ pub enum Message {
     Rejected { ballot: Ballot, promised: Ballot },
     /// Announces the chosen commands for `first` and the slots after it.
     Chosen { first: Slot, commands: Vec<Command> },
-    /// The leader is alive, and has proposed a command for each slot below `next`.
+    /// The leader is alive, and a follower that has not learned all slots below `next` should ask for them.
     Heartbeat { ballot: Ballot, next: Slot },
     /// To the leader: asks for the commands from `first` on, chosen or proposed.
     CatchUp { first: Slot },

@@ -58,9 +58,7 @@ impl Parameters {
     fn validate(&self) -> Result<(), String> {
         let &Parameters { replicas, leader, heartbeat_interval, election_timeout, .. } = self;
         crate::validate_count("replicas", replicas, crate::MOST_MEMBERS)?;
-        if leader >= replicas {
-            return Err(format!("leader is {leader}: expected a replica, 0 to {}", replicas - 1));
-        }
+        crate::validate_leader(leader, replicas)?;
         crate::validate_timeouts(heartbeat_interval, election_timeout)?;
         key_value::validate(self.clients, &self.client, &self.workload)
     }

@@ -1,7 +1,9 @@
 //! A replica: proposer, acceptor and learner in one process.
 
+mod ages;
 mod batches;
 mod election;
+mod mistakes;
 mod status;
 mod text;
 
@@ -9,9 +11,10 @@ use super::acceptor::Acceptor;
 use super::learner::Learner;
 use super::{Command, Message, Slot, Vote};
 use crate::paxos::{Ballot, Quorums};
+use ages::Ages;
 use batches::{AcceptBatch, Batches};
 use election::Candidacy;
-use netsplit::client::{KeyValueOperation, KeyValueResponse, RequestId};
+use netsplit::client::{KeyValueOperation, RequestId};
 use netsplit::prelude::*;
 use netsplit::sorted::{Map, Set};
 use std::time::Duration;
@@ -61,6 +64,7 @@ struct Leadership {
     /// All slots below this one were chosen at the last heartbeat.
     announced: Slot,
     batches: Batches,
+    ages: Ages,
 }
 
 /// A replica of the log.
@@ -176,12 +180,6 @@ impl Replica {
             Role::Follower(None) | Role::Candidate(_) => return,
         };
         let command = Command::Apply(request, operation);
-        if self.options.reads_locally
-            && let KeyValueOperation::Read { key } = operation
-        {
-            let response = KeyValueResponse::Read(self.learner.stored(key));
-            return ctx.send(request.client, Message::Done { request, response });
-        }
         if self.has_applied(request) && !self.options.applies_retries {
             self.answer(request, ctx);
         } else if !leadership.proposed.values().any(|(proposed, _)| *proposed == command) {
@@ -202,6 +200,7 @@ impl Replica {
             ctx.broadcast(&others, Message::Accept { slot, vote: Vote { ballot, command } });
             self.acceptor.accept(slot, Vote { ballot, command }, ctx);
             leadership.proposed.insert(slot, (command, Set::from([ctx.id()])));
+            leadership.ages.on_proposed(slot);
             leadership.next = leadership.next.max(slot + 1);
         }
         ctx.sync();
@@ -237,6 +236,7 @@ impl Replica {
         if accepted.len() >= self.quorums.phase_2 {
             let command = *command;
             leadership.proposed.remove(&slot);
+            leadership.ages.on_chosen(slot);
             ctx.broadcast(self.others(ctx), Message::Chosen { first: slot, commands: vec![command] });
             self.learn(slot, command, ctx);
         }
@@ -262,12 +262,15 @@ impl Replica {
 
     // ---- Leading and following ----
 
-    /// Enabled for a leader. Heartbeats also tell which commands it has proposed.
+    /// Enabled for a leader. Heartbeats also tell which commands a follower should have learned by now.
     fn heartbeat(&mut self, ctx: &mut Context<Self>) {
         let others = self.others(ctx);
-        let Role::Leader(Leadership { ballot, next, announced, .. }) = &mut self.role else { return };
+        let Role::Leader(Leadership { ballot, announced, ages, .. }) = &mut self.role else { return };
+        ages.on_heartbeat();
+        let after_overdue = ages.overdue().last().map_or(0, |slot| slot + 1);
+        ctx.broadcast(others, Message::Heartbeat { ballot: *ballot, next: after_overdue.max(*announced) });
+
         *announced = self.learner.next();
-        ctx.broadcast(others, Message::Heartbeat { ballot: *ballot, next: *next });
         ctx.set_timer(Timer::Heartbeat, self.options.heartbeat_interval);
     }
 
@@ -279,18 +282,26 @@ impl Replica {
         }
     }
 
-    /// Sends chosen commands, and the proposals that this replica has not accepted: they may have been lost. Replicas that
+    /// Sends chosen commands, and the overdue proposals that this replica has not accepted. Replicas that
     /// cannot be reached do not ask, so a leader that is cut off sends them nothing twice.
     fn on_catch_up(&mut self, from: NodeId, first: Slot, ctx: &mut Context<Self>) {
         let commands = self.learner.batch(first);
         if !commands.is_empty() {
             ctx.send(from, Message::Chosen { first, commands });
         }
-        let Role::Leader(Leadership { ballot, proposed, .. }) = &self.role else { return };
-        for (&slot, &(command, _)) in proposed.iter().filter(|(_, (_, accepted))| !accepted.contains(&from)) {
-            ctx.send(from, Message::Accept { slot, vote: Vote { ballot: *ballot, command } });
+
+        let Role::Leader(Leadership { ballot, proposed, batches, ages, .. }) = &mut self.role else { return };
+        for slot in Vec::from_iter(ages.overdue()) {
+            if let Some((command, accepted)) = proposed.get(&slot)
+                && !accepted.contains(&from)
+            {
+                ctx.send(from, Message::Accept { slot, vote: Vote { ballot: *ballot, command: *command } });
+                ages.on_resent(slot);
+            } else if let Some(batch) = batches.awaiting(from, *ballot, slot) {
+                batch.send(from, ctx);
+                ages.on_resent(slot);
+            }
         }
-        self.resend_batches(from, ctx);
     }
 }
 
@@ -307,6 +318,9 @@ impl Process for Replica {
     }
 
     fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<Self>) {
+        if self.misbehaves(&message, ctx) {
+            return;
+        }
         if let Some(ballot) = message.refusable()
             && let Some(promised) = self.acceptor.refuses(ballot)
         {

@@ -24,7 +24,7 @@ impl AcceptBatch {
         AcceptBatch { ballot, votes: votes.collect() }
     }
 
-    fn send(&self, to: NodeId, ctx: &mut Context<Replica>) {
+    pub fn send(&self, to: NodeId, ctx: &mut Context<Replica>) {
         ctx.send_labelled(
             to,
             Message::Promise { ballot: self.ballot, votes: self.votes.clone() },
@@ -39,6 +39,14 @@ pub(super) struct Batches {
     collected: Vec<Command>,
     /// Those in phase 2, by their first slot: the commands, and the replicas that have accepted them.
     proposed: Map<Slot, (Vec<Command>, Set<NodeId>)>,
+}
+
+impl Batches {
+    /// Returns the batch that begins at `first`, if `replica` has not accepted it.
+    pub fn awaiting(&self, replica: NodeId, ballot: Ballot, first: Slot) -> Option<AcceptBatch> {
+        let (commands, accepted) = self.proposed.get(&first)?;
+        if accepted.contains(&replica) { None } else { Some(AcceptBatch::new(ballot, first, commands)) }
+    }
 }
 
 impl Replica {
@@ -67,6 +75,7 @@ impl Replica {
         let batch = AcceptBatch::new(leadership.ballot, first, collected);
         leadership.next += collected.len() as Slot;
         proposed.insert(first, (std::mem::take(collected), Set::new()));
+        leadership.ages.on_proposed(first);
 
         others.into_iter().for_each(|other| batch.send(other, ctx));
         batch.votes.into_iter().for_each(|(slot, vote)| self.acceptor.accept(slot, vote, ctx));
@@ -102,18 +111,9 @@ impl Replica {
 
         let commands = std::mem::take(commands);
         leadership.batches.proposed.remove(&first);
+        leadership.ages.on_chosen(first);
         ctx.broadcast(self.others(ctx), Message::Chosen { first, commands: commands.clone() });
         (first..).zip(commands).for_each(|(slot, command)| self.learn(slot, command, ctx));
         self.propose_batch(ctx);
-    }
-
-    /// Sends the batches that a replica has not accepted again.
-    pub(super) fn resend_batches(&self, to: NodeId, ctx: &mut Context<Self>) {
-        let Role::Leader(leadership) = &self.role else { return };
-        for (&first, (commands, accepted)) in &leadership.batches.proposed {
-            if !accepted.contains(&to) {
-                AcceptBatch::new(leadership.ballot, first, commands).send(to, ctx);
-            }
-        }
     }
 }

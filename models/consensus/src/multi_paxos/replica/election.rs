@@ -1,6 +1,6 @@
 //! Phase 1, for all slots at once: how a replica becomes the leader.
 
-use super::{Batches, Leadership, Replica, Role, Timer};
+use super::{Ages, Batches, Leadership, Replica, Role, Timer};
 use crate::multi_paxos::{Command, Message, Slot, Vote};
 use crate::paxos::Ballot;
 use netsplit::prelude::*;
@@ -66,9 +66,15 @@ impl Replica {
         }
         let end = highest.last_key_value().map_or(0, |(slot, _)| slot + 1).max(self.learner.end());
         ctx.note(format_args!("leads in {ballot:?}, from slot {end}"));
-        let (ballot, proposed) = (*ballot, Map::new());
-        let batches = Batches::default();
-        self.take_role(Role::Leader(Leadership { ballot, next: end, proposed, announced: 0, batches }), ctx);
+        let leadership = Leadership {
+            ballot: *ballot,
+            next: end,
+            proposed: Map::new(),
+            announced: 0,
+            batches: Batches::default(),
+            ages: Ages::default(),
+        };
+        self.take_role(Role::Leader(leadership), ctx);
         ctx.cancel_timer(&Timer::Election);
         let command = |slot| highest.get(&slot).map_or(Command::Nothing, |vote| vote.command);
         let open = (self.learner.next()..end).filter(|slot| !self.learner.chosen().contains_key(slot));
