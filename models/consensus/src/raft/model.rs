@@ -16,6 +16,16 @@ use netsplit::promise::Promise;
 use netsplit::property::{Phase, Property};
 use netsplit::simulation::Target;
 use netsplit_scenario::model::{Ended, Model, MoreParameters, NewParameters, Setup};
+use serde::{Deserialize, Serialize};
+
+/// The server that starts the first election.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case", expecting = "expected the index of a replica, or \"random\"")]
+enum FirstLeader {
+    Random,
+    #[serde(untagged)]
+    Index(usize),
+}
 
 netsplit_scenario::parameters! {
     struct Tuning {
@@ -23,6 +33,8 @@ netsplit_scenario::parameters! {
         check_quorum: bool = true,
         /// most new entries that share a round of replication; 0: all that arrive while the leader is busy
         batch_size: usize = 0,
+        /// index of the replica that campaigns at the start, or random: the first whose election timeout expires
+        leader: FirstLeader = FirstLeader::Random,
     }
 }
 
@@ -36,6 +48,9 @@ impl MoreParameters<Raft> for Tuning {
     ) -> Result<Simulation<Message>, String> {
         if !self.check_quorum && !parameters.pre_vote {
             return Err("check_quorum has no effect: expected pre_vote=true".into());
+        }
+        if let FirstLeader::Index(leader) = self.leader {
+            crate::validate_leader(leader, parameters.replicas)?;
         }
         simulation(parameters, self, setup, seed)
     }
@@ -52,7 +67,8 @@ fn simulation(
     let &Parameters { replicas, spares, clients, administrators, change_interval: interval, .. } = parameters;
     let transfer_interval = parameters.transfer_interval;
 
-    let servers = sim.add_group("replica", replicas + spares, |_, all| Server {
+    let servers = sim.add_group("replica", replicas + spares, |id, all| Server {
+        campaigns_at_start: tuning.leader == FirstLeader::Index(id.index()),
         check_quorum: tuning.check_quorum && parameters.pre_vote,
         batch_size: tuning.batch_size,
         ..Server::new(&all[..replicas], parameters)
@@ -73,6 +89,15 @@ fn simulation(
         sim.add_clients("operator", 1, |_, _| Operator::new(&servers, transfer_interval));
     }
     Ok(sim)
+}
+
+/// Returns the first running member that follows the [latest leader](latest_leader).
+fn follower(world: &World) -> Option<NodeId> {
+    let leader = latest_leader(world)?;
+    let follows =
+        |node: NodeId| world.get::<Server>(node).is_some_and(|server| server.leader() == Some(leader));
+    let members = world.get::<Server>(leader)?.log().members();
+    members.iter().copied().find(|&node| node != leader && follows(node))
 }
 
 impl Model for Raft {
@@ -122,7 +147,7 @@ impl Model for Raft {
     }
 
     fn targets(&self) -> Vec<(&'static str, Target)> {
-        vec![("leader", latest_leader)]
+        vec![("leader", latest_leader), ("follower", follower)]
     }
 
     fn outcome(&self, run: &Ended<'_>) -> Vec<String> {

@@ -69,6 +69,8 @@ pub struct Server<S: Service = StateMachine> {
     pub(super) election_timeout_range: Duration,
     pub(super) pre_vote: bool,
     pub(super) check_quorum: bool,
+    /// Whether it starts an election at once. After a crash, it waits like the others.
+    pub(super) campaigns_at_start: bool,
     /// The number of new entries at which a leader sends them without waiting for more; 0 for no limit.
     pub(super) batch_size: usize,
     /// The first of the initial members, which names the group in measures.
@@ -140,6 +142,7 @@ impl<S: Service> Server<S> {
             election_timeout_range,
             pre_vote,
             check_quorum: pre_vote,
+            campaigns_at_start: false,
             batch_size: 0,
             group: members.first().copied(),
             snapshot_interval,
@@ -288,7 +291,11 @@ impl<S: Service> Process for Server<S> {
 
     fn on_start(&mut self, ctx: &mut Context<Self>) {
         ctx.hold_off_duration(crate::TIME_WITHOUT_LEADER, self.group, false);
-        self.await_leader(ctx);
+        if self.campaigns_at_start {
+            self.start_election(ctx);
+        } else {
+            self.await_leader(ctx);
+        }
     }
 
     fn on_message(&mut self, from: NodeId, message: Message<S>, ctx: &mut Context<Self>) {

@@ -97,3 +97,32 @@ fn a_leader_is_replaced_as_fast_as_on_the_lan_of_the_dissertation() {
         assert!(error.abs() < 0.15, "{shortest} to {longest} ms: {median:?}, published {published:?}");
     }
 }
+
+/// Replica 3 reaches only replica 1, and replica 4 is down (after Howard and Abraham, "Raft does not Guarantee Liveness in the
+/// face of Network Faults", 2020). Without CheckQuorum, a leader that is cut off keeps its one follower from voting.
+#[test]
+fn with_pre_votes_alone_the_first_leader_decides_whether_a_partial_partition_is_an_outage() {
+    use netsplit_models_consensus::prelude::*;
+    let throughput = |leader: usize, check_quorum: bool| {
+        let test = scenario(Raft).set("replicas", 5).set("leader", leader).set("check_quorum", check_quorum);
+        let test =
+            test.fault("crash replica-4 at 1s").fault("partition replica-3 | replica-0 replica-2 at 1s");
+        let test = test.set("checks", "[]").set("warm_up", "3s").set("duration", "4s");
+        test.seeds(0..2).measure().value(Measure::Throughput)
+    };
+    assert!(throughput(0, false) > 50.0);
+    assert_eq!(throughput(3, false), 0.0);
+    assert!(throughput(3, true) > 50.0);
+}
+
+#[test]
+fn a_follower_runs_and_does_not_lead() {
+    use netsplit_models_consensus::prelude::*;
+    scenario(Raft).set("replicas", 5).set("leader", 1).set("network.delay", "1ms").script(|run| {
+        assert_eq!(run.find("@leader"), "replica-1");
+        assert_eq!(run.find("@follower"), "replica-0");
+        run.crash("@follower");
+        assert_eq!(run.find("@follower"), "replica-2");
+        run.restart("replica-0");
+    });
+}
