@@ -29,7 +29,7 @@ pub mod parameters;
 pub use crate::two_phase_commit::{Decision, TransactionId};
 pub use parameters::{Mistake, Parameters, PaxosCommit, add_nodes};
 
-use crate::two_phase_commit::{Keys, Ledger, LogEntry};
+use crate::two_phase_commit::{Ledger, Locks, LogEntry, Voter};
 use netsplit::prelude::*;
 use netsplit::sorted::{LargeMap, Map, Set};
 use serde::{Deserialize, Serialize};
@@ -65,7 +65,7 @@ pub enum Message {
     Reply(TransactionId, Decision),
 }
 
-/// The timer for the next question about the outcome of a transaction.
+/// The timer for the next question about the outcome of a transaction. Before the vote, it ends the wait for a lock.
 #[derive(Clone, Copy, Debug, Hash, PartialEq, Eq)]
 pub struct InquiryDue(pub TransactionId);
 
@@ -78,7 +78,7 @@ const MAX_BACKOFF: u32 = 256;
 pub struct ResourceManager {
     acceptors: Vec<NodeId>,
     inquiry_interval: Duration,
-    keys: Keys,
+    locks: Locks<Message>,
     ledger: Ledger,
     /// The transactions whose clients wait for an answer from this node.
     asked: Set<TransactionId>,
@@ -94,7 +94,7 @@ impl ResourceManager {
         if self.ledger.decision(transaction).is_some() {
             return;
         }
-        let is_locked = self.keys.is_locked(transaction, ctx.id(), &self.ledger);
+        let is_locked = self.locks.is_locked(transaction, ctx.id(), &self.ledger);
         if is_locked {
             // No ballot can choose another vote for it, so this is the outcome.
             self.ledger.write(LogEntry::Decided(transaction, Decision::Abort), ctx);
@@ -148,11 +148,8 @@ impl ResourceManager {
     }
 }
 
-impl Process for ResourceManager {
-    type Message = Message;
-    type Timer = InquiryDue;
-
-    fn on_message(&mut self, _: NodeId, message: Message, ctx: &mut Context<Self>) {
+impl Voter for ResourceManager {
+    fn handle(&mut self, _: NodeId, message: Message, ctx: &mut Context<Self>) {
         match message {
             Message::Begin(transaction) => self.on_begin(transaction, ctx),
             Message::Prepare(transaction) => self.vote(transaction, ctx),
@@ -161,8 +158,34 @@ impl Process for ResourceManager {
         }
     }
 
+    fn locks(&mut self) -> (&mut Locks<Message>, &Ledger) {
+        (&mut self.locks, &self.ledger)
+    }
+
+    fn asks_for_vote(message: &Message) -> Option<TransactionId> {
+        match *message {
+            Message::Begin(transaction) | Message::Prepare(transaction) => Some(transaction),
+            _ => None,
+        }
+    }
+
+    fn lock_timer(transaction: TransactionId) -> InquiryDue {
+        InquiryDue(transaction)
+    }
+}
+
+impl Process for ResourceManager {
+    type Message = Message;
+    type Timer = InquiryDue;
+
+    fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<Self>) {
+        self.handle_or_wait(from, message, ctx);
+    }
+
     fn on_timer(&mut self, InquiryDue(transaction): InquiryDue, ctx: &mut Context<Self>) {
-        self.inquire(transaction, ctx);
+        if !self.end_wait(transaction, ctx) {
+            self.inquire(transaction, ctx);
+        }
     }
 
     fn on_restart(&mut self, ctx: &mut Context<Self>) {

@@ -37,7 +37,7 @@ pub mod parameters;
 pub use crate::two_phase_commit::{Decision, TransactionId};
 pub use parameters::{Parameters, ThreePhaseCommit};
 
-use crate::two_phase_commit::{Keys, Ledger, LogEntry};
+use crate::two_phase_commit::{Ledger, Locks, LogEntry, Voter};
 use netsplit::prelude::*;
 use netsplit::sorted::{LargeMap, Map, Set};
 use std::time::Duration;
@@ -84,7 +84,7 @@ pub enum State {
 pub enum Timer {
     /// All who are up have answered the leader.
     AnswersDue(TransactionId),
-    /// The leader has been silent for too long.
+    /// The leader has been silent for too long. Before the vote, it ends the wait for a lock.
     Silence(TransactionId),
 }
 
@@ -99,7 +99,8 @@ pub struct Site {
     patience: Duration,
     /// The number of sites that must prefer a decision before it is made.
     quorum: usize,
-    keys: Keys,
+    /// The coordinator has no keys.
+    locks: Locks<Message>,
     ledger: Ledger,
     states: LargeMap<TransactionId, State>,
     /// The question of this site to all others, and their answers.
@@ -109,17 +110,12 @@ pub struct Site {
 }
 
 impl Site {
-    /// Returns whether the site has voted, or has aborted without a vote.
-    fn knows(&self, transaction: TransactionId) -> bool {
-        self.ledger.is_in_doubt(transaction) || self.ledger.decision(transaction).is_some()
-    }
-
-    /// Enabled unless the site knows the transaction. Votes yes, or aborts if its key is locked. The coordinator has no keys.
+    /// Enabled unless the site knows the transaction. Votes yes, or aborts if its key is locked.
     fn vote(&mut self, transaction: TransactionId, ctx: &mut Context<Self>) {
-        if self.knows(transaction) {
+        if self.ledger.knows(transaction) {
             return;
         }
-        if ctx.id() != self.coordinator && self.keys.is_locked(transaction, ctx.id(), &self.ledger) {
+        if self.locks.is_locked(transaction, ctx.id(), &self.ledger) {
             self.ledger.write(LogEntry::Decided(transaction, Decision::Abort), ctx);
             ctx.sync();
             return self.end(transaction, Decision::Abort, ctx);
@@ -152,7 +148,7 @@ impl Site {
             return ctx.send(transaction.client, Message::Reply(transaction, decision));
         }
         self.asked.insert(transaction);
-        let is_new = !self.knows(transaction);
+        let is_new = !self.ledger.knows(transaction);
         self.vote(transaction, ctx);
         if ctx.id() != self.coordinator {
             self.answer(self.coordinator, transaction, ctx);
@@ -183,7 +179,7 @@ impl Site {
             Question::Prepare => self.vote(transaction, ctx),
             Question::Prefer(decision) => self.prefer(transaction, decision),
             // It has not voted, so nobody can have committed.
-            Question::Inquire | Question::Recover if !self.knows(transaction) => {
+            Question::Inquire | Question::Recover if !self.ledger.knows(transaction) => {
                 self.decide(transaction, Decision::Abort, ctx);
             }
             Question::Inquire | Question::Recover => {}
@@ -210,7 +206,7 @@ impl Site {
         if self.ledger.decision(transaction).is_some() {
             return self.answer(from, transaction, ctx);
         }
-        if ctx.id() == self.coordinator && !self.knows(transaction) {
+        if ctx.id() == self.coordinator && !self.ledger.knows(transaction) {
             self.vote(transaction, ctx);
             self.lead(transaction, Question::Prepare, ctx);
         }
@@ -264,9 +260,7 @@ impl Site {
 
     /// Enabled while the outcome is unknown here. It is stable where it was decided. A site that votes no tells only the leader.
     fn on_decided(&mut self, transaction: TransactionId, decision: Decision, ctx: &mut Context<Self>) {
-        let may_be_vote =
-            self.keys.0 > 0 && matches!(self.leads.get(&transaction), Some((Question::Prepare, _)));
-        if may_be_vote {
+        if matches!(self.leads.get(&transaction), Some((Question::Prepare, _))) {
             self.decide(transaction, decision, ctx);
         } else if self.ledger.decision(transaction).is_none() {
             self.ledger.write(LogEntry::Decided(transaction, decision), ctx);
@@ -286,11 +280,8 @@ impl Site {
     }
 }
 
-impl Process for Site {
-    type Message = Message;
-    type Timer = Timer;
-
-    fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<Self>) {
+impl Voter for Site {
+    fn handle(&mut self, from: NodeId, message: Message, ctx: &mut Context<Self>) {
         match message {
             Message::Begin(transaction) => self.on_begin(transaction, ctx),
             Message::Ask(transaction, question) => self.on_ask(from, transaction, question, ctx),
@@ -300,7 +291,36 @@ impl Process for Site {
         }
     }
 
+    fn locks(&mut self) -> (&mut Locks<Message>, &Ledger) {
+        (&mut self.locks, &self.ledger)
+    }
+
+    fn asks_for_vote(message: &Message) -> Option<TransactionId> {
+        match *message {
+            Message::Begin(transaction) | Message::Ask(transaction, Question::Prepare) => Some(transaction),
+            _ => None,
+        }
+    }
+
+    fn lock_timer(transaction: TransactionId) -> Timer {
+        Timer::Silence(transaction)
+    }
+}
+
+impl Process for Site {
+    type Message = Message;
+    type Timer = Timer;
+
+    fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<Self>) {
+        self.handle_or_wait(from, message, ctx);
+    }
+
     fn on_timer(&mut self, timer: Timer, ctx: &mut Context<Self>) {
+        if let Timer::Silence(transaction) = timer
+            && self.end_wait(transaction, ctx)
+        {
+            return;
+        }
         match timer {
             Timer::AnswersDue(transaction) => self.conclude(transaction, ctx),
             Timer::Silence(transaction) if self.states.contains_key(&transaction) => {
@@ -308,6 +328,7 @@ impl Process for Site {
             }
             Timer::Silence(transaction) => self.lead(transaction, Question::Recover, ctx),
         }
+        self.grant_locks(ctx);
     }
 
     /// Asks for the outcomes that it does not know.

@@ -31,12 +31,12 @@
 //! has promised nothing and so may still decide alone. An outcome that a participant learns needs no sync: it
 //! is stable where it was decided, and a participant that forgets it is in doubt again and asks again.
 //!
-//! Aborts must be stable, too, because a promise can begin a transaction here. (In Mohan's *presumed abort*
-//! they need not be.) Otherwise this could happen: the coordinator times out, tells participant-0 to abort, and
+//! Aborts must be stable, too, because a promise can begin a transaction here.
+//! Otherwise this could happen: the coordinator times out, tells participant-0 to abort, and
 //! crashes with nothing in its log. A late copy of participant-0's promise begins the transaction again,
 //! participant-1's promise completes it, and the transaction commits after participant-0 has aborted it.
 //!
-//! **There are no acknowledgements.** Instead of a coordinator that repeats itself until all have
+//! **The basic variant has no acknowledgements.** Instead of a coordinator that repeats itself until all have
 //! acknowledged, a participant that is *in doubt* (it has promised and knows no outcome) asks, again and
 //! again: the coordinator, and the other participants (cooperative termination). Nodes that know the outcome
 //! answer. A participant that is asked about a transaction that it has not promised aborts it and says so. So
@@ -47,10 +47,22 @@
 //! Paxos Commit avoids it by replicating the coordinator. So the liveness checks have a verdict only once all faults
 //! are repaired.
 //!
+//! **The presumed variants** are Mohan's. Transactions begin at the coordinator, which stops keeping track of a decision once it is
+//! acknowledged, and from then on answers questions with a presumed outcome. That outcome needs no acknowledgements.
+//!
+//! | `variant` | commit: messages | forced writes | one refusal: messages | forced writes |
+//! |---|--:|--:|--:|--:|
+//! | `presumed_nothing` | 4N | 2N+1 | 4N-2 | 2N |
+//! | `presumed_abort` | 4N | 2N+1 | 3N-1 | N |
+//! | `presumed_commit` | 3N | N+2 | 4N-2 | 2N |
+//!
+//! Unlike in the paper, a client may ask for the same transaction again. So presumed abort, too, forces a refusal, and an abort that no
+//! refusal has caused.
+//!
 //! Assumed: nodes crash and restart with what they had synced; messages may be lost, duplicated, delayed and
-//! reordered, but not altered. With `keys`, a participant refuses a transaction whose key is locked by one that it is in doubt
-//! about. Left out: the redo and undo of data, and the truncation of logs. Logs grow
-//! for ever: to know when an outcome may be forgotten, the coordinator would need acknowledgements.
+//! reordered, but not altered. With `keys`, a transaction locks a key at each participant that is in doubt about it. Another one
+//! waits for that key until `lock_timeout` or `vote_timeout` aborts it, which also ends deadlocks. Left out: the redo and undo of data,
+//! read-only transactions, and the truncation of logs, since a client may ask for an outcome at any time.
 
 mod checks;
 pub mod clients;
@@ -63,12 +75,13 @@ pub mod parameters;
 mod participant;
 mod status;
 mod steps;
+mod variant;
 
 pub(crate) use checks::nobody_is_in_doubt;
 pub use checks::{Outcomes, agree, atomic, justified, ledger, some_transaction_ended, somebody_is_in_doubt};
 pub use coordinator::{Coordinator, VotesDue};
 pub use ledger::Ledger;
-pub(crate) use locks::{Keys, Locking};
+pub(crate) use locks::{Locks, Voter};
 pub use mistake::Mistake;
 pub use parameters::{Cluster, Parameters, StartAt, TwoPhaseCommit, add_cluster};
 pub use participant::{IN_DOUBT, InquiryDue, Participant, TIME_IN_DOUBT};
@@ -76,6 +89,7 @@ pub use steps::CommitSteps;
 
 use netsplit::client::RequestId;
 use serde::{Deserialize, Serialize};
+use variant::{Ack, Variant};
 
 /// Identifies a transaction by the client's request, so that a client that asks again, even at another node, asks
 /// for the same transaction.
@@ -113,7 +127,7 @@ pub enum Message {
 /// An entry in a node's log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum LogEntry {
-    /// The node has promised to commit or abort as it is told.
+    /// The node has promised to commit or abort as it is told. In the log of a coordinator, it has begun to collect votes.
     Prepared(TransactionId),
     /// The outcome of the transaction.
     Decided(TransactionId, Decision),

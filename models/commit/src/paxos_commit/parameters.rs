@@ -2,7 +2,7 @@
 
 use super::{Acceptor, Decision, Message, ResourceManager, TransactionId};
 use crate::two_phase_commit::clients::{ClientMessage, add_clients, default_options};
-use crate::two_phase_commit::{Keys, Ledger, Locking, Outcomes, agree, nobody_is_in_doubt};
+use crate::two_phase_commit::{Ledger, Locks, Outcomes, agree, nobody_is_in_doubt};
 use netsplit::client::ClientOptions;
 use netsplit::prelude::*;
 use netsplit::property::{Phase, Property};
@@ -62,10 +62,14 @@ impl ResourceManager {
 
 /// Adds the acceptors n0, n1, ... and then the resource managers to an empty simulation. Returns the resource managers.
 pub fn add_nodes(sim: &mut Simulation<Message>, parameters: &Parameters) -> Vec<NodeId> {
-    add_nodes_with_keys(sim, parameters, Keys::default())
+    add_nodes_with_locks(sim, parameters, &Locks::NONE)
 }
 
-fn add_nodes_with_keys(sim: &mut Simulation<Message>, parameters: &Parameters, keys: Keys) -> Vec<NodeId> {
+fn add_nodes_with_locks(
+    sim: &mut Simulation<Message>,
+    parameters: &Parameters,
+    locks: &Locks<Message>,
+) -> Vec<NodeId> {
     let count = 2 * parameters.tolerated_faults + 1;
     let acceptors: Vec<NodeId> = (0..count).map(NodeId::new).collect();
     let resources: Vec<NodeId> = (count..count + parameters.participants).map(NodeId::new).collect();
@@ -82,7 +86,7 @@ fn add_nodes_with_keys(sim: &mut Simulation<Message>, parameters: &Parameters, k
     sim.add_group("participant", parameters.participants, |_, _| ResourceManager {
         acceptors: acceptors.clone(),
         inquiry_interval: parameters.inquiry_interval,
-        keys,
+        locks: locks.clone(),
         ledger: Ledger::default(),
         asked: Set::new(),
         inquiries: 0,
@@ -112,6 +116,15 @@ fn ended(world: &World) -> Vec<TransactionId> {
 #[derive(Clone, Copy, Debug)]
 pub struct PaxosCommit;
 
+netsplit_scenario::parameters! {
+    struct Locking {
+        /// keys of each participant; a transaction locks a random one at each; 0: no locks
+        keys: u64 = 0,
+        /// a transaction waits for a lock for half to all of this time, and then aborts, which ends deadlocks; 0s: no wait
+        lock_timeout: Duration = Duration::ZERO,
+    }
+}
+
 impl MoreParameters<PaxosCommit> for Locking {
     fn simulation(
         &self,
@@ -128,7 +141,8 @@ impl MoreParameters<PaxosCommit> for Locking {
         }
         crate::validate_span("inquiry_interval", parameters.inquiry_interval)?;
         let mut sim = setup.simulation(seed);
-        let resources = add_nodes_with_keys(&mut sim, parameters, Keys(self.keys));
+        let resources =
+            add_nodes_with_locks(&mut sim, parameters, &Locks::new(self.keys, self.lock_timeout)?);
         let acceptors = Vec::from_iter(sim.world().nodes_of::<Acceptor>());
         sim.add_quorum(&acceptors, parameters.tolerated_faults + 1);
         add_clients(&mut sim, resources, parameters.clients, &parameters.client);

@@ -2,7 +2,7 @@
 
 use super::{Decision, Message, Site, State, TransactionId};
 use crate::two_phase_commit::clients::{ClientMessage, add_clients, default_options};
-use crate::two_phase_commit::{Keys, Ledger, Outcomes, StartAt, agree, nobody_is_in_doubt};
+use crate::two_phase_commit::{Ledger, Locks, Outcomes, StartAt, agree, nobody_is_in_doubt};
 use netsplit::client::ClientOptions;
 use netsplit::prelude::*;
 use netsplit::property::Property;
@@ -28,8 +28,10 @@ netsplit_scenario::parameters! {
 
 netsplit_scenario::parameters! {
     struct Transactions {
-        /// keys of each participant; a transaction locks a random one at each, and aborts if it is locked; 0: no locks
+        /// keys of each participant; a transaction locks a random one at each; 0: no locks
         keys: u64 = 0,
+        /// a transaction waits for a lock for half to all of this time, and then aborts, which ends deadlocks; 0s: no wait
+        lock_timeout: Duration = Duration::ZERO,
         /// node that a client asks: participant or coordinator
         start_at: StartAt = StartAt::Participant,
     }
@@ -59,7 +61,7 @@ impl Site {
             // Longer than two questions of the leader take.
             patience: parameters.answer_timeout * (3 + rank),
             quorum: if parameters.quorum { sites.len() / 2 + 1 } else { 1 },
-            keys: Keys::default(),
+            locks: Locks::NONE,
             ledger: Ledger::default(),
             states: LargeMap::new(),
             leads: Map::new(),
@@ -108,9 +110,12 @@ impl MoreParameters<ThreePhaseCommit> for Transactions {
 
         let mut sim = setup.simulation(seed);
         let sites: Vec<NodeId> = (0..=parameters.participants).map(NodeId::new).collect();
-        let site = |id| Site { keys: Keys(self.keys), ..Site::new(id, &sites, parameters) };
-        sim.add("coordinator", site(sites[0]));
-        sim.add_group("participant", parameters.participants, |id, _| site(id));
+        let locks = Locks::new(self.keys, self.lock_timeout)?;
+        sim.add("coordinator", Site::new(sites[0], &sites, parameters));
+        sim.add_group("participant", parameters.participants, |id, _| Site {
+            locks: locks.clone(),
+            ..Site::new(id, &sites, parameters)
+        });
 
         let servers = if self.start_at == StartAt::Coordinator { &sites[..1] } else { &sites[1..] };
         add_clients(&mut sim, servers.to_vec(), parameters.clients, &parameters.client);

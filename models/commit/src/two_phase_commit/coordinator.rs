@@ -3,12 +3,15 @@
 //! Promises are only kept in memory. In a crash the coordinator forgets them, and with them every undecided
 //! transaction, until a participant asks for the outcome or a late promise arrives.
 
-use super::{Decision, Ledger, LogEntry, Message, Mistake, TransactionId};
+mod acknowledgements;
+
+use super::{Decision, Ledger, LogEntry, Message, Mistake, TransactionId, Variant};
+use acknowledgements::Unacknowledged;
 use netsplit::prelude::*;
-use netsplit::sorted::{Map, Set};
+use netsplit::sorted::{LargeMap, Map, Set};
 use std::time::Duration;
 
-/// The timer that ends the vote on a transaction.
+/// The timer that ends the vote on a transaction, and after it the wait for acknowledgements.
 #[derive(Clone, Copy, Debug, Hash, PartialEq, Eq)]
 pub struct VotesDue(pub TransactionId);
 
@@ -22,6 +25,8 @@ pub struct Coordinator {
     pub(super) votes: Map<TransactionId, Set<NodeId>>,
     /// The transactions whose clients wait for an answer from this node.
     asked: Set<TransactionId>,
+    unacknowledged: LargeMap<TransactionId, Unacknowledged>,
+    pub(super) variant: Variant,
     pub(super) mistake: Mistake,
 }
 
@@ -34,6 +39,8 @@ impl Coordinator {
             ledger: Ledger::default(),
             votes: Map::new(),
             asked: Set::new(),
+            unacknowledged: LargeMap::new(),
+            variant: Variant::Basic,
             mistake: Mistake::None,
         }
     }
@@ -54,9 +61,12 @@ impl Coordinator {
         }
     }
 
-    /// Enabled always. An unknown transaction begins with this promise: the client asked the sender, or this node
-    /// forgot the transaction in a crash.
+    /// Enabled always. In the basic variant, an unknown transaction begins with this promise: the client asked the sender,
+    /// or this node forgot the transaction in a crash.
     fn on_prepared(&mut self, from: NodeId, transaction: TransactionId, ctx: &mut Context<Self>) {
+        if self.variant != Variant::Basic && !self.votes.contains_key(&transaction) {
+            return;
+        }
         if let Some(decision) = self.ledger.decision(transaction) {
             ctx.send(from, Message::Decided(transaction, decision));
             return;
@@ -65,28 +75,32 @@ impl Coordinator {
         let votes = self.votes.entry(transaction).or_default();
         votes.insert(from);
         if votes.len() == self.participants.len() {
-            self.decide(transaction, Decision::Commit, ctx);
+            self.decide(transaction, Decision::Commit, None, ctx);
         }
     }
 
     /// Enabled while undecided. Nobody refuses a transaction that has committed, as all have promised it.
-    fn on_refused(&mut self, transaction: TransactionId, ctx: &mut Context<Self>) {
+    fn on_refused(&mut self, from: NodeId, transaction: TransactionId, ctx: &mut Context<Self>) {
         if self.ledger.decision(transaction).is_none() {
-            self.decide(transaction, Decision::Abort, ctx);
+            self.decide(transaction, Decision::Abort, Some(from), ctx);
         }
     }
 
     /// Enabled unless votes are being collected. An unknown transaction was never decided. It is aborted now, in
     /// the log, so that a late copy of a message cannot begin it again.
     fn on_inquire(&mut self, from: NodeId, transaction: TransactionId, ctx: &mut Context<Self>) {
-        match self.ledger.decision(transaction) {
-            Some(decision) => ctx.send(from, Message::Decided(transaction, decision)),
-            None if self.votes.contains_key(&transaction) => {}
-            None if self.mistake == Mistake::PresumesCommit => {
-                self.decide(transaction, Decision::Commit, ctx);
-            }
-            None => self.decide(transaction, Decision::Abort, ctx),
+        if self.votes.contains_key(&transaction) {
+            return;
         }
+        let Some(logged) = self.ledger.decision(transaction) else {
+            return self.decide(transaction, self.mistake.outcome_of_unknown(), None, ctx);
+        };
+
+        let decision = match self.variant.presumption() {
+            Some(presumed) if !self.unacknowledged.contains_key(&transaction) => presumed,
+            _ => logged,
+        };
+        ctx.send(from, Message::Decided(transaction, decision));
     }
 
     /// Begins to collect votes, unless it has begun: asks all participants except the one that has `voted`.
@@ -95,6 +109,13 @@ impl Coordinator {
             return;
         }
         self.votes.insert(transaction, Set::new());
+
+        // Without this collecting record, a transaction that a crash interrupts would be presumed to have committed.
+        if self.variant == Variant::PresumedCommit {
+            self.ledger.write(LogEntry::Prepared(transaction), ctx);
+            ctx.sync();
+        }
+
         for &participant in &self.participants {
             if Some(participant) != voted {
                 ctx.send(participant, Message::Prepare(transaction));
@@ -104,18 +125,27 @@ impl Coordinator {
     }
 
     /// Writes the decision to the log, and then announces it.
-    fn decide(&mut self, transaction: TransactionId, decision: Decision, ctx: &mut Context<Self>) {
+    fn decide(
+        &mut self,
+        transaction: TransactionId,
+        decision: Decision,
+        refuser: Option<NodeId>,
+        ctx: &mut Context<Self>,
+    ) {
         self.votes.remove(&transaction);
         ctx.cancel_timer(&VotesDue(transaction));
-        let early = self.mistake == Mistake::AnnouncesFirst;
-        if early {
-            ctx.broadcast(&self.participants, Message::Decided(transaction, decision));
+        let mut uninformed = self.participants.clone();
+        if self.variant != Variant::Basic {
+            uninformed.retain(|participant| Some(*participant) != refuser);
         }
+        self.mistake.announce_first(Message::Decided(transaction, decision), &mut uninformed, ctx);
+
         self.ledger.write(LogEntry::Decided(transaction, decision), ctx);
-        ctx.sync();
-        if !early {
-            ctx.broadcast(&self.participants, Message::Decided(transaction, decision));
+        if self.variant.forces(decision, refuser.is_some()) {
+            ctx.sync();
         }
+
+        self.announce(transaction, decision, &uninformed, ctx);
         if self.asked.remove(&transaction) {
             ctx.send(transaction.client, Message::Reply(transaction, decision));
         }
@@ -130,20 +160,33 @@ impl Process for Coordinator {
         match message {
             Message::Begin(transaction) => self.on_begin(transaction, ctx),
             Message::Prepared(transaction) => self.on_prepared(from, transaction, ctx),
-            Message::Refused(transaction) => self.on_refused(transaction, ctx),
+            Message::Refused(transaction) => self.on_refused(from, transaction, ctx),
             Message::Inquire(transaction) => self.on_inquire(from, transaction, ctx),
-            Message::Prepare(_) | Message::Decided(..) | Message::Reply(..) => {}
+            Message::Decided(transaction, _) => self.on_ack(from, transaction, ctx),
+            Message::Prepare(_) | Message::Reply(..) => {}
         }
     }
 
-    /// Set while votes are being collected. A participant has not promised in time.
+    /// A participant has not promised, or not acknowledged, in time.
     fn on_timer(&mut self, VotesDue(transaction): VotesDue, ctx: &mut Context<Self>) {
-        self.decide(transaction, Decision::Abort, ctx);
+        if self.votes.contains_key(&transaction) {
+            self.decide(transaction, Decision::Abort, None, ctx);
+        } else {
+            self.repeat(transaction, ctx);
+        }
     }
 
-    /// Only decisions survive a crash. They are not announced again: participants in doubt ask.
+    /// Votes do not survive a crash. The basic variant announces nothing again: participants in doubt ask.
     fn on_restart(&mut self, ctx: &mut Context<Self>) {
         self.ledger = ctx.fold_log(Ledger::replay);
+        if self.variant == Variant::Basic {
+            return;
+        }
+
+        self.announce_unended(ctx);
+        for collecting in Vec::from_iter(self.ledger.in_doubt()) {
+            self.decide(collecting, Decision::Abort, None, ctx);
+        }
     }
 
     fn status(&self) -> Option<Status> {

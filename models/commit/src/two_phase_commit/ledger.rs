@@ -70,6 +70,11 @@ impl Ledger {
         self.in_doubt.contains(&transaction)
     }
 
+    /// Returns whether the node has voted on `transaction`, or knows its outcome.
+    pub(crate) fn knows(&self, transaction: TransactionId) -> bool {
+        self.is_in_doubt(transaction) || self.decided.contains_key(&transaction)
+    }
+
     /// Returns the transactions that the node is in doubt about.
     pub fn in_doubt(&self) -> impl ExactSizeIterator<Item = TransactionId> {
         self.in_doubt.iter().copied()

@@ -1,30 +1,110 @@
 //! The locks of a participant. Two-phase, three-phase and Paxos Commit share them.
 //!
-//! A transaction writes one key at each participant, which locks it from its promise until it knows the outcome. A transaction that finds
-//! its key locked does not wait, but aborts, so there are no deadlocks (the *no-wait* policy). With very few keys, transactions that
-//! begin together at different participants can abort each other for ever.
+//! A transaction writes one key at each participant, which locks it from its promise until it knows the outcome. A request for a vote on a
+//! locked key waits in line, in front of the protocol. If its wait times out, the protocol finds the key locked, and aborts.
+//!
+//! That timeout is the way out of deadlocks. It is random, so that one of two deadlocked transactions usually survives. Without a wait,
+//! there are no deadlocks, but transactions that begin together at different participants can abort each other for ever.
 
 use super::{Ledger, TransactionId};
 use netsplit::fingerprint::fingerprint;
 use netsplit::prelude::*;
+use std::time::Duration;
 
-/// The number of keys of a participant. With none, transactions never conflict.
-#[derive(Clone, Copy, Debug, Default, Hash)]
-pub(crate) struct Keys(pub u64);
+/// The duration for which a transaction waits for a key that it has found locked.
+const LOCK_WAIT: &str = "lock wait";
 
-impl Keys {
-    /// Returns whether another transaction has locked the key of this one at `node`. Locks follow from the log, and so outlast a crash.
-    pub(crate) fn is_locked(self, transaction: TransactionId, node: NodeId, ledger: &Ledger) -> bool {
-        let key = |transaction| fingerprint(&(transaction, node)) as u64 % self.0;
-        self.0 > 0
-            && !ledger.is_in_doubt(transaction)
+/// The keys of a participant whose messages are `M`, and the transactions that wait for one.
+#[derive(Clone, Debug, Hash)]
+pub(crate) struct Locks<M> {
+    /// With none, transactions never conflict.
+    pub keys: u64,
+    timeout: Duration,
+    /// Requests for a vote with their senders, oldest first. A crash loses them.
+    waiting: Vec<(TransactionId, NodeId, M)>,
+}
+
+impl<M> Locks<M> {
+    pub const NONE: Self = Locks { keys: 0, timeout: Duration::ZERO, waiting: Vec::new() };
+
+    pub fn new(keys: u64, timeout: Duration) -> Result<Self, String> {
+        if keys == 0 && !timeout.is_zero() {
+            return Err("lock_timeout has no effect: expected keys of at least 1".to_string());
+        }
+        Ok(Locks { keys, timeout, waiting: Vec::new() })
+    }
+
+    /// Returns whether this transaction needs a key that another has locked at `node`. Locks follow from the log, and so outlast a crash.
+    pub fn is_locked(&self, transaction: TransactionId, node: NodeId, ledger: &Ledger) -> bool {
+        let key = |transaction| fingerprint(&(transaction, node)) as u64 % self.keys;
+        self.keys > 0
+            && !ledger.knows(transaction)
             && ledger.in_doubt().any(|other| key(other) == key(transaction))
+    }
+
+    fn is_waiting(&self, transaction: TransactionId) -> bool {
+        self.waiting.iter().any(|(waiter, ..)| *waiter == transaction)
     }
 }
 
-netsplit_scenario::parameters! {
-    pub(crate) struct Locking {
-        /// keys of each participant; a transaction locks a random one at each, and aborts if it is locked; 0: no locks
-        keys: u64 = 0,
+/// A node whose votes can wait for locks.
+pub(crate) trait Voter: Process {
+    fn locks(&mut self) -> (&mut Locks<Self::Message>, &Ledger);
+
+    /// Returns the transaction on which a message asks for a vote.
+    fn asks_for_vote(message: &Self::Message) -> Option<TransactionId>;
+
+    /// Returns a timer that the protocol sets only after the vote. Before that, it ends the wait.
+    fn lock_timer(transaction: TransactionId) -> Self::Timer;
+
+    /// Passes a message to the protocol.
+    fn handle(&mut self, from: NodeId, message: Self::Message, ctx: &mut Context<Self>);
+
+    /// Handles a message, unless it has to wait for a lock.
+    fn handle_or_wait(&mut self, from: NodeId, message: Self::Message, ctx: &mut Context<Self>) {
+        let (locks, ledger) = self.locks();
+        if !locks.timeout.is_zero()
+            && let Some(transaction) = Self::asks_for_vote(&message)
+            && locks.is_locked(transaction, ctx.id(), ledger)
+        {
+            if !locks.is_waiting(transaction) {
+                let timeout = ctx.span_between(locks.timeout / 2, locks.timeout);
+                ctx.set_timer(Self::lock_timer(transaction), timeout);
+                ctx.start_duration(LOCK_WAIT, transaction);
+                ctx.note(format_args!("{transaction:?} waits for a lock"));
+            }
+            return locks.waiting.push((transaction, from, message));
+        }
+
+        self.handle(from, message, ctx);
+        self.grant_locks(ctx);
+    }
+
+    /// Ends the waits of the transactions whose keys are free, or that have aborted meanwhile.
+    fn grant_locks(&mut self, ctx: &mut Context<Self>) {
+        loop {
+            let (locks, ledger) = self.locks();
+            let mut waiters = locks.waiting.iter().map(|(waiter, ..)| *waiter);
+            let Some(next) = waiters.find(|waiter| !locks.is_locked(*waiter, ctx.id(), ledger)) else {
+                return;
+            };
+            self.end_wait(next, ctx);
+        }
+    }
+
+    /// Lets the protocol vote on a transaction that waits. Returns false if it does not wait.
+    fn end_wait(&mut self, transaction: TransactionId, ctx: &mut Context<Self>) -> bool {
+        let (locks, _) = self.locks();
+        let requests = Vec::from_iter(locks.waiting.extract_if(.., |(waiter, ..)| *waiter == transaction));
+        if requests.is_empty() {
+            return false;
+        }
+
+        ctx.cancel_timer(&Self::lock_timer(transaction));
+        ctx.end_duration(LOCK_WAIT, transaction);
+        for (_, from, message) in requests {
+            self.handle(from, message, ctx);
+        }
+        true
     }
 }

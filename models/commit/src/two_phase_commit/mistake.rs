@@ -1,5 +1,7 @@
 //! Bugs that can be injected into two-phase commit, for `netsplit zoo`.
 
+use super::{Coordinator, Decision, Message};
+use netsplit::prelude::*;
 use serde::{Deserialize, Serialize};
 
 /// An injected bug.
@@ -15,4 +17,23 @@ pub enum Mistake {
     AnnouncesFirst,
     /// The coordinator presumes that unknown transactions have committed.
     PresumesCommit,
+}
+
+impl Mistake {
+    /// Returns what the coordinator decides for a transaction that it has no record of.
+    pub(super) fn outcome_of_unknown(self) -> Decision {
+        if self == Mistake::PresumesCommit { Decision::Commit } else { Decision::Abort }
+    }
+
+    /// With that bug, informs all participants before the decision is in the log.
+    pub(super) fn announce_first(
+        self,
+        decided: Message,
+        uninformed: &mut Vec<NodeId>,
+        ctx: &mut Context<Coordinator>,
+    ) {
+        if self == Mistake::AnnouncesFirst {
+            ctx.broadcast(std::mem::take(uninformed), decided);
+        }
+    }
 }

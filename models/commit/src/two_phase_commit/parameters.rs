@@ -2,7 +2,7 @@
 
 use super::clients::{ClientMessage, add_clients};
 use super::{
-    Coordinator, Decision, Keys, Locking, Message, Mistake, Outcomes, Participant, TransactionId, atomic,
+    Coordinator, Decision, Locks, Message, Mistake, Outcomes, Participant, TransactionId, Variant, atomic,
     nobody_is_in_doubt,
 };
 use netsplit::client::{Arrivals, ClientOptions};
@@ -92,20 +92,27 @@ pub struct Cluster {
 /// Adds a coordinator and its participants to `sim`. In an empty simulation the coordinator is n0, and the
 /// participants are n1, n2, ...
 pub fn add_cluster(sim: &mut Simulation<Message>, parameters: &Parameters) -> Cluster {
-    add_nodes(sim, parameters, Keys::default())
+    add_nodes(sim, parameters, Variant::Basic, &Locks::NONE)
 }
 
-fn add_nodes(sim: &mut Simulation<Message>, parameters: &Parameters, keys: Keys) -> Cluster {
+fn add_nodes(
+    sim: &mut Simulation<Message>,
+    parameters: &Parameters,
+    variant: Variant,
+    locks: &Locks<Message>,
+) -> Cluster {
     let first = sim.world().ids().count();
     let ids = (1..=parameters.participants).map(|index| NodeId::new(first + index)).collect();
     let &Parameters { vote_timeout, inquiry_interval, refusal_percent, mistake, .. } = parameters;
     let mut coordinator = Coordinator::new(ids, vote_timeout);
+    coordinator.variant = variant;
     coordinator.mistake = mistake;
     let coordinator = sim.add("coordinator", coordinator);
     let participants = sim.add_group("participant", parameters.participants, |id, all| {
         let others = all.iter().copied().filter(|&other| other != id).collect();
         let mut participant = Participant::new(coordinator.id(), others, inquiry_interval, refusal_percent);
-        participant.keys = keys;
+        participant.variant = variant;
+        participant.locks = locks.clone();
         participant.mistake = mistake;
         participant
     });
@@ -140,11 +147,22 @@ impl TwoPhaseCommit {
         setup: &Setup,
         seed: u64,
     ) -> Result<Simulation<Message>, String> {
-        MoreParameters::<Self>::simulation(&Locking::default(), parameters, Some(client), setup, seed)
+        MoreParameters::<Self>::simulation(&Tuning::default(), parameters, Some(client), setup, seed)
     }
 }
 
-impl MoreParameters<TwoPhaseCommit> for Locking {
+netsplit_scenario::parameters! {
+    struct Tuning {
+        /// keys of each participant; a transaction locks a random one at each; 0: no locks
+        keys: u64 = 0,
+        /// a transaction waits for a lock for half to all of this time, and then aborts, which ends deadlocks; 0s: no wait
+        lock_timeout: Duration = Duration::ZERO,
+        /// basic has no acknowledgements; in the presumed variants, a participant passes a client's request to the coordinator
+        variant: Variant = Variant::Basic,
+    }
+}
+
+impl MoreParameters<TwoPhaseCommit> for Tuning {
     fn simulation(
         &self,
         parameters: &Parameters,
@@ -156,7 +174,8 @@ impl MoreParameters<TwoPhaseCommit> for Locking {
         parameters.validate()?;
         client.validate().map_err(|error| format!("client.{error}"))?;
         let mut sim = setup.simulation(seed);
-        let cluster = add_nodes(&mut sim, parameters, Keys(self.keys));
+        let locks = Locks::new(self.keys, self.lock_timeout)?;
+        let cluster = add_nodes(&mut sim, parameters, self.variant, &locks);
         let servers = match parameters.start_at {
             StartAt::Participant => cluster.participants.iter().map(|participant| participant.id()).collect(),
             StartAt::Coordinator => vec![cluster.coordinator.id()],
@@ -171,7 +190,7 @@ impl Model for TwoPhaseCommit {
     type Parameters = Parameters;
     const NAME: &'static str = "two-phase-commit";
     const ABOUT: &'static str = "two-phase commit with logs, timeouts, recovery and cooperative termination";
-    const MORE_PARAMETERS: Option<NewParameters<Self>> = Some(|| Box::new(Locking::default()));
+    const MORE_PARAMETERS: Option<NewParameters<Self>> = Some(|| Box::new(Tuning::default()));
     const CLIENT_TABLE: Option<ClientTable<Self>> = Some(ClientTable {
         synonyms: &[
             ("arrivals", "think_time"),

@@ -1,12 +1,12 @@
 //! A participant: promises or refuses, and asks for the outcome while it is in doubt.
 
-use super::{Decision, Keys, Ledger, LogEntry, Message, Mistake, TransactionId};
+use super::{Ack, Decision, Ledger, Locks, LogEntry, Message, Mistake, TransactionId, Variant, Voter};
 use netsplit::prelude::*;
 use netsplit::process::Mark;
 use netsplit::sorted::Set;
 use std::time::Duration;
 
-/// The timer for the next question about the outcome of a transaction.
+/// The timer for the next question about the outcome of a transaction. Before the vote, it ends the wait for a lock.
 #[derive(Clone, Copy, Debug, Hash, PartialEq, Eq)]
 pub struct InquiryDue(pub TransactionId);
 
@@ -24,10 +24,11 @@ pub struct Participant {
     others: Vec<NodeId>,
     inquiry_interval: Duration,
     refusal_percent: u32,
-    pub(super) keys: Keys,
+    pub(super) locks: Locks<Message>,
     ledger: Ledger,
     /// The transactions whose clients wait for an answer from this node.
     asked: Set<TransactionId>,
+    pub(super) variant: Variant,
     pub(super) mistake: Mistake,
 }
 
@@ -45,9 +46,10 @@ impl Participant {
             others,
             inquiry_interval,
             refusal_percent,
-            keys: Keys::default(),
+            locks: Locks::NONE,
             ledger: Ledger::default(),
             asked: Set::new(),
+            variant: Variant::Basic,
             mistake: Mistake::None,
         }
     }
@@ -109,12 +111,29 @@ impl Participant {
         }
     }
 
-    /// Enabled while the outcome is unknown here. The outcome is not synced, as it is stable where it was decided.
-    fn on_decided(&mut self, transaction: TransactionId, decision: Decision, ctx: &mut Context<Self>) {
+    /// Enabled always. Acknowledges a repeated decision again: the first acknowledgement may have been lost.
+    fn on_decided(
+        &mut self,
+        from: NodeId,
+        transaction: TransactionId,
+        decision: Decision,
+        ctx: &mut Context<Self>,
+    ) {
+        self.learn(transaction, decision, ctx);
+        if from == self.coordinator && self.variant.acknowledges(decision) {
+            ctx.send_labelled(from, Message::Decided(transaction, decision), Ack(transaction));
+        }
+    }
+
+    /// Enabled while the outcome is unknown here. It needs a sync only if the coordinator will forget it once it is acknowledged.
+    fn learn(&mut self, transaction: TransactionId, decision: Decision, ctx: &mut Context<Self>) {
         if self.ledger.decision(transaction).is_some() {
             return;
         }
         self.ledger.write(LogEntry::Decided(transaction, decision), ctx);
+        if self.variant.acknowledges(decision) {
+            ctx.sync();
+        }
         self.ledger.report(transaction, ctx);
         ctx.cancel_timer(&InquiryDue(transaction));
         if self.asked.remove(&transaction) {
@@ -124,13 +143,13 @@ impl Participant {
 
     /// Promises or aborts in the log, unless it has done so before.
     fn vote(&mut self, transaction: TransactionId, ctx: &mut Context<Self>) {
-        if self.ledger.is_in_doubt(transaction) || self.ledger.decision(transaction).is_some() {
+        if self.ledger.knows(transaction) {
             return;
         }
         if ctx.chance(self.refusal_percent, 100) {
             ctx.mark(transaction, Mark::Refused);
             self.abort_alone(transaction, ctx);
-        } else if self.keys.is_locked(transaction, ctx.id(), &self.ledger) {
+        } else if self.locks.is_locked(transaction, ctx.id(), &self.ledger) {
             self.abort_alone(transaction, ctx);
         } else {
             self.ledger.write(LogEntry::Prepared(transaction), ctx);
@@ -153,24 +172,52 @@ impl Participant {
     }
 }
 
+impl Voter for Participant {
+    fn handle(&mut self, from: NodeId, message: Message, ctx: &mut Context<Self>) {
+        match message {
+            Message::Begin(transaction) => self.on_begin(transaction, ctx),
+            Message::Prepare(transaction) => self.on_prepare(transaction, ctx),
+            Message::Inquire(transaction) => self.on_inquire(from, transaction, ctx),
+            Message::Decided(transaction, decision) => self.on_decided(from, transaction, decision, ctx),
+            Message::Prepared(_) | Message::Refused(_) | Message::Reply(..) => {}
+        }
+    }
+
+    fn locks(&mut self) -> (&mut Locks<Message>, &Ledger) {
+        (&mut self.locks, &self.ledger)
+    }
+
+    fn asks_for_vote(message: &Message) -> Option<TransactionId> {
+        match *message {
+            Message::Begin(transaction) | Message::Prepare(transaction) => Some(transaction),
+            _ => None,
+        }
+    }
+
+    fn lock_timer(transaction: TransactionId) -> InquiryDue {
+        InquiryDue(transaction)
+    }
+}
+
 impl Process for Participant {
     type Message = Message;
     type Timer = InquiryDue;
 
     fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<Self>) {
-        match message {
-            Message::Begin(transaction) => self.on_begin(transaction, ctx),
-            Message::Prepare(transaction) => self.on_prepare(transaction, ctx),
-            Message::Inquire(transaction) => self.on_inquire(from, transaction, ctx),
-            Message::Decided(transaction, decision) => self.on_decided(transaction, decision, ctx),
-            Message::Prepared(_) | Message::Refused(_) | Message::Reply(..) => {}
+        // A presumption holds only for transactions that the coordinator has begun.
+        if matches!(message, Message::Begin(_)) && self.variant != Variant::Basic {
+            return ctx.send(self.coordinator, message);
         }
+        self.handle_or_wait(from, message, ctx);
     }
 
-    /// Set while in doubt.
+    /// Set while waiting for a lock, or in doubt.
     fn on_timer(&mut self, InquiryDue(transaction): InquiryDue, ctx: &mut Context<Self>) {
+        if self.end_wait(transaction, ctx) {
+            return;
+        }
         match self.mistake {
-            Mistake::AbortsAlone => self.on_decided(transaction, Decision::Abort, ctx),
+            Mistake::AbortsAlone => self.learn(transaction, Decision::Abort, ctx),
             _ => self.inquire(transaction, ctx),
         }
     }

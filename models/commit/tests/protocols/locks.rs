@@ -1,0 +1,58 @@
+//! Transactions that wait for locks.
+
+use netsplit_models_commit::prelude::*;
+
+/// Each model, with the message delays of a transaction from its client and back.
+const MODELS: [(&str, f64); 3] =
+    [("two-phase-commit", 6.0), ("three-phase-commit", 8.0), ("paxos-commit", 7.0)];
+
+fn one_key(model: &'static str, clients: usize, lock_timeout: &str) -> Scenario {
+    scenario(model)
+        .set("keys", 1)
+        .set("clients", clients)
+        .set("lock_timeout", lock_timeout)
+        .set("client.arrivals.closed", "0ms")
+        .set("network.delay", "2ms")
+        .set("storage.sync_latency", "0ms")
+        .set("duration", "3s")
+        .seeds(0..2)
+}
+
+#[test]
+fn a_single_client_commits_at_the_rate_of_its_round_trips() {
+    for (model, delays) in MODELS {
+        let rate = one_key(model, 1, "50ms").measure().value(Measure::Throughput);
+        assert!((rate * delays * 0.002 - 1.0).abs() < 0.02, "{model}: {rate}");
+    }
+}
+
+#[test]
+fn a_transaction_that_overtakes_the_last_decision_waits_for_it() {
+    for (model, _) in MODELS {
+        let aborted = |lock_timeout| {
+            let test =
+                one_key(model, 1, lock_timeout).set("network.delay_of.Decided.uniform", ["0ms", "20ms"]);
+            test.measure().value(Measure::Errors)
+        };
+        assert!(aborted("0s") > 0.1, "{model}");
+        assert_eq!(aborted("50ms"), 0.0, "{model}");
+    }
+}
+
+/// A participant holds the lock for one round trip to the coordinator.
+#[test]
+fn waiting_clients_keep_the_key_busy() {
+    let measured = one_key("two-phase-commit", 6, "80ms").set("start_at", "coordinator").measure();
+    assert!((measured.value(Measure::Throughput) - 250.0).abs() < 2.0);
+    assert_eq!(measured.value(Measure::Errors), 0.0);
+}
+
+/// The clients begin at different participants, so each takes the lock that the other needs.
+#[test]
+fn a_timeout_ends_a_deadlock() {
+    for (model, _) in MODELS {
+        let measured = one_key(model, 2, "50ms").measure();
+        assert!(measured.value(Measure::Errors) > 0.0, "{model}");
+        assert!(measured.value(Measure::Throughput) > 10.0, "{model}");
+    }
+}
