@@ -10,7 +10,7 @@ use crate::station;
 type Form = fn(&mut Sampler) -> Case;
 
 /// Each form, with its name and the number of seeds that its tolerances need.
-pub const FORMS: [(&str, u64, Form); 31] = [
+pub const FORMS: [(&str, u64, Form); 32] = [
     ("M/M/1", 60, single_server),
     ("M/G/1, publish to processing", 40, general_service),
     ("M/M/c, Little's law", 30, several_servers),
@@ -42,6 +42,7 @@ pub const FORMS: [(&str, u64, Form); 31] = [
     ("quorum, delays", 60, quorum_delays),
     ("quorum, stale reads", 100, stale_reads),
     ("quorum, lasting partition", 20, lasting_partition),
+    ("mm1, shortest remaining", 40, station::shortest_remaining),
 ];
 
 /// Knuth's linear congruential generator.

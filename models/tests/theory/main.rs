@@ -2,6 +2,7 @@
 
 mod bands;
 mod forms;
+mod load;
 #[path = "../queues/theory.rs"]
 mod queueing;
 mod station;
@@ -56,6 +57,7 @@ fn calls_has_the_orders_of_service() {
         ("last come", "work = '10ms'\norder = 'last_come'", 15.0),
         ("sharing", "work = '10ms'\norder = 'processor_sharing'", 20.0),
         ("shortest", "work.exponential = '10ms'\norder = 'shortest_first'", 17.1),
+        ("preempting", "work.exponential = '10ms'\norder = 'srpt'", 14.25),
         ("batches", "work.exponential = '10ms'\nbatch_size = 2", 15.1),
     ] {
         let keys = format!(
@@ -105,4 +107,15 @@ fn json_has_the_estimates_and_warnings_of_the_csv() {
     }
     assert_eq!(json.estimate("p99_ms").high, f64::INFINITY);
     assert!(json.warns_of("start-bias") && table[0].warns_of("start-bias"));
+}
+
+/// The request takes one delay and the query two. The coordinator then stores the value, and the two others one delay later.
+#[test]
+fn a_write_becomes_visible_counted_from_its_invocation() {
+    let keys = "model = 'abd'
+        duration = '2s'
+        network.delay_of = { Request = '10ms', Get = '10ms', Got = '10ms', Put = '10ms' }
+        parameters = { clients = 1, client.operations = 20 }";
+    let mean = measured("visible", keys, "time_until_visible_mean_ms");
+    assert!((mean - 110.0 / 3.0).abs() < 0.01, "{mean}");
 }

@@ -61,6 +61,22 @@ pub fn shortest_first(sampler: &mut Sampler) -> Case {
         .relative("mean_ms", mean, 0.04)
 }
 
+/// Schrage and Miller, with the partial moments of the exponential distribution in closed form.
+pub fn shortest_remaining(sampler: &mut Sampler) -> Case {
+    const STEP: f64 = 0.001;
+    let load = sampler.real(0.5, 0.7);
+    let (mut waiting, mut residence) = (0.0, 0.0);
+    for step in 0..25_000 {
+        let size = (f64::from(step) + 0.5) * STEP;
+        let shorter = load * (1.0 - (-size).exp() * (1.0 + size));
+        waiting += STEP * (-size).exp() * shorter / (1.0 - shorter).powi(2);
+        residence += STEP * (-size).exp() / (1.0 - shorter);
+    }
+    case("mean", &format!("order = 'srpt'\nutilization = {load:.4}"))
+        .relative("mean_ms", 10.0 * (waiting + residence), 0.03)
+        .relative("waiting_time_mean_ms", 10.0 * waiting, 0.08)
+}
+
 /// For batches of two, the ratio of the geometric queue length is the root of a quadratic equation.
 pub fn batches(sampler: &mut Sampler) -> Case {
     let load = sampler.real(0.5, 1.1);

@@ -88,6 +88,53 @@ fn workers_serve_in_any_order() {
     assert_eq!(ends(|server| server.order(Order::ProcessorSharing)), [357, 387, 397, 400]);
 }
 
+/// The oracle serves the two shortest jobs, one millisecond at a time.
+#[test]
+fn two_workers_serve_the_shortest_remaining_requests() {
+    const GAP: u64 = 11;
+    let ends = |workers: usize| {
+        let mut sim = Simulation::new(1);
+        sim.set_delay(milliseconds(0));
+        let server = Async::new(move |node: Node| {
+            let work = netsplit::distribution::measured([3, 8, 17, 54].map(milliseconds));
+            node.server(async |Work| true).workers(workers).service_time(work).order(Order::ShortestRemaining)
+        });
+        let server = sim.add("server", server);
+
+        sim.run_client("user", async move |node| {
+            let start = node.now();
+            let tasks = Vec::from_iter((0..60).map(|index| {
+                node.spawn(async move {
+                    node.sleep(milliseconds(GAP * index)).await;
+                    node.call(server, Work).await.unwrap();
+                    node.now().since(start).as_millis() as u64
+                })
+            }));
+            let mut ends = Vec::new();
+            for task in tasks {
+                ends.push(task.await);
+            }
+            ends
+        })
+    };
+
+    // With a worker for each request, latencies are the service times.
+    let mut arrivals = ends(60).into_iter();
+    let (mut remaining, mut expected) = (Vec::new(), Vec::new());
+    for now in 0..2_000 {
+        if now % GAP == 0 {
+            remaining.extend(arrivals.next().map(|end| end - now));
+        }
+        remaining.sort();
+        remaining.iter_mut().take(2).for_each(|work| *work -= 1);
+        expected.extend(remaining.extract_if(.., |work| *work == 0).map(|_| now + 1));
+    }
+
+    let mut actual = ends(2);
+    actual.sort();
+    assert_eq!(actual, expected);
+}
+
 #[test]
 fn servers_share_workers_and_a_crash_empties_their_queue() {
     let server = Async::new(async |node| {

@@ -42,7 +42,7 @@ netsplit_scenario::parameters! {
         coordinators: usize = 0,
         /// whether values survive a crash of a replica
         durable: bool = true,
-        /// time after which a coordinator asks replicas again
+        /// time after which a coordinator asks replicas again; it doubles while they turn out to be merely slow
         resend_interval: Duration = milliseconds(50),
         /// injected bug, for `netsplit zoo`
         mistake: Mistake = Mistake::None,

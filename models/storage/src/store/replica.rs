@@ -1,8 +1,10 @@
 //! A replica: stores values, and coordinates the operations of clients.
 
+mod backoff;
 mod seen;
 mod status;
 
+use backoff::{Backoff, Question};
 use seen::Seen;
 
 use super::{AfterRead, Contact, Message, Mistake, Numbered, Numbers, Options};
@@ -47,6 +49,7 @@ pub struct Replica {
     calls: Map<RequestId, Call>,
     /// All requests since its start, to recognise copies. After a restart, the writes that it stores.
     seen: Seen,
+    backoff: Backoff,
 }
 
 fn key_of(operation: KeyValueOperation) -> u64 {
@@ -73,6 +76,7 @@ impl Replica {
             stored: Map::new(),
             calls: Map::new(),
             seen: Seen::default(),
+            backoff: Backoff::default(),
         }
     }
 
@@ -122,6 +126,7 @@ impl Replica {
         if !self.seen.insert(id) {
             return;
         }
+        self.backoff.on_operation();
         ctx.set_timer(Timer::GiveUp(id), self.options.give_up);
         match operation {
             KeyValueOperation::Write { key, value } if self.options.numbers == Numbers::Clock => {
@@ -189,7 +194,7 @@ impl Replica {
         if let Phase::Query { answered: true, .. } = phase {
             return;
         }
-        ctx.set_timer(Timer::Resend(id), self.options.resend_interval);
+        ctx.set_timer(Timer::Resend(id), self.options.resend_interval.saturating_mul(self.backoff.factor()));
         let key = key_of(*operation);
         for &replica in asked {
             match phase {
@@ -202,6 +207,15 @@ impl Replica {
                 _ => {}
             }
         }
+    }
+
+    fn ask_again(&mut self, id: RequestId, ctx: &mut Context<Self>) {
+        let Some(call) = self.calls.get(&id) else { return };
+        self.backoff.on_resend(match call.phase {
+            Phase::Query { .. } => Question::Get(id),
+            Phase::Store { .. } => Question::Put(id),
+        });
+        self.ask(id, ctx);
     }
 
     /// Enabled when a replica has answered in operation `id`. Continues the operation if a quorum has.
@@ -292,12 +306,14 @@ impl Process for Replica {
                 ctx.send(from, Message::Stored { id, value });
             }
             Message::Got { id, stored } => {
+                self.backoff.on_answer(Question::Get(id), from);
                 if let Some(Call { phase: Phase::Query { replies, .. }, .. }) = self.calls.get_mut(&id) {
                     replies.entry(from).or_insert(stored);
                     self.advance(id, ctx);
                 }
             }
             Message::Stored { id, value } => {
+                self.backoff.on_answer(Question::Put(id), from);
                 let Some(Call { phase, .. }) = self.calls.get_mut(&id) else { return };
                 if let Phase::Store { value: current, stored, .. } = phase
                     && *current == value
@@ -312,7 +328,7 @@ impl Process for Replica {
 
     fn on_timer(&mut self, timer: Timer, ctx: &mut Context<Self>) {
         match timer {
-            Timer::Resend(id) => self.ask(id, ctx),
+            Timer::Resend(id) => self.ask_again(id, ctx),
             Timer::GiveUp(id) => self.finish(id, ctx),
         }
     }
