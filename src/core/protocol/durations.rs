@@ -38,7 +38,8 @@ impl<P: Process> Context<'_, P> {
         self.time(name, subject, Edge::HoldOff(holds));
     }
 
-    /// Reports that this node begins to replicate a client's write. The duration `time until visible` starts for each of the `replicas`.
+    /// Reports that this node begins to replicate a client's write. The duration `time until visible` runs for each of the `replicas`,
+    /// from the invocation of the write.
     ///
     /// `known` is the newest version of the key that this node knows of. The write [conflicts](crate::process::Mark::Conflicting) with
     /// the newer ones that other nodes have begun.

@@ -143,7 +143,7 @@ impl Metrics {
 
     /// Returns the durations that have started by `end`, as operations that succeed.
     pub(crate) fn probes_of(&self, lapses: &[Lapse], end: Time) -> impl Iterator<Item = Probe> {
-        lapses.iter().take_while(move |lapse| lapse.start <= end).map(|lapse| self.probe_of(lapse))
+        lapses.iter().filter(move |lapse| lapse.start <= end).map(|lapse| self.probe_of(lapse))
     }
 
     /// Returns a copy that has the durations of one name as its operations. Those that still run are open.

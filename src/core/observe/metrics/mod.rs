@@ -585,7 +585,8 @@ impl Observer for Metrics {
         if let Some(timeout) = fact.downcast_ref() {
             self.add_timeout(node, timeout);
         } else if let Some(report) = fact.downcast_ref() {
-            for write in self.visibility.report(time, node, report) {
+            let invoked = |write| Some(self.operations[self.indices.for_change(write)?].invoked);
+            for write in self.visibility.report(time, node, report, invoked) {
                 self.mark(time, write, Mark::Conflicting);
             }
         }

@@ -50,7 +50,13 @@ impl Visibility {
     }
 
     /// Records a report of `node`, and returns the writes that it shows to conflict.
-    pub fn report(&mut self, time: Time, node: NodeId, report: &Replication) -> Vec<RequestId> {
+    pub fn report(
+        &mut self,
+        time: Time,
+        node: NodeId,
+        report: &Replication,
+        invoked: impl FnOnce(RequestId) -> Option<Time>,
+    ) -> Vec<RequestId> {
         match *report {
             Replication::Write { id, key, version, known, ref replicas } => {
                 let view = self.view(node, key, replicas).into_iter().flat_map(|copy| &copy.missing);
@@ -58,6 +64,7 @@ impl Visibility {
                 let mut conflicts = Vec::from_iter(concurrent.map(|write| write.id));
                 conflicts.extend((!conflicts.is_empty()).then_some(id));
 
+                let start = invoked(id).unwrap_or(time);
                 for &replica in replicas {
                     let copy = self.copies.entry((replica, key)).or_default();
                     let is_replaced = copy.version >= Some(version);
@@ -67,7 +74,7 @@ impl Visibility {
                         writer: node,
                         lapse: self.lapses.len(),
                     }));
-                    self.lapses.push(Lapse { node: replica, start: time, end: is_replaced.then_some(time) });
+                    self.lapses.push(Lapse { node: replica, start, end: is_replaced.then_some(time) });
                 }
                 conflicts
             }
