@@ -79,8 +79,8 @@ fn merge_prints_the_command_that_has_values_over_time() {
 
     let output = netsplit_line(&directory, "merge plots/abd --plot x=time,y=p50");
     output.assert_code(2).assert_contains("no values over time").assert_contains("size=slide");
-    let (_, arguments) = output.stderr.lines().last().unwrap().trim().split_once(' ').unwrap();
-    shell(&directory, &format!("{} {arguments}", env!("CARGO_BIN_EXE_netsplit"))).capture().assert_code(0);
+    let line = output.stderr.lines().last().unwrap();
+    shell(&directory, &format!("PATH=$(dirname \"$0\"):$PATH; {line}")).capture().assert_code(0);
     assert_eq!(figures(&directory.join("plots/abd")), ["p50-over-time"]);
 }
 
@@ -177,6 +177,7 @@ fn random_failures_without_an_effect_get_a_warning_beside_that_of_a_written_faul
 fn zeros_on_a_logarithmic_axis_get_one_warning() {
     let line = "plot mm1 --seeds 1 --duration 12s --vary utilization=0.5,0.9 --vary capacity=0,1 --plot y=errors,y_scale=log";
     let output = netsplit_line(&empty_directory("plot-log"), line);
-    output.assert_code(0).assert_contains("leaves out the points at 0");
+    output.assert_code(0);
+    assert_eq!(output.stderr.matches("leaves out the points at 0").count(), 1, "{output:?}");
     assert!(!output.stderr.contains("y_range"), "{output:?}");
 }

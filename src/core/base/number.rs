@@ -11,11 +11,8 @@ pub(crate) fn percentage(text: &str) -> Option<f64> {
 
 /// Appends the decimal digits of a number, without the overhead of a formatter.
 pub(crate) fn push_digits(text: &mut String, number: u64) {
-    if number >= 100 {
-        push_digits(text, number / 100);
-    }
     if number >= 10 {
-        text.push(char::from(b'0' + (number / 10 % 10) as u8));
+        push_digits(text, number / 10);
     }
     text.push(char::from(b'0' + (number % 10) as u8));
 }

@@ -7,7 +7,7 @@ use crate::arguments::PlotOptions;
 use crate::system::output::Directory;
 use crate::system::terminal::{program, quoted, report};
 use anyhow::{Context, Result, ensure};
-use netsplit::plot::sweep::{self, Key, SweepData};
+use netsplit::plot::sweep::{self, SweepData};
 use netsplit::plot::{Drawing, Measure, Plot};
 use netsplit::time::Time;
 use std::collections::BTreeSet;
@@ -48,8 +48,7 @@ pub(crate) struct Figures {
 /// cannot be drawn is reported, and costs no other result.
 pub(crate) fn draw(plan: &Plan, rows: &mut [Row]) -> Figures {
     let keys = plan.free_keys();
-    let unlimited = unlimited(&rows[0], &keys);
-    rows.iter_mut().for_each(|row| describe(row, &unlimited));
+    rows.iter_mut().for_each(describe);
 
     let scenario = &rows[0].runner.scenario;
     let has_title =
@@ -122,26 +121,8 @@ fn is_undisturbed(Row { tally, measured, .. }: &Row) -> bool {
     is_available && tally.faults.is_empty() && measured.dropped == 0
 }
 
-/// Returns the varied parameters whose help says that zero stands for infinity, with the words for that.
-fn unlimited<'k>(row: &Row, keys: &'k [Key]) -> Vec<(&'k str, &'static str)> {
-    let parameters = row.runner.model.parameters(None).unwrap_or_default();
-    let of_key = |key: &'k Key| {
-        let name = key.name.trim_start_matches("parameters.");
-        let help_of = |name: &str| parameters.iter().find(|it| it.name == name).map(|it| &it.help);
-        let (_, meaning) = match name.split_once('.') {
-            Some((table, field)) => help_of(table)?.split_once(&format!("{field} (0: "))?,
-            None => ["; 0: ", "; 0s: "].iter().find_map(|zero| help_of(name)?.split_once(zero))?,
-        };
-        Some((
-            key.name.as_str(),
-            ["no limit", "no locks", "never"].into_iter().find(|words| meaning.starts_with(words))?,
-        ))
-    };
-    keys.iter().filter_map(of_key).collect()
-}
-
 /// Tells the runs of a row what figures need beyond their metrics. They are too large to copy.
-fn describe(Row { runner, measured, theory, .. }: &mut Row, unlimited: &[(&str, &str)]) {
+fn describe(Row { runner, measured, theory, .. }: &mut Row) {
     let scenario = &runner.scenario;
     let faults = scenario.content.faults.iter().map(|entry| entry.get_ref());
     let victims = faults.filter_map(|fault| {
@@ -155,7 +136,6 @@ fn describe(Row { runner, measured, theory, .. }: &mut Row, unlimited: &[(&str, 
         .with_counted(counted)
         .with_variables(scenario.variables())
         .with_theory(theory.clone());
-    unlimited.iter().for_each(|(key, words)| runs.set_unlimited(key, words));
 }
 
 /// Returns whether a varied key sets the load, by itself or as a variable.

@@ -91,6 +91,7 @@ impl Plan {
         let free = self.free_keys();
         // The first row has the figures of all.
         let is_over_time = OnceCell::new();
+        let zeros = OnceCell::new();
         let row = |index: usize, values: Vec<(String, String)>| -> Result<Row> {
             let (input, changes) = self.input_of(&values);
             let mut scenario = plots.apply(input.read(models, changes)?)?;
@@ -114,7 +115,10 @@ impl Plan {
             let period =
                 window.map(|window| if is_over_time { window } else { content.duration.max(window) });
             let window = if self.only_measures && !is_over_time { None } else { window };
-            let runs = Runs::new(&Plan::free_values(&free, index), content.duration, window);
+            let mut runs = Runs::new(&Plan::free_values(&free, index), content.duration, window);
+            for (key, words) in zeros.get_or_init(|| unlimited(&runner, &free)) {
+                runs.set_unlimited(key, words);
+            }
             Ok(Row {
                 values,
                 tally: runner.tally(),
@@ -311,4 +315,22 @@ pub(super) fn models<'r>(rows: impl IntoIterator<Item = &'r Row>) -> Vec<&'r str
         }
     }
     models
+}
+
+/// Returns the varied parameters whose help says that zero stands for infinity, with the words for that.
+fn unlimited<'k>(runner: &Runner, keys: &'k [Key]) -> Vec<(&'k str, &'static str)> {
+    let parameters = runner.model.parameters(None).unwrap_or_default();
+    let of_key = |key: &'k Key| {
+        let name = key.name.trim_start_matches("parameters.");
+        let help_of = |name: &str| parameters.iter().find(|it| it.name == name).map(|it| &it.help);
+        let (_, meaning) = match name.split_once('.') {
+            Some((table, field)) => help_of(table)?.split_once(&format!("{field} (0: "))?,
+            None => ["; 0: ", "; 0s: "].iter().find_map(|zero| help_of(name)?.split_once(zero))?,
+        };
+        Some((
+            key.name.as_str(),
+            ["no limit", "no locks", "never"].into_iter().find(|words| meaning.starts_with(words))?,
+        ))
+    };
+    keys.iter().filter_map(of_key).collect()
 }

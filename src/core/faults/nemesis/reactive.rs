@@ -2,7 +2,7 @@
 //!
 //! - A **round** cuts off the busiest server in a minority, and releases the last one. It ends after some deliveries, so the next
 //!   cut falls between the steps of a takeover.
-//! - A **strike** restarts a server at once after a rare step, such as a vote, or when it is all that two successive majorities share.
+//! - A **strike** restarts a server at once after a rare step, such as a vote, or when two successive majorities share it.
 //!
 //! Both keep the limits of the nemesis: its kinds, their nodes, targets and durations, its end, and one fault of each kind at a time.
 
@@ -35,7 +35,7 @@ struct Round {
     action: usize,
     faults: Vec<Fault>,
     /// The victim, and the nodes on its side. Their messages to each other are no steps of a takeover.
-    minority: Vec<NodeId>,
+    minority: Set<NodeId>,
     deliveries_left: u64,
     earliest_end: u64,
     latest_end: u64,
@@ -55,7 +55,7 @@ pub(crate) struct Reactive<'n> {
     sent: Vec<u64>,
     round: Round,
     /// The minority of the previous round.
-    released: Vec<NodeId>,
+    released: Set<NodeId>,
     /// The faults and repairs that the walk has yet to schedule.
     pub(crate) due: FaultPlan,
 }
@@ -97,7 +97,7 @@ impl<'n> Reactive<'n> {
             free: vec![0; count],
             sent: vec![0; servers.len()],
             round: Round { latest_end: style.end, ..Round::default() },
-            released: Vec::new(),
+            released: Set::new(),
             due: FaultPlan::default(),
         }
     }
@@ -171,8 +171,10 @@ impl<'n> Reactive<'n> {
         let faults = if is_idle { Vec::new() } else { self.begin(action, at, victim, find) };
 
         let minority = match faults.first().and_then(Fault::links) {
-            Some(links) if self.cuts_off_minority(&self.nemesis.actions[action]) => links.from.clone(),
-            _ => Vec::from_iter(victim),
+            Some(links) if self.cuts_off_minority(&self.nemesis.actions[action]) => {
+                Set::from_iter(links.from.iter().copied())
+            }
+            _ => Set::from_iter(victim),
         };
 
         let (shortest, longest) = if faults.is_empty() { (0, u64::MAX) } else { self.durations(action) };

@@ -4,7 +4,7 @@ use super::counts::estimate_cells;
 use super::data::{Key, SweepData};
 use super::groups::STAGES;
 use super::runs::Runs;
-use super::{theory, words};
+use super::theory;
 use crate::base::csv::csv_cell;
 use crate::base::sort::ColdSort;
 use crate::base::sorted::Map;
@@ -231,7 +231,7 @@ fn without_values(sweep: &SweepData, it: &Complete, with: &[&Runs], without: &[&
     for runs in without {
         let is_alone = |key: &usize| with.iter().all(|other| other.values[*key] != runs.values[*key]);
         let label = match it.along.filter(is_alone) {
-            Some(key) => words::of_setting(&sweep.keys[key].name, &runs.values[key]),
+            Some(key) => sweep.setting(&sweep.keys[key], &runs.values[key]),
             None => sweep.label(runs, None),
         };
         let why = if it.y[0].quantity() == "latency" { runs.why_no_latency() } else { "no value" };

@@ -130,11 +130,15 @@ impl SweepData<'_> {
     pub(super) fn label(&self, runs: &Runs, without: Option<usize>) -> String {
         let values =
             self.keys.iter().zip(&runs.values).enumerate().filter(|(place, _)| Some(*place) != without);
-        let setting = |(_, (key, value)): (_, (&Key, &String))| match self.unlimited(key) {
-            Some(unlimited) if is_zero(value) => words::of_unlimited(&key.name, unlimited),
-            _ => words::of_setting(&key.name, value),
-        };
-        Vec::from_iter(values.map(setting)).join(", ")
+        Vec::from_iter(values.map(|(_, (key, value))| self.setting(key, value))).join(", ")
+    }
+
+    /// Returns the words for a key with its value.
+    pub(super) fn setting(&self, key: &Key, value: &str) -> String {
+        match self.unlimited(key, value) {
+            Some(unlimited) => words::of_unlimited(&key.name, unlimited),
+            None => words::of_setting(&key.name, value),
+        }
     }
 
     /// Returns the words for the only key in which lines differ, if its values are names that need them, such as `acks`.
@@ -215,30 +219,27 @@ impl SweepData<'_> {
         Ok((Key { name: name.to_string(), values }, groups))
     }
 
-    /// Returns the words for a key's zero, if that stands for infinity.
-    fn unlimited(&self, key: &Key) -> Option<&String> {
+    /// Returns the words for a value, if it is a zero that stands for infinity.
+    fn unlimited(&self, key: &Key, value: &str) -> Option<&String> {
+        if !is_zero(value) {
+            return None;
+        }
         self.settings.iter().find_map(|runs| runs.unlimited.get(&key.name))
     }
 
     /// Returns the other names that `rename` accepts for a setting and its value, each with the name that is drawn.
     pub(super) fn aliases(&self, key: &Key, value: &str) -> Vec<(String, String)> {
         let earlier = words::earlier_names(&key.name, value);
-        let drawn = match self.unlimited(key) {
-            Some(unlimited) if is_zero(value) => {
-                [words::of_unlimited(&key.name, unlimited), unlimited.clone()]
-            }
-            _ => return earlier.into(),
-        };
+        let Some(unlimited) = self.unlimited(key, value) else { return earlier.into() };
+        let drawn = [self.setting(key, value), unlimited.clone()];
         let both = earlier.into_iter().zip(drawn);
         both.flat_map(|((first, second), drawn)| [(first, drawn.clone()), (second, drawn)]).collect()
     }
 
     /// Returns an axis with the names of a key's values, and their positions.
     pub(super) fn categories(&self, key: &Key) -> (Quantity, Vec<f64>) {
-        let name = |value: &String| match self.unlimited(key) {
-            Some(unlimited) if is_zero(value) => unlimited.clone(),
-            _ => words::of_value(value),
-        };
+        let name =
+            |value: &String| self.unlimited(key, value).cloned().unwrap_or_else(|| words::of_value(value));
         let label = if key.name == "scenario" { String::new() } else { words::of_key(&key.name) };
         let axis = Quantity::names(&label, key.values.iter().map(name).collect());
         let positions = (1..=key.values.len()).map(|place| place as f64).collect();
@@ -256,7 +257,7 @@ impl SweepData<'_> {
         {
             return (axis, numbers);
         }
-        if self.unlimited(key).is_none() || !numbers.contains(&0.0) {
+        if self.unlimited(key, "0").is_none() || !numbers.contains(&0.0) {
             return (axis, numbers);
         }
 
