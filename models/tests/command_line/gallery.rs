@@ -45,10 +45,14 @@ fn succeeds(directory: &Path, line: &str) -> String {
 
 /// Values from closed forms, or from simulations that share no code with netsplit: a figure, the first cells of a row of its CSV file, and
 /// the value that the first band in that row must hold.
-const EXPECTED: [(&str, &str, f64); 33] = [
+const EXPECTED: [(&str, &str, f64); 45] = [
     ("sizes", "2,first_come", 45.0),
     ("sizes", "8,first_come", 115.0),
     ("sizes", "8,processor_sharing", 33.33),
+    ("orders", "0.8,fcfs", 110.0),
+    ("orders", "0.8,ps", 50.0),
+    ("orders", "0.8,sjf", 43.5),
+    ("orders", "0.8,srpt", 21.9),
     ("open", "3,closed", 11.97),
     ("open", "8,closed", 20.9),
     ("open", "8,open", 50.0),
@@ -60,6 +64,9 @@ const EXPECTED: [(&str, &str, f64); 33] = [
     ("slowest", "1", 20.0),
     ("slowest", "10", 33.11),
     ("slowest", "50", 42.48),
+    ("presumed", "20ms,presumed_nothing", 60.0),
+    ("presumed", "20ms,presumed_abort", 60.0),
+    ("presumed", "20ms,presumed_commit", 80.0),
     ("locks", "16,two-phase-commit", 307.1),
     ("locks", "64,two-phase-commit", 198.9),
     ("locks", "16,three-phase-commit", 219.2),
@@ -69,9 +76,14 @@ const EXPECTED: [(&str, &str, f64); 33] = [
     ("doubt", "8s,paxos-commit", 450.0),
     ("flexible", "2", 2.87),
     ("flexible", "5", 8.735),
+    ("leader", "0.7,3", 10.98),
+    ("leader", "0.7,5", 15.12),
+    ("leader", "0.7,9", 22.83),
     ("batches", "2", 500.0),
     ("batches", "10", 833.3),
     ("batches", "50", 961.5),
+    ("partial", "PreVote,6", 0.0),
+    ("partial", "PreVote and CheckQuorum,6", 1.0),
     ("failures", "3,0.1", 0.972),
     ("failures", "7,0.3", 0.874),
     ("failures", "7,0.7", 0.126),

@@ -50,7 +50,9 @@ export class StationFigure {
     this.chart = element("div");
     this.clock = new Clock(parent, { draw: () => this.drawMoment(), play: () => this.play(), seek: () => this.seek() });
     this.ownOrder = changes.source?.parameters.find(({ name }) => name === "order")?.value.replaceAll('"', "") ?? "";
-    const options = [...ORDERS].map(([value, name]) => element("option", { value }, name));
+    // A scenario can have another order, or an alias.
+    const orders = ORDERS.has(this.ownOrder) ? [...ORDERS] : [[this.ownOrder, this.ownOrder], ...ORDERS];
+    const options = orders.map(([value, name]) => element("option", { value }, name));
     this.order = element("select", { name: "order", onchange: () => this.switchOrder() }, ...options);
     this.orderLabel = element("label", {}, "Order of service ", this.order);
     this.senders = element("span", { class: "senders" });
