@@ -131,8 +131,8 @@ until = "8s"
         "check no read is stale; \
          seed 0; \
          delay of all 10ms; \
-         crash n2 at 0.03s until 0.04s; \
          clock n0 -195.467938ms at 2.6s until 3s; \
+         drop n5>n2#1 (Request); \
          operations of n3: ; \
          operations of n4: ; \
          operations of n5: 1 at 0s, 2 at 2.5s, 3 at 2.6s, 4 at 3s",

@@ -61,7 +61,7 @@
 //!
 //! Assumed: nodes crash and restart with what they had synced; messages may be lost, duplicated, delayed and
 //! reordered, but not altered. With `keys`, a transaction locks a key at each participant that is in doubt about it. Another one
-//! waits for that key until `lock_timeout` or `vote_timeout` aborts it, which also ends deadlocks. Left out: the redo and undo of data,
+//! waits for that key until `lock_timeout` aborts it, which also ends deadlocks. Left out: the redo and undo of data,
 //! read-only transactions, and the truncation of logs, since a client may ask for an outcome at any time.
 
 mod checks;

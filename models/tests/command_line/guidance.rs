@@ -58,7 +58,7 @@ fn dynamo_is_checked_for_linearizability_on_request() {
 
 #[test]
 fn an_unfinished_shrink_is_abridged() {
-    let command = "run zoo/log_applies_retries --seed 7 --set network.loss_probability=0.3 --shrink-runs 2";
+    let command = "run zoo/log_applies_retries --seed 0 --set network.loss_probability=0.3 --shrink-runs 2";
     let printed = netsplit_line(&empty_directory("abridged"), command).text();
     let (_, case) = printed.split_once("partly shrunk").expect(&printed);
     assert!(case.contains("... and ") && case.lines().count() < 50, "{printed}");

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 
-const SEED: &str = "zoo/store_no_write_back --seed 2";
+const SEED: &str = "zoo/store_no_write_back --seed 12";
 
 fn failure_file(report: &str) -> &str {
     report.split_whitespace().find(|word| word.ends_with(".json")).expect(report)

@@ -217,7 +217,10 @@ impl Run {
             ("captions", &|json| self.recording.write_captions(json)),
             ("sketch", &|json| json.plain(self.recording.sketch.as_deref().unwrap_or("null"))),
             ("stop", &|json| slider::write_stop(json, self.recording.stop.as_ref())),
-            ("station", &|json| self.recording.write_station(json)),
+            ("station", &|json| {
+                let Recording { schedule, sketch, stop, .. } = &self.recording;
+                schedule.write(json, sketch.is_some() || stop.is_some());
+            }),
             ("account", &|json| json.list(&self.recording.account, Entry::write)),
             ("cause", &|json| self.recording.write_cause(json)),
             ("hidesIds", &|json| json.plain(self.recording.hides_ids)),

@@ -1,7 +1,6 @@
 //! The jobs of a run's station over time, which `web/run/station.js` reads.
 
 use super::json::Json;
-use super::recording::Recording;
 use crate::base::time::{Duration, Time};
 use crate::protocol::client::RequestId;
 use crate::protocol::station::Snapshot;
@@ -63,13 +62,10 @@ impl Schedule {
             self.work.len() - 1
         })
     }
-}
 
-impl Recording {
     /// Only the plain pages of short runs and of sliders draw a station.
-    pub(super) fn write_station(&self, json: &mut Json) {
-        let Schedule { servers, work, phases, .. } = &*self.schedule;
-        let is_plain = self.sketch.is_some() || self.stop.is_some();
+    pub(super) fn write(&self, json: &mut Json, is_plain: bool) {
+        let Schedule { servers, work, phases, .. } = self;
         if !is_plain || work.is_empty() {
             return json.plain("null");
         }

@@ -141,8 +141,11 @@ impl MoreParameters<PaxosCommit> for Locking {
         }
         crate::validate_span("inquiry_interval", parameters.inquiry_interval)?;
         let mut sim = setup.simulation(seed);
-        let resources =
-            add_nodes_with_locks(&mut sim, parameters, &Locks::new(self.keys, self.lock_timeout)?);
+        let resources = add_nodes_with_locks(
+            &mut sim,
+            parameters,
+            &Locks::new(self.keys, self.lock_timeout, ("inquiry_interval", parameters.inquiry_interval))?,
+        );
         let acceptors = Vec::from_iter(sim.world().nodes_of::<Acceptor>());
         sim.add_quorum(&acceptors, parameters.tolerated_faults + 1);
         add_clients(&mut sim, resources, parameters.clients, &parameters.client);

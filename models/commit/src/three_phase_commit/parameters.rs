@@ -110,7 +110,7 @@ impl MoreParameters<ThreePhaseCommit> for Transactions {
 
         let mut sim = setup.simulation(seed);
         let sites: Vec<NodeId> = (0..=parameters.participants).map(NodeId::new).collect();
-        let locks = Locks::new(self.keys, self.lock_timeout)?;
+        let locks = Locks::new(self.keys, self.lock_timeout, ("answer_timeout", parameters.answer_timeout))?;
         sim.add("coordinator", Site::new(sites[0], &sites, parameters));
         sim.add_group("participant", parameters.participants, |id, _| Site {
             locks: locks.clone(),

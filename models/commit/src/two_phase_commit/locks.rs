@@ -27,9 +27,15 @@ pub(crate) struct Locks<M> {
 impl<M> Locks<M> {
     pub const NONE: Self = Locks { keys: 0, timeout: Duration::ZERO, waiting: Vec::new() };
 
-    pub fn new(keys: u64, timeout: Duration) -> Result<Self, String> {
+    /// `limit` is the parameter after which the protocol aborts a transaction whose vote is missing.
+    pub fn new(keys: u64, timeout: Duration, (name, limit): (&str, Duration)) -> Result<Self, String> {
         if keys == 0 && !timeout.is_zero() {
             return Err("lock_timeout has no effect: expected keys of at least 1".to_string());
+        }
+        if timeout > limit {
+            return Err(format!(
+                "lock_timeout is {timeout:?}: expected at most {name}, {limit:?}, which also ends a wait"
+            ));
         }
         Ok(Locks { keys, timeout, waiting: Vec::new() })
     }

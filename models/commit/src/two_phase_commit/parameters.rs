@@ -174,7 +174,7 @@ impl MoreParameters<TwoPhaseCommit> for Tuning {
         parameters.validate()?;
         client.validate().map_err(|error| format!("client.{error}"))?;
         let mut sim = setup.simulation(seed);
-        let locks = Locks::new(self.keys, self.lock_timeout)?;
+        let locks = Locks::new(self.keys, self.lock_timeout, ("vote_timeout", parameters.vote_timeout))?;
         let cluster = add_nodes(&mut sim, parameters, self.variant, &locks);
         let servers = match parameters.start_at {
             StartAt::Participant => cluster.participants.iter().map(|participant| participant.id()).collect(),

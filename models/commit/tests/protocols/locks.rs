@@ -1,6 +1,9 @@
 //! Transactions that wait for locks.
 
+use netsplit::check::experiment::Trial;
 use netsplit_models_commit::prelude::*;
+use netsplit_scenario::runner::Observe;
+use std::mem::ManuallyDrop;
 
 /// Each model, with the message delays of a transaction from its client and back.
 const MODELS: [(&str, f64); 3] =
@@ -55,4 +58,19 @@ fn a_timeout_ends_a_deadlock() {
         assert!(measured.value(Measure::Errors) > 0.0, "{model}");
         assert!(measured.value(Measure::Throughput) > 10.0, "{model}");
     }
+}
+
+#[test]
+#[should_panic(expected = "lock_timeout is 1s: expected at most vote_timeout, 100ms")]
+fn a_wait_that_the_protocol_would_cut_short_is_refused() {
+    one_key("two-phase-commit", 2, "1s").run();
+}
+
+/// Without waits, clients that run in step abort each other for ever. Some transactions are open at any time, but never the same.
+#[test]
+fn a_livelock_is_not_reported_as_transactions_that_never_end() {
+    let test = one_key("paxos-commit", 3, "0s").set("duration", "100ms").set("network.delay", "10ms");
+    let finished = ManuallyDrop::new(test).runner().run(&Trial::of(1), &Observe::METRICS).unwrap();
+    assert!(finished.violation_of("transactions commit").is_some());
+    assert!(finished.violation_of("every transaction ends").is_none());
 }

@@ -16,7 +16,9 @@ pub(super) struct Following<'p> {
     backlog: Moment,
     /// The number of outstanding items when it was last read.
     count: usize,
-    /// When that number has last changed, or with a limit, when the oldest item began to wait.
+    /// When the oldest of them began.
+    oldest: Option<Time>,
+    /// When one of these has last changed, or with a limit, when the oldest item began to wait.
     since: Moment,
     /// The number of events at which records are read next.
     next_read: usize,
@@ -24,7 +26,16 @@ pub(super) struct Following<'p> {
 
 impl<'p> Following<'p> {
     pub(super) fn new(leads_to: &'p LeadsTo<'p>, start: Moment) -> Self {
-        Following { leads_to, start, cutoff: None, backlog: start, count: 0, since: start, next_read: 0 }
+        Following {
+            leads_to,
+            start,
+            cutoff: None,
+            backlog: start,
+            count: 0,
+            oldest: None,
+            since: start,
+            next_read: 0,
+        }
     }
 }
 
@@ -64,8 +75,10 @@ impl Watcher for Following<'_> {
                 .map(|_| inconclusive(Lack::Precondition, "the run has no item for it to follow"));
         };
 
-        // A backlog that shrinks is slow, and not stuck.
-        let has_changed = std::mem::replace(&mut self.count, count) != count;
+        // A backlog that shrinks is slow, and not stuck. Between two readings, as many items can begin as end.
+        let has_changed = count != self.count || oldest > self.oldest;
+        self.count = count;
+        self.oldest = oldest;
         if view.within().is_some() {
             self.since.time = oldest.unwrap_or(now.time).max(self.start.time);
         } else if has_changed {
