@@ -69,7 +69,8 @@ fn a_wait_that_the_protocol_would_cut_short_is_refused() {
 /// Without waits, clients that run in step abort each other for ever. Some transactions are open at any time, but never the same.
 #[test]
 fn a_livelock_is_not_reported_as_transactions_that_never_end() {
-    let test = one_key("paxos-commit", 3, "0s").set("duration", "100ms").set("network.delay", "10ms");
+    let test = one_key("paxos-commit", 3, "0s").set("duration", "1s").set("network.delay", "5ms");
+    let test = test.set("storage.sync_latency", "1ms");
     let finished = ManuallyDrop::new(test).runner().run(&Trial::of(1), &Observe::METRICS).unwrap();
     assert!(finished.violation_of("transactions commit").is_some());
     assert!(finished.violation_of("every transaction ends").is_none());
