@@ -114,11 +114,23 @@ export const OF_FEEDBACK = {
 
   async "after a change, the caption is one sentence on its effect"(page) {
     const effects = [
-      ["drop n2>n0#1 (Prepared)", /^Because .*Prepared.*, a timer of coordinator runs out after 100 ms, and coordinator ends with “has aborted T1” instead of “has committed T1”\.$/],
-      ["drop n0>n2#2 (Decided)", /^Because .*, and participant-1 ends with “has committed T1” as before, but 200 ms later\.$/],
-      ["crash n1 at 200ms", /^Although participant-0 crashes, every node that is up ends as before\.$/],
+      ["drop n2>n0#1 (Prepared)", /^Because .*Prepared.*, a timer of coordinator runs out after 100 ms, and client-0 ends with “.* aborted” instead of “.* committed”\.$/],
+      ["drop n0>n2#2 (Decided)", /^Because .*, and participant-1 reaches “has committed T1” 200 ms later\.$/],
+      ["crash n1 at 200ms", /^Although participant-0 crashes, every node that is up ends as it would have anyway\.$/],
       ["drop n1>n2#9 (Inquire)", /^This change has no effect on the run\.$/],
     ];
     for (const [line, effect] of effects) assert.match(await captionAfter(page, "two_phase_commit_transaction", line), effect);
+  },
+
+  async "the effect tells what clients saw, and not when a node was idle again"(page) {
+    assert.match(await captionAfter(page, "queue_message", "crash n0 at 121ms"), /a request of producer-0 gets no answer/);
+    assert.match(await captionAfter(page, "store_write", "drop n1>n0#2 (Get)"), /^Although /);
+  },
+
+  async "after a restart, the effect quotes the ending that the reader has seen"(page) {
+    await visit(page, "/store_write/");
+    for (let step = 0; step < 2; step++) await click(page, "Next");
+    for (const action of ["Crash it", "Restart it"]) await act(page, "replica-1", action);
+    await shows(page, ".caption", "instead of “gave up without an answer”");
   },
 };

@@ -221,12 +221,13 @@ export class Changes {
     const added = addedLines(json.case, before.json.case);
     const isOneLine = added.length === 1 && !addedLines(before.json.case, json.case).length && String(settings) === String(old);
     const change = isOneLine ? rounded(json.caseSentences[timedFault(added[0])?.fault ?? added[0]] ?? "") : "";
-    if (json.outcomeAt === before.json.outcomeAt || [...settings, ...old].some(isDuration)) return effectOfChange(run, before, change);
+    const isLonger = (json.outcomeAt ?? 0) > (before.json.outcomeAt ?? 0);
+    if (!isLonger || [...settings, ...old].some(isDuration)) return effectOfChange(run, before, before, change);
 
     // A changed run goes on for longer. What happens in that time anyway is no effect of the change.
     const request = { settings: [...old, `duration=${exact(json.outcomeAt ?? 0)}`], case: before.json.case };
     const equallyLong = await this.source?.run(request).catch(() => undefined);
-    return equallyLong && effectOfChange(run, readRun(equallyLong), change);
+    return equallyLong && effectOfChange(run, before, readRun(equallyLong), change);
   }
 
   /**

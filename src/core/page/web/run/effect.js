@@ -1,14 +1,16 @@
-// One sentence on what a change has caused: the first difference in how the nodes end, with and without the change.
+// One sentence on what a change has caused: what clients saw, or else the outcome, or else how another node ends.
 
 import { partingOf } from "./compare.js";
 import { brief } from "./debug.js";
 import { duration } from "./format.js";
+import { OUTCOME } from "./operations.js";
 import { ROW } from "./recording.js";
 /** @import { Run } from "./run.js" */
 
 /**
  * The last status of a node, or the last value of one of its fields, with the row and the time at which it begins.
- * @typedef {{node: string, value: string, words: string, row: number, time: number}} Ending
+ * `isFirst` says that the node never had this value before.
+ * @typedef {{node: number, value: string, words: string, row: number, time: number, isFirst: boolean}} Ending
  */
 
 /** The max number of characters of a field's value. */
@@ -16,44 +18,93 @@ const LONGEST_ENDING = 40;
 
 /**
  * @param {Run} run
- * @param {Run} before the run without the change
+ * @param {Run} before the run without the change, as the reader has seen it
+ * @param {Run} continued the same, but at least as long as `run`
  * @param {string} change a clause such as `broker crashes`, or an empty text if there is none
  */
-export function effectOfChange(run, before, change) {
-  if (!partingOf(run, before)) return "This change has no effect on the run.";
+export function effectOfChange(run, before, continued, change) {
+  if (!partingOf(run, continued)) return "This change has no effect on the run.";
 
-  const difference = differenceOf(run, before);
-  if (difference) return `${change ? `Because ${change}` : "With this change"}, ${difference}.`;
-  return `${change ? `Although ${change}` : "Despite this change"}, every node that is up ends as before.`;
+  const [first] = differencesOf(run, before, continued);
+  if (!first) return `${change ? `Although ${change}` : "Despite this change"}, every node that is up ends as it would have anyway.`;
+  // After a repair, a new timer is ordinary work.
+  if (!change) return `With this change, ${first.clause}.`;
+  return `Because ${change}, ${timeoutBehind(first.row, run, continued)}${first.clause}.`;
 }
 
 /**
- * Returns a clause on another ending, or else on another outcome, or else on another time of an ending.
+ * Yields the differences, the most telling first. Each has the row that shows it, or -1.
+ * @param {Run} run
+ * @param {Run} before
+ * @param {Run} continued
+ */
+function* differencesOf(run, before, continued) {
+  const { nodes } = run.recording;
+  const [endings, shown, anyway] = [run, before, continued].map(endingsOf);
+  const all = [...endings].map(([key, now]) => {
+    const was = anyway.get(key);
+    return { now, was, words: contrasted(now.words, shown.get(key)?.words, was?.words) };
+  });
+  all.sort((a, b) => Number(!a.was) - Number(!b.was) || a.now.row - b.now.row);
+
+  for (const { now, was, words } of all) {
+    const { name, client } = nodes[now.node];
+    if (client && now.value !== was?.value) yield { row: now.row, clause: `${name} ends with ${words}` };
+  }
+
+  // The status of a client need not tell that it has given up.
+  const requests = commonRequests(run, continued);
+  for (const { name, row, now, was } of requests) {
+    if (now === OUTCOME.unknown && was === OUTCOME.ok) yield { row, clause: `a request of ${name} gets no answer in time` };
+    if (now === OUTCOME.ok && was === OUTCOME.unknown) yield { row, clause: `a request of ${name} now gets its answer` };
+  }
+
+  const [outcome, seen, was] = [run, before, continued].map(({ json }) => json.outcome?.[0]);
+  if (outcome && outcome !== was) yield { row: -1, clause: `the outcome is ${contrasted(outcome, seen, was)}` };
+
+  for (const { now, was, words } of all) {
+    const { row } = now;
+    const { name } = nodes[now.node];
+    // A run waits only for its clients, so it can stop while other nodes are at work.
+    if (now.value !== was?.value) yield { row, clause: `${name} shows ${words} when the run stops` };
+    // The time of a return to a value, such as `is idle`, says nothing about what was achieved.
+    else if (now.isFirst && was.isFirst && was.time !== now.time)
+      yield { row, clause: `${name} reaches ${words} ${shiftInWords(now.time - was.time)}` };
+  }
+
+  for (const { name, row, now, was, shift } of requests) {
+    if (shift && now === OUTCOME.ok && was === OUTCOME.ok) yield { row, clause: `a request of ${name} completes ${shiftInWords(shift)}` };
+  }
+}
+
+/**
+ * Quotes a text, and the one that it replaces if the reader has seen that.
+ * @param {string} now
+ * @param {string | undefined} seen
+ * @param {string | undefined} was without the change
+ */
+function contrasted(now, seen, was) {
+  // Long values can differ only in the part that is left out.
+  return was && was === seen && was !== now ? `“${now}” instead of “${was}”` : `“${now}”`;
+}
+
+/** @param {number} by in nanoseconds */
+const shiftInWords = (by) => `${duration(Math.abs(by))} ${by > 0 ? "later" : "earlier"}`;
+
+/**
+ * Returns the requests that begin at the same node and time in both runs, with their two outcomes.
  * @param {Run} run
  * @param {Run} before
  */
-function differenceOf(run, before) {
-  const earlier = endingsOf(before);
-  const pairs = [...endingsOf(run)].map(([key, now]) => ({ now, was: earlier.get(key) }));
-  pairs.sort((a, b) => a.now.row - b.now.row);
+function commonRequests({ recording, operations }, { recording: old, operations: earlier }) {
+  return [...operations.row].flatMap((invoked, index) => {
+    const { name } = recording.nodes[operations.node[index]];
+    const match = earlier.node.findIndex((node, it) => old.nodes[node].name === name && earlier.begin[it] === operations.begin[index]);
+    if (match < 0) return [];
 
-  const other = pairs.find(({ now, was }) => was && was.value !== now.value) ?? pairs.find(({ was }) => !was);
-  if (other) {
-    const { now, was } = other;
-    // Long values can differ only in the part that is left out.
-    const instead = was && was.words !== now.words ? ` instead of “${was.words}”` : "";
-    return `${timeoutBehind(now, run, before)}${now.node} ends with “${now.words}”${instead}`;
-  }
-
-  const [outcome, old] = [run, before].map(({ json }) => json.outcome?.[0]);
-  if (outcome && old && outcome !== old) return `the outcome is “${outcome}” instead of “${old}”`;
-
-  for (const { now, was } of pairs) {
-    if (!was || was.time === now.time) continue;
-    const shift = `${duration(Math.abs(now.time - was.time))} ${now.time > was.time ? "later" : "earlier"}`;
-    return `${timeoutBehind(now, run, before)}${now.node} ends with “${now.words}” as before, but ${shift}`;
-  }
-  return "";
+    const shift = operations.end[index] - earlier.end[match];
+    return [{ name, row: recording.answer[invoked], now: operations.outcome[index], was: earlier.outcome[match], shift }];
+  });
 }
 
 /**
@@ -70,7 +121,8 @@ function endingsOf({ recording, states }) {
 
     const status = states.statuses[index].at(-1);
     if (status?.last === count) {
-      endings.set(node, { node, value: status.text, words: status.text, row: status.row, time: status.begin });
+      const isFirst = states.statuses[index].find((it) => it.text === status.text) === status;
+      endings.set(node, { node: index, value: status.text, words: status.text, row: status.row, time: status.begin, isFirst });
       continue;
     }
 
@@ -78,26 +130,27 @@ function endingsOf({ recording, states }) {
       const row = rows[rows.length - 1];
       const value = texts[text[row]];
       const words = [name, brief(value, LONGEST_ENDING)].filter(Boolean).join(": ");
-      endings.set(`${node} ${name}`, { node, value, words, row, time: time[row] });
+      const isFirst = rows.find((it) => text[it] === text[row]) === row;
+      endings.set(`${node} ${name}`, { node: index, value, words, row, time: time[row], isFirst });
     }
   }
   return endings;
 }
 
 /**
- * Returns the words for the last timer that has led to an ending, unless it also fires without the change.
- * @param {Ending} ending
+ * Returns the words for the first timer that has led to a row and does not run out without the change.
+ * @param {number} effect the row, or -1
  * @param {Run} run
  * @param {Run} before
  */
-function timeoutBehind(ending, { recording, json }, { recording: old }) {
-  const { first, cause, time, node, nodes, of, text, texts } = recording;
-  let step = recording.step[ending.row];
-  while (step >= 0 && !json.sketch?.timers.includes(first[step])) step = cause[step];
-  if (step < 0) return "";
+function timeoutBehind(effect, { recording, json }, { recording: old }) {
+  const inWords = (/** @type {Run["recording"]} */ { nodes, node, time, of }, /** @type {number} */ row) =>
+    `a timer of ${nodes[node[row]].name} runs out after ${duration(time[row] - time[of[row]])}, and `;
+  const usual = [...old.kind.keys()].filter((row) => old.kind[row] === ROW.fired).map((row) => inWords(old, row));
 
-  const row = first[step];
-  const isSame = (/** @type {number} */ it) => old.node[it] === node[row] && old.texts[old.text[it]] === texts[text[row]];
-  if (old.kind.some((kind, it) => kind === ROW.fired && isSame(it))) return "";
-  return `a timer of ${nodes[node[row]].name} runs out after ${duration(time[row] - time[of[row]])}, and `;
+  const timers = [];
+  for (let step = recording.step[effect] ?? -1; step >= 0; step = recording.cause[step]) {
+    if (json.sketch?.timers.includes(recording.first[step])) timers.push(inWords(recording, recording.first[step]));
+  }
+  return timers.findLast((timer) => !usual.includes(timer)) ?? "";
 }
