@@ -72,19 +72,32 @@ fn sentence(
 
 /// Tells an instant at which nothing arrives or changes, without its timers.
 fn beginnings(trace: &Trace, sequence: &Sequence<'_>, instant: &[(When, Event)]) -> Vec<String> {
-    let sends = instant.iter().any(|(_, event)| matches!(event, Event::Send(_)));
-    let mut rows = Vec::new();
+    let sent = Vec::from_iter(instant.iter().filter_map(|(_, event)| match event {
+        Event::Send(message) => Some((sequence.row_of(event)?, &sequence.messages[*message])),
+        _ => None,
+    }));
+
+    let mut sentences = Vec::new();
     for (_, event) in instant {
+        let Some(row) = sequence.row_of(event) else { continue };
         match *event {
             Event::Mark(_, Mark::Timer, _) => {}
-            // The message says more than an operation without a value.
-            Event::Mark(_, Mark::Invoked, row) if sends && trace.text(row) == "()" => {}
-            Event::Mark(.., row) => rows.push(row),
-            _ if rows.is_empty() => rows.extend(sequence.row_of(event)),
-            _ => {}
+            // The message says more than the operation, and in the words of the diagram.
+            Event::Mark(node, Mark::Invoked, _) if sent.iter().any(|(_, it)| it.from == node) => {}
+            Event::Mark(..) => sentences.push(trace.sentence(row, LONGEST)),
+            _ if !sentences.is_empty() => {}
+            Event::Send(message) => {
+                let from = sequence.messages[message].from;
+                let alike = sent
+                    .iter()
+                    .filter(|(other, it)| it.from == from && trace.text(*other) == trace.text(row));
+                let to = listed(sequence, alike.map(|(_, it)| it.to));
+                sentences.push(trace.sentence_about(row, sequence.names[from.index()], &to, LONGEST));
+            }
+            _ => sentences.push(trace.sentence(row, LONGEST)),
         }
     }
-    rows.into_iter().map(|row| trace.sentence(row, LONGEST)).collect()
+    sentences
 }
 
 /// Tells the timers that fire at an instant. Only a reader of the source knows their names.
