@@ -17,7 +17,11 @@ pub(super) fn describe(run: &Ended<'_>) -> Vec<String> {
         .partition(|node| in_doubt(*node).any(|transaction| is_blocked(run, *node, transaction)));
 
     let blocked = nodes_are(world, blocked, "blocked: in doubt, and no reachable node knows the decision");
-    let mut lines = Vec::from_iter(blocked.into_iter().chain(decisions(world)));
+    // Those that stay in doubt come first, since a plain page shows only one line.
+    let (paused, waiting): (Vec<_>, Vec<_>) = waiting.into_iter().partition(|node| world.is_paused(*node));
+    let paused = nodes_are(world, paused, "in doubt until the pause ends");
+
+    let mut lines = Vec::from_iter(blocked.into_iter().chain(paused).chain(decisions(world)));
     lines.extend(nodes_are(world, waiting, "in doubt, waiting for a decision"));
     lines.extend(halted(world));
     lines
