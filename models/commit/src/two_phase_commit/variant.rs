@@ -3,7 +3,7 @@
 use super::{Decision, TransactionId};
 use serde::{Deserialize, Serialize};
 
-/// What a coordinator answers about a transaction that it no longer keeps track of.
+/// A variant, named after the outcome that its coordinator presumes for a transaction that it no longer keeps track of.
 #[derive(Clone, Copy, Debug, Hash, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Variant {

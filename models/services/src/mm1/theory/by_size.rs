@@ -12,9 +12,13 @@ pub(super) fn means(order: Order, load: f64, work: &Distribution) -> Option<Mean
     let mut sizes = sizes(work)?;
     sizes.sort_by(|one, other| one.0.total_cmp(&other.0));
 
-    let (mut waiting, mut preempted) = (0.0, 0.0);
+    let mut waiting = 0.0;
+    let mut preempted = 0.0;
+
     // Sums over the sizes so far: the time that they leave idle, the jobs that are longer, and the second moment.
-    let (mut idle, mut longer, mut squares) = (1.0, 1.0, 0.0);
+    let mut idle = 1.0;
+    let mut longer = 1.0;
+    let mut squares = 0.0;
     let mut previous = 0.0;
     for (size, probability) in sizes {
         let mut ahead = all_squares;
