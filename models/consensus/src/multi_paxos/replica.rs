@@ -265,10 +265,12 @@ impl Replica {
     /// Enabled for a leader. Heartbeats also tell which commands a follower should have learned by now.
     fn heartbeat(&mut self, ctx: &mut Context<Self>) {
         let others = self.others(ctx);
-        let Role::Leader(Leadership { ballot, announced, ages, .. }) = &mut self.role else { return };
+        let Role::Leader(Leadership { ballot, next, announced, ages, .. }) = &mut self.role else { return };
         ages.on_heartbeat();
-        let after_overdue = ages.overdue().last().map_or(0, |slot| slot + 1);
-        ctx.broadcast(others, Message::Heartbeat { ballot: *ballot, next: after_overdue.max(*announced) });
+
+        // An overdue proposal also needs the votes of followers that have learned its slot from an earlier leader. So all must ask.
+        let expected = if ages.overdue().next().is_some() { *next + 1 } else { *announced };
+        ctx.broadcast(others, Message::Heartbeat { ballot: *ballot, next: expected });
 
         *announced = self.learner.next();
         ctx.set_timer(Timer::Heartbeat, self.options.heartbeat_interval);

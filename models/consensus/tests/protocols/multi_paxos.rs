@@ -389,3 +389,10 @@ fn a_parameter_out_of_range_is_refused_with_its_name_and_the_range() {
     let impatient = Parameters { election_timeout: milliseconds(50), ..parameters() };
     assert!(refused(impatient).contains("election_timeout is 50ms: expected more than heartbeat_interval"));
 }
+
+/// With this seed, a new leader loses the votes on a slot that its followers have learned already.
+#[test]
+fn followers_that_lack_nothing_still_vote_on_an_overdue_proposal() {
+    let test = netsplit_models_consensus::prelude::scenario("multi_paxos_nemesis");
+    test.nemesis("all").seeds(33..34).measure();
+}
