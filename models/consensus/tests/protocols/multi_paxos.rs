@@ -393,6 +393,11 @@ fn a_parameter_out_of_range_is_refused_with_its_name_and_the_range() {
 /// With this seed, a new leader loses the votes on a slot that its followers have learned already.
 #[test]
 fn followers_that_lack_nothing_still_vote_on_an_overdue_proposal() {
-    let test = netsplit_models_consensus::prelude::scenario("multi_paxos_nemesis");
-    test.nemesis("all").seeds(33..34).measure();
+    netsplit_models_consensus::prelude::scenario("multi-paxos")
+        .set("replicas", 5)
+        .set("client", "{ attempts = 2, timeout = '1s', arrivals.closed = '100ms' }")
+        .set("network.loss_probability", 0.3)
+        .set("duration", "2s")
+        .seeds(448..449)
+        .measure();
 }
