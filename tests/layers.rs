@@ -248,6 +248,7 @@ fn no_two_modules_of_the_page_define_the_same_name() {
     for module in modules.filter(|module| module.ends_with(".js")) {
         let text = fs::read_to_string(page.join(module)).expect("a readable file");
         for line in text.lines().map(|line| line.trim_start_matches("export ").trim_start_matches("async ")) {
+            let line = line.replace("function*", "function");
             let words: Vec<&str> = line.split(|c: char| !c.is_alphanumeric() && c != '_').collect();
             let ["const" | "let" | "function" | "class", name, ..] = words[..] else { continue };
             let other = names.insert(name.to_string(), module.to_string());
