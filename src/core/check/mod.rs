@@ -89,7 +89,9 @@ use std::thread;
 use std::time::Duration;
 use tally::Allowed;
 
-/// A sweep of a scenario over many seeds. Created by [`check()`].
+/// A sweep that tests a scenario under many seeds. Created by [`check()`].
+///
+/// `plot::Sweep` is another type, which only measures, for [figures](crate::guide::plots#in-rust).
 pub struct Sweep<'a> {
     experiment: Experiment<'a>,
     scenario_name: &'static str,
@@ -274,6 +276,9 @@ impl<'a> Sweep<'a> {
 
     /// Schedules the faults of `plan` under every seed, in addition to those of a nemesis. The first phase
     /// lasts at least until the last planned fault.
+    ///
+    /// Shrinking can remove these faults. If they need not shrink, it is simpler to call
+    /// [`schedule`](crate::simulation::Engine::schedule) in the scenario.
     ///
     /// [`run`](Self::run) panics if the plan names a node that does not exist.
     #[must_use]

@@ -108,6 +108,8 @@ impl<'a> Promise<'a> {
     }
 
     /// Promises that the reads of a key-value store [converge](converges).
+    ///
+    /// For a condition on the state of the nodes, use [`Sweep::converges_to`](crate::check::Sweep::converges_to).
     pub fn converges(convergence: Convergence) -> Self {
         let name = format!("all reads of a key agree {convergence} after its last write and the last fault");
         let judge = move |history: &History<KeyValueOperation, KeyValueResponse>, healed| {

@@ -2,7 +2,10 @@
 
 use crate::base::node::NodeId;
 
-/// The links between two groups of nodes. Links within a group are not included, unless the groups overlap. Those of a partition must not.
+/// The links between two groups of nodes. Links within a group are not included, unless the groups overlap. The groups of a
+/// partition must not overlap.
+///
+/// The manual has [an example](crate::guide::faults#your-own-faults-in-rust).
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
 pub struct Links {

@@ -551,7 +551,7 @@ impl<P: Process> Context<'_, P> {
     /// Records the outcome of operation number `operation`.
     ///
     /// The first response decides the outcome. A client may record a second one if it hears of an operation
-    /// whose outcome was unknown.
+    /// whose outcome was unknown. The manual says [which outcome to choose](crate::guide::protocol#outcomes).
     pub fn respond<T: Value>(&mut self, operation: u64, outcome: Outcome, value: T) {
         self.core.request(Other::Respond { operation, outcome, value: Arc::new(value) });
     }

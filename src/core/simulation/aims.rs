@@ -15,6 +15,8 @@ impl Engine {
     /// Schedules faults that are determined when they happen, `after` from now. `aim` then returns them, given
     /// the state of the world. They are repaired after `lasting`, if it is given.
     ///
+    /// If the nodes are known in advance, use [`schedule`](Self::schedule).
+    ///
     /// `sim.schedule_aimed(seconds(5), Some(seconds(1)), |world| leader(world).map(Fault::Crash))`
     ///
     /// # Panics
@@ -33,6 +35,8 @@ impl Engine {
 
     /// Schedules faults that happen once a condition holds. `find` is called after every event until it returns
     /// faults, which happen a nanosecond later. They are repaired after `lasting`, if it is given.
+    ///
+    /// If the time is known in advance, use [`schedule`](Self::schedule).
     ///
     /// `sim.schedule_when(Some(seconds(1)), |world| leader(world).map(Fault::Crash))`
     ///

@@ -179,6 +179,8 @@ impl Engine {
     /// Schedules a fault for right after an [event](crate::guide::faults#at-an-event). It is repaired after `lasting`, if that
     /// is given.
     ///
+    /// If the time is known in advance, use [`schedule`](Self::schedule).
+    ///
     /// `sim.schedule_at_event("coordinator receives Vote #3", Some(seconds(2)), Fault::Crash(coordinator))`
     ///
     /// # Panics

@@ -19,6 +19,9 @@ pub(super) struct Failing {
 impl Engine {
     /// Schedules independent failures for `duration` from now, sampled from the seed. The last repairs may come later.
     ///
+    /// This is for measuring availability. To find bugs, use a [nemesis](crate::nemesis), and for a single fault,
+    /// [`schedule`](Self::schedule).
+    ///
     /// `sim.schedule_failures(&Failures::new(seconds(40), seconds(10)).crash(&replicas), seconds(600))`
     ///
     /// # Panics

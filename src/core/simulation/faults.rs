@@ -183,6 +183,8 @@ impl Engine {
 
     /// Schedules `fault` to happen `after` from now, before all other events at that instant.
     ///
+    /// The manual has [an example](crate::guide::faults#your-own-faults-in-rust), and says when another method fits better.
+    ///
     /// Faults of one node nest: after two crashes, it is down until the second restart. A repair without a fault is ignored.
     ///
     /// # Panics
@@ -194,7 +196,7 @@ impl Engine {
         self.planned.push(fault);
     }
 
-    /// Schedules all faults of `plan`.
+    /// Schedules all faults of `plan`. For faults that you write yourself, [`schedule`](Self::schedule) is simpler.
     ///
     /// # Panics
     /// Panics if a fault is in the past or names a node that does not exist.
@@ -206,7 +208,8 @@ impl Engine {
         }
     }
 
-    /// Applies a fault now. Faults nest as under [`schedule`](Self::schedule).
+    /// Applies a fault now, in a test that steps through its simulation. In the scenario of a sweep, use
+    /// [`schedule`](Self::schedule). Faults nest in the same way.
     ///
     /// # Panics
     /// Panics if the fault names a node that does not exist, or a drift that is out of range.

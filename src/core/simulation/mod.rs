@@ -156,7 +156,7 @@ impl<M: Value> Simulation<M> {
     }
 
     /// Adds a client without a process: the test sends for it with [`send`](Simulation::send), and reads its messages with
-    /// [`received`](Simulation::received).
+    /// [`received`](Simulation::received). For a client that acts on its own, use [`add_client_running`](Self::add_client_running).
     ///
     /// Clients are not part of the system under test: by default, a nemesis hits at most their links.
     pub fn add_mailbox(&mut self, name: &str) -> Handle<Mailbox<M>> {
@@ -175,8 +175,8 @@ impl<M: Value> Simulation<M> {
         self.add_single(name, true, process)
     }
 
-    /// Adds `count` clients that run processes of their own, such as [`Client`](crate::client::Client).
-    #[doc(hidden)]
+    /// Adds `count` clients of one role, as [`add_group`](Self::add_group) adds servers. For a single client, use
+    /// [`add_client_running`](Self::add_client_running).
     pub fn add_clients<P: Process<Message = M>>(
         &mut self,
         role: &str,

@@ -148,6 +148,8 @@ impl Engine {
 impl Simulation {
     /// Adds an async client called `name`, runs the simulation until `main` returns, and returns its output.
     ///
+    /// In the scenario of a sweep, use [`add_client_running`](Self::add_client_running): checks do not see the events of a set-up.
+    ///
     /// ```
     /// use netsplit::{prelude::*, service::*};
     ///

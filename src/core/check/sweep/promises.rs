@@ -10,6 +10,8 @@ use crate::protocol::process::Value;
 
 impl<'a> Sweep<'a> {
     /// Promises that the history is linearizable; see [`Promise::linearizable`]. (Feature `checker`.)
+    ///
+    /// The manual has [a complete example](crate::guide::protocol#linearizability).
     #[must_use]
     pub fn linearizable<S>(self, specification: S) -> Self
     where
@@ -75,6 +77,8 @@ impl<'a> Sweep<'a> {
     }
 
     /// Promises that the reads of a key-value store converge; see [`Promise::converges`]. (Feature `checker`.)
+    ///
+    /// This checks the history of the clients. For a condition on the state of the nodes, use [`converges_to`](Self::converges_to).
     #[must_use]
     pub fn converges(self, convergence: Convergence) -> Self {
         self.promises([Promise::converges(convergence)])

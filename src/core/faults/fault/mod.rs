@@ -1,4 +1,7 @@
 //! Faults, fault plans, and edits of single messages.
+//!
+//! Pass a [`Fault`] to [`schedule`](crate::simulation::Engine::schedule), as [the manual](crate::guide::faults#your-own-faults-in-rust)
+//! shows. For random faults, use a [nemesis](crate::nemesis).
 
 mod disk;
 mod dns;

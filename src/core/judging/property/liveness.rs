@@ -116,6 +116,9 @@ impl Kind<'_> {
 impl<'a> Property<'a> {
     /// Creates a property that must become true and stay true, after faults end and clients stop. See
     /// [`liveness`](crate::guide::liveness).
+    ///
+    /// [`Sweep::converges_to`](crate::check::Sweep::converges_to) adds this property in one call. Create it here to set an option,
+    /// such as [`during`](Self::during).
     pub fn converges<A: Answer>(name: &str, holds: impl Fn(&World) -> A + Send + Sync + 'a) -> Self {
         Property::new(When::EventuallyAfterHeal, name, holds).of_kind(Kind::Converges)
     }

@@ -83,6 +83,8 @@ impl Measures {
 impl Metrics {
     /// Returns the measures from the end of the warm-up to the end of the run. Unless the run was
     /// [drained](crate::simulation::Engine::drain), they lack the operations that are still open.
+    ///
+    /// For the measures of many seeds together, use [`scenario(..).measure()`](crate::guide::measures#in-rust).
     pub fn measures(&self) -> Measures {
         self.measures_during(self.interval(self.end()))
     }

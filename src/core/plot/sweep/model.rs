@@ -20,6 +20,10 @@ use std::ops::Range;
 use std::sync::Mutex;
 
 /// The runs of a model for each combination of the values of its parameters. See [`plots`](crate::guide::plots).
+///
+/// This type only measures: it has no checks and no nemesis. To test a protocol, use [`check()`](crate::check()), which returns
+/// the other [`Sweep`](crate::check::Sweep). For all figures of the command, define a
+/// [`protocol`](crate::guide::stories#your-own-protocol).
 #[derive(Clone, Debug)]
 pub struct Sweep {
     keys: Vec<Key>,

@@ -352,8 +352,11 @@ impl Runs {
         self.bands.as_deref().unwrap_or_default()
     }
 
-    /// Returns a measure of all runs together, as tables and figures show it, in billionths. Durations are in nanoseconds.
-    /// See [`measures`](crate::guide::measures).
+    /// Returns a measure of all runs together, as tables and figures show it.
+    ///
+    /// The value is in the field [`median`](OverSeeds::median), although it is not a median. It is in billionths, so an availability
+    /// of 99 % is 990,000,000, and durations are in nanoseconds. A test gets an `f64` or a `Duration` from
+    /// [`scenario(..).measure()`](crate::guide::measures#in-rust).
     pub fn value(&self, measure: &Measure) -> Option<OverSeeds> {
         match measure {
             Measure::Gauge(name) if self.is_unset(name) => Some(ZERO),
