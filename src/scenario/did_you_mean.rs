@@ -1,5 +1,7 @@
 //! Errors for misspelt names.
 
+use strsim::osa_distance;
+
 /// How many known names an error lists.
 const LISTED: usize = 30;
 
@@ -46,7 +48,8 @@ fn typing_errors(typed: &str, known: &str) -> Option<usize> {
 
     // The section or the directory may be missing: `sync_latency` for `storage.sync_latency`.
     let last = known.rsplit(['.', '/']).next().unwrap_or(&known);
-    let errors = distance(&typed, &known).min(distance(&typed, last));
+    // An error is a letter that is missing, added, wrong, or swapped with the next one.
+    let errors = osa_distance(&typed, &known).min(osa_distance(&typed, last));
     let allowed = match typed.chars().count() {
         0..3 => 0,
         // In a short word, one other letter gives another word: `mtbf` and `mttf`.
@@ -56,23 +59,6 @@ fn typing_errors(typed: &str, known: &str) -> Option<usize> {
         _ => 1,
     };
     (errors <= allowed).then_some(errors + usize::from(last != known && !typed.contains(['.', '/'])))
-}
-
-/// Returns the number of typing errors between two names: letters that are missing, added, wrong, or swapped with the next one.
-fn distance(from: &str, to: &str) -> usize {
-    let [from, to] = [from, to].map(|name| name.chars().collect::<Vec<char>>());
-    let mut rows: Vec<Vec<usize>> = vec![(0..=to.len()).collect()];
-    for i in 1..=from.len() {
-        let mut row = vec![i];
-        for j in 1..=to.len() {
-            let wrong = rows[i - 1][j - 1] + usize::from(from[i - 1] != to[j - 1]);
-            let is_swapped = i > 1 && j > 1 && from[i - 2..i] == [to[j - 1], to[j - 2]];
-            let swapped = if is_swapped { rows[i - 2][j - 2] + 1 } else { usize::MAX };
-            row.push(wrong.min(swapped).min(rows[i - 1][j] + 1).min(row[j - 1] + 1));
-        }
-        rows.push(row);
-    }
-    rows[from.len()][to.len()]
 }
 
 #[cfg(test)]

@@ -1,11 +1,13 @@
 //! Reports in the XML format of JUnit, which CI services show as a list of tests.
 
-use super::document;
 use crate::system::output::{Directory, PartialFile};
 use crate::system::terminal::printable;
 use anyhow::{Result, ensure};
+use quick_xml::Writer;
+use quick_xml::events::BytesText;
+use quick_xml::writer::ElementWriter;
 use std::fs::File;
-use std::io::{Read, Write};
+use std::io::{self, Read, Write};
 use std::path::Path;
 
 const DECLARATION: &str = r#"<?xml version="1.0" encoding="UTF-8"?>"#;
@@ -45,7 +47,7 @@ pub(crate) fn check(path: &Path) -> Result<()> {
 pub(crate) fn write(path: &Path, suites: &[Suite]) -> Result<()> {
     let mut created = create(path)?;
     let file = &mut created.0;
-    let written = file.writer.write_all(xml(suites).as_bytes());
+    let written = write_report(&mut file.writer, suites);
     file.check(written)?;
     file.finish()
 }
@@ -68,45 +70,60 @@ impl Outcome {
     }
 }
 
-fn xml(suites: &[Suite]) -> String {
-    let mut lines =
-        vec![DECLARATION.to_string(), format!(r#"<testsuites name="netsplit" {}>"#, counts(suites))];
-    for suite in suites {
-        let class = attribute(&suite.name);
-        lines.push(format!("  <testsuite name={class} {}>", counts(std::slice::from_ref(suite))));
-        for (name, outcome) in &suite.cases {
-            let case = format!("    <testcase classname={class} name={}", attribute(name));
-            lines.push(match outcome.element() {
-                None => format!("{case}/>"),
-                Some((tag, text)) => {
-                    let message = attribute(text.lines().next().unwrap_or_default());
-                    format!(
-                        "{case}>\n      <{tag} message={message}>{}</{tag}>\n    </testcase>",
-                        escaped(text)
-                    )
-                }
-            });
-        }
-        if !suite.output.is_empty() {
-            lines.push(format!("    <system-out>{}</system-out>", escaped(&suite.output)));
-        }
-        lines.push("  </testsuite>".to_string());
-    }
-    lines.join("\n") + "\n</testsuites>\n"
+fn write_report(out: &mut impl Write, suites: &[Suite]) -> io::Result<()> {
+    writeln!(out, "{DECLARATION}")?;
+    let mut xml = Writer::new_with_indent(out, ' ', 2);
+    group(&mut xml, "testsuites", "netsplit", suites)
+        .write_inner_content(|xml| suites.iter().try_for_each(|suite| write_suite(xml, suite)))?;
+    writeln!(xml.into_inner())
 }
 
-fn counts(suites: &[Suite]) -> String {
-    let tags = suites.iter().flat_map(|suite| &suite.cases).map(|(_, outcome)| Some(outcome.element()?.0));
-    let [failures, errors, skipped] =
-        ["failure", "error", "skipped"].map(|wanted| tags.clone().filter(|tag| *tag == Some(wanted)).count());
-    format!(r#"tests="{}" failures="{failures}" errors="{errors}" skipped="{skipped}""#, tags.count())
+fn write_suite(xml: &mut Writer<impl Write>, suite: &Suite) -> io::Result<()> {
+    group(xml, "testsuite", &suite.name, std::slice::from_ref(suite)).write_inner_content(|xml| {
+        for (name, outcome) in &suite.cases {
+            write_case(xml, &suite.name, name, outcome)?;
+        }
+        if !suite.output.is_empty() {
+            xml.create_element("system-out").write_text_content(BytesText::new(&legal(&suite.output)))?;
+        }
+        Ok(())
+    })?;
+    Ok(())
+}
+
+fn write_case(xml: &mut Writer<impl Write>, class: &str, name: &str, outcome: &Outcome) -> io::Result<()> {
+    let case = xml
+        .create_element("testcase")
+        .with_attribute(("classname", legal(class).as_str()))
+        .with_attribute(("name", legal(name).as_str()));
+    let Some((tag, text)) = outcome.element() else { return case.write_empty().map(drop) };
+
+    let text = legal(text);
+    case.write_inner_content(|xml| {
+        xml.create_element(tag)
+            .with_attribute(("message", text.lines().next().unwrap_or_default()))
+            .write_text_content(BytesText::new(&text))
+            .map(drop)
+    })?;
+    Ok(())
+}
+
+/// Begins an element that counts the cases of these suites.
+fn group<'x, W>(xml: &'x mut Writer<W>, tag: &'x str, name: &str, suites: &[Suite]) -> ElementWriter<'x, W> {
+    let outcomes = suites.iter().flat_map(|suite| &suite.cases).map(|(_, outcome)| outcome);
+    let mut element = xml
+        .create_element(tag)
+        .with_attribute(("name", legal(name).as_str()))
+        .with_attribute(("tests", outcomes.clone().count().to_string().as_str()));
+
+    for (attribute, counted) in [("failures", "failure"), ("errors", "error"), ("skipped", "skipped")] {
+        let count = outcomes.clone().filter_map(Outcome::element).filter(|(tag, _)| *tag == counted).count();
+        element = element.with_attribute((attribute, count.to_string().as_str()));
+    }
+    element
 }
 
 /// XML has no way to write most control characters, U+FFFE and U+FFFF. They become escapes, as on the terminal.
-fn escaped(text: &str) -> String {
-    document::escaped(&printable(text)).replace('\u{fffe}', r"\ufffe").replace('\u{ffff}', r"\uffff")
-}
-
-fn attribute(text: &str) -> String {
-    format!("\"{}\"", escaped(text).replace('"', "&quot;").replace('\n', "&#10;").replace('\t', "&#9;"))
+fn legal(text: &str) -> String {
+    printable(text).replace('\u{fffe}', r"\ufffe").replace('\u{ffff}', r"\uffff")
 }

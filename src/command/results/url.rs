@@ -1,5 +1,7 @@
 //! The addresses in lessons, and the paths that they stand for. Paths have `/` on all systems.
 
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
+
 /// Returns whether an address names no file: it has a host or a scheme other than `file`, or stays on its page.
 pub(crate) fn is_external(url: &str) -> bool {
     // One letter is a drive of Windows.
@@ -17,24 +19,13 @@ pub(crate) fn split(url: &str) -> (&str, &str) {
 
 /// Percent-encodes a path or a value.
 pub(crate) fn encoded(text: &str) -> String {
-    let encode = |byte: u8| match byte.is_ascii_alphanumeric() || b"-._/".contains(&byte) {
-        true => char::from(byte).to_string(),
-        false => format!("%{byte:02X}"),
-    };
-    text.bytes().map(encode).collect()
+    const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'/');
+    utf8_percent_encode(text, ESCAPED).to_string()
 }
 
 /// Decodes a path. As in browsers, a `%` without two hexadecimal digits stands for itself.
 pub(crate) fn decoded(url: &str) -> String {
-    let mut parts = url.split('%');
-    let mut bytes = Vec::from(parts.next().unwrap_or_default());
-    for part in parts {
-        let digits = part.get(..2).filter(|digits| !digits.starts_with('+'));
-        let byte = digits.and_then(|digits| u8::from_str_radix(digits, 16).ok());
-        bytes.push(byte.unwrap_or(b'%'));
-        bytes.extend(part.bytes().skip(if byte.is_some() { 2 } else { 0 }));
-    }
-    String::from_utf8_lossy(&bytes).into_owned()
+    percent_decode_str(url).decode_utf8_lossy().into_owned()
 }
 
 /// Resolves a path that occurs in `page`. Returns `None` if it is absolute or leaves the root.

@@ -1,6 +1,7 @@
 //! The page of a sweep, which opens its runs in an embedded trace viewer. `web/sweep/data.js` describes its JSON.
 
 use super::{Page, Run, script};
+use base64::prelude::{BASE64_STANDARD_NO_PAD, Engine};
 use miniz_oxide::deflate::compress_to_vec_zlib;
 use std::sync::LazyLock;
 
@@ -40,14 +41,5 @@ fn packed(text: &str) -> String {
 
 /// Encodes bytes for `atob`, which needs no padding.
 pub fn base64(bytes: &[u8]) -> String {
-    const DIGITS: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-
-    let mut text = String::new();
-    for three in bytes.chunks(3) {
-        let bits =
-            three.iter().zip([16, 8, 0]).fold(0, |bits, (byte, shift)| bits | usize::from(*byte) << shift);
-        let shifts = &[18, 12, 6, 0][..=three.len()];
-        text.extend(shifts.iter().map(|shift| char::from(DIGITS[bits >> shift & 63])));
-    }
-    text
+    BASE64_STANDARD_NO_PAD.encode(bytes)
 }
