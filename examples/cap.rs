@@ -1,4 +1,4 @@
-//! A register on three replicas chooses consistency: in a partition, only the majority answers. With `BUG=1`, it chooses
+//! A register on three replicas chooses consistency: in a partition, only the majority answers. With `has_bug`, it chooses
 //! availability, and a read is stale.
 #![cfg(test)]
 
@@ -46,19 +46,19 @@ impl Replica {
     }
 }
 
-async fn replica(node: Node<Replica>) {
+async fn replica(node: Node<Replica>, has_bug: bool) {
     node.spawn(node.server(async move |Replicate { version }| node.state(|replica| replica.merge(version))));
-    node.spawn(node.server(async move |Read| reach_majority(node).await));
+    node.spawn(node.server(async move |Read| reach_majority(node, has_bug).await));
     node.server(async move |Write { version }| {
         node.state(|replica| replica.merge(version));
-        reach_majority(node).await?;
+        reach_majority(node, has_bug).await?;
         Ok(())
     })
     .await
 }
 
 /// Exchanges versions with a majority, and returns the latest. Any two majorities share a replica, so no write is missed.
-async fn reach_majority(node: Node<Replica>) -> Result<Version, TimedOut> {
+async fn reach_majority(node: Node<Replica>, has_bug: bool) -> Result<Version, TimedOut> {
     let mut version = node.state(|replica| replica.latest);
     let mut reached = 1;
 
@@ -73,7 +73,7 @@ async fn reach_majority(node: Node<Replica>) -> Result<Version, TimedOut> {
     }
 
     // This replica is in the minority, and has the choice of the CAP theorem.
-    if std::env::var("BUG").is_ok() { Ok(version) } else { Err(TimedOut) }
+    if has_bug { Ok(version) } else { Err(TimedOut) }
 }
 
 async fn user(node: Node) {
@@ -92,18 +92,31 @@ fn any_replica(node: Node) -> NodeId {
     node.find(&format!("replica-{}", node.choose(REPLICAS as u32)))
 }
 
-fn cluster(seed: u64) -> Simulation {
+fn cluster(seed: u64, has_bug: bool) -> Simulation {
     let mut sim = Simulation::new(seed);
     let replicas = sim.add_group("replica", REPLICAS, |id, all| {
         let peers = all.iter().copied().filter(|peer| *peer != id).collect();
-        Async::with_state(Replica { peers, latest: 0 }, replica)
+        Async::with_state(Replica { peers, latest: 0 }, move |node| replica(node, has_bug))
     });
     sim.add_quorum(&replicas, MAJORITY);
     sim.add_client_running("user", Async::new(user));
     sim
 }
 
+fn sweep(has_bug: bool) {
+    netsplit::check(|seed| cluster(seed, has_bug))
+        .faults(nemesis::partitions())
+        .progress("the majority stays available")
+        .run();
+}
+
 #[test]
 fn a_read_sees_the_latest_write() {
-    netsplit::check(cluster).faults(nemesis::partitions()).progress("the majority stays available").run();
+    sweep(false);
+}
+
+#[test]
+#[ignore = "fails, to show the report of the bug"]
+fn an_available_minority_reads_stale_values() {
+    sweep(true);
 }

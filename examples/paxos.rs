@@ -1,4 +1,4 @@
-//! Single-decree Paxos (Lamport, "Paxos Made Simple") chooses one value. With `BUG=1`, an acceptor answers before its state
+//! Single-decree Paxos (Lamport, "Paxos Made Simple") chooses one value. With `has_bug`, an acceptor answers before its state
 //! is durable. It needs serde with the feature `derive`.
 #![cfg(test)]
 
@@ -32,6 +32,7 @@ enum Message {
 struct Acceptor {
     promised: Ballot,
     accepted: Option<Proposal>,
+    has_bug: bool,
 }
 
 impl Process for Acceptor {
@@ -55,14 +56,16 @@ impl Process for Acceptor {
         };
 
         ctx.write("acceptor", self);
-        if std::env::var("BUG").is_err() {
+        if !self.has_bug {
             ctx.sync();
         }
         ctx.send(proposer, answer);
     }
 
     fn on_restart(&mut self, ctx: &mut Context<Self>) {
-        *self = ctx.read("acceptor").expect("an acceptor was written").unwrap_or_default();
+        if let Some(stored) = ctx.read("acceptor").expect("an acceptor was written") {
+            *self = stored;
+        }
     }
 }
 
@@ -128,9 +131,9 @@ impl Process for Proposer {
     }
 }
 
-fn cluster(seed: u64) -> Simulation<Message> {
+fn cluster(seed: u64, has_bug: bool) -> Simulation<Message> {
     let mut sim = Simulation::new(seed);
-    let acceptors = sim.add_group("acceptor", ACCEPTORS, |_, _| Acceptor::default());
+    let acceptors = sim.add_group("acceptor", ACCEPTORS, |_, _| Acceptor { has_bug, ..Acceptor::default() });
     sim.add_quorum(&acceptors, MAJORITY);
 
     // Clients do not crash, so the proposers need not store their ballots.
@@ -153,14 +156,24 @@ fn termination(world: &World) -> bool {
     world.each::<Proposer>().all(|proposer| proposer.chosen.is_some())
 }
 
-#[test]
-fn one_value_is_chosen() {
+fn sweep(has_bug: bool) {
     // `Phase::Faults` demands this also while a minority of the acceptors stays down.
     let liveness = Property::converges("all proposers learn a value", termination).during(Phase::Faults);
 
-    netsplit::check(cluster)
+    netsplit::check(|seed| cluster(seed, has_bug))
         .faults(nemesis::all())
         .always("at most one value is chosen", agreement)
         .properties([liveness])
         .run();
+}
+
+#[test]
+fn one_value_is_chosen() {
+    sweep(false);
+}
+
+#[test]
+#[ignore = "fails, to show the report of the bug"]
+fn acceptors_that_do_not_sync_choose_two_values() {
+    sweep(true);
 }

@@ -1,4 +1,4 @@
-//! A work queue delivers each job at least once, and an idempotent worker does it exactly once. With `BUG=1`, the worker
+//! A work queue delivers each job at least once, and an idempotent worker does it exactly once. With `has_bug`, the worker
 //! acknowledges a job before it is done.
 #![cfg(test)]
 
@@ -41,7 +41,7 @@ struct Worker {
     done: Vec<Job>,
 }
 
-async fn worker(node: Node<Worker>) -> Result<(), TimedOut> {
+async fn worker(node: Node<Worker>, has_bug: bool) -> Result<(), TimedOut> {
     let broker = node.find("broker");
 
     // After a kill, the log can end with a job that is not durable yet.
@@ -49,7 +49,7 @@ async fn worker(node: Node<Worker>) -> Result<(), TimedOut> {
     node.state(|worker| worker.done = node.log().flatten().collect());
 
     while let Some(job) = node.call(broker, Fetch).attempts(u32::MAX).await? {
-        if std::env::var("BUG").is_ok() {
+        if has_bug {
             node.call(broker, Ack { job }).attempts(u32::MAX).await?;
         }
         do_once(node, job).await;
@@ -69,16 +69,15 @@ async fn do_once(node: Node<Worker>, job: Job) {
     node.state(|worker| worker.done.push(job));
 }
 
-fn cluster(seed: u64) -> Simulation {
+fn cluster(seed: u64, has_bug: bool) -> Simulation {
     let mut sim = Simulation::new(seed);
     sim.add("broker", Async::with_state(Broker { queue: JOBS.collect() }, broker));
-    sim.add("worker", Async::fallible_with_state(Worker::default(), worker));
+    sim.add("worker", Async::fallible_with_state(Worker::default(), move |node| worker(node, has_bug)));
     sim
 }
 
-#[test]
-fn each_job_is_done_once() {
-    netsplit::check(cluster)
+fn sweep(has_bug: bool) {
+    netsplit::check(|seed| cluster(seed, has_bug))
         .faults(nemesis::all())
         .always_of_each("no job is done twice", |worker: &Async<Worker>| {
             BTreeSet::from_iter(&worker.done).len() == worker.done.len()
@@ -89,4 +88,15 @@ fn each_job_is_done_once() {
             |world, job| world.each::<Async<Worker>>().any(|worker| worker.done.contains(job)),
         )
         .run();
+}
+
+#[test]
+fn each_job_is_done_once() {
+    sweep(false);
+}
+
+#[test]
+#[ignore = "fails, to show the report of the bug"]
+fn an_early_acknowledgement_loses_a_job() {
+    sweep(true);
 }

@@ -1,4 +1,4 @@
-//! Two-phase commit is atomic, and ends once all nodes are back. With `BUG=1`, the coordinator sends its decision before that
+//! Two-phase commit is atomic, and ends once all nodes are back. With `has_bug`, the coordinator sends its decision before that
 //! is durable. It needs serde with the feature `derive`.
 #![cfg(test)]
 
@@ -67,6 +67,7 @@ struct Coordinator {
     voted_yes: BTreeSet<NodeId>,
     decision: Option<Decision>,
     acknowledged: BTreeSet<NodeId>,
+    has_bug: bool,
 }
 
 #[derive(Clone, Debug, Hash, PartialEq, Eq)]
@@ -77,7 +78,7 @@ impl Coordinator {
     fn decide(&mut self, decision: Decision, ctx: &mut Context<Self>) {
         self.decision = Some(decision);
         ctx.write("decision", &decision);
-        if std::env::var("BUG").is_err() {
+        if !self.has_bug {
             ctx.sync();
         }
         self.announce(decision, ctx);
@@ -135,11 +136,11 @@ impl Process for Coordinator {
     }
 }
 
-fn cluster(seed: u64) -> Simulation<Message> {
+fn cluster(seed: u64, has_bug: bool) -> Simulation<Message> {
     let mut sim = Simulation::new(seed);
     let participants = sim.add_group("participant", 2, |_, _| Participant::default());
     let participants = participants.into_iter().map(NodeId::from).collect();
-    sim.add("coordinator", Coordinator { participants, ..Coordinator::default() });
+    sim.add("coordinator", Coordinator { participants, has_bug, ..Coordinator::default() });
     sim
 }
 
@@ -147,9 +148,8 @@ fn any_is(world: &World, state: State) -> bool {
     world.each::<Participant>().any(|participant| participant.state == state)
 }
 
-#[test]
-fn all_commit_or_all_abort() {
-    netsplit::check(cluster)
+fn sweep(has_bug: bool) {
+    netsplit::check(|seed| cluster(seed, has_bug))
         .faults(nemesis::all())
         .always("all decide alike", |world| {
             !(any_is(world, State::Committed) && any_is(world, State::Aborted))
@@ -158,4 +158,15 @@ fn all_commit_or_all_abort() {
         // A coordinator that always aborts would pass the other two checks.
         .reachable("a commit", |world| any_is(world, State::Committed))
         .run();
+}
+
+#[test]
+fn all_commit_or_all_abort() {
+    sweep(false);
+}
+
+#[test]
+#[ignore = "fails, to show the report of the bug"]
+fn a_lost_decision_breaks_atomicity() {
+    sweep(true);
 }
