@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # The steps of .ci/run and .ci/long. A script lists its steps in its header, as `#   NAME  description`, defines a function
-# `step_NAME` for each, and ends with `run_steps "$@"`.
+# `step_NAME` for each, and ends with `run_steps "$@"`. `--help` prints the header, and `--list` the names.
 
 header=$(sed -n '2,/^[^#]/s/^# \?//p' "$0")
 cd "$(dirname "$0")/.." || exit
@@ -14,6 +14,9 @@ run_steps() {
   for step; do
     if [[ $step == --help || $step == -h ]]; then
       echo "$header"
+      return
+    elif [ "$step" = --list ]; then
+      printf '%s\n' "${steps[@]}"
       return
     elif ! printf '%s\n' "${steps[@]}" | grep -xF -- "$step" > /dev/null; then
       printf 'unknown step "%s"\n\n%s\n' "$step" "$header" >&2
@@ -68,4 +71,11 @@ finish_beside() {
 show() {
   printf '+ %s\n' "$*"
   "$@"
+}
+
+# Packages the crates that can be published, and unpacks each into $out/packages/NAME-VERSION.
+unpack_packages() {
+  show cargo package --workspace --exclude=netsplit-{instructions,mutants,site,tests} --no-verify --allow-dirty --target-dir "$out/target"
+  mkdir "$out/packages"
+  for archive in "$out"/target/package/*.crate; do tar -xzf "$archive" -C "$out/packages"; done
 }
