@@ -91,7 +91,19 @@ pub(crate) fn read(
 
     let note = meaning.map(|meaning| format!("note: {typed} stands for {meaning}"));
     note.iter().filter(|note| is_new(note)).for_each(|note| say_aside(note));
+    report_tables(&scenario);
     Ok(scenario)
+}
+
+/// Says how the user's files were read. Tables inside a scenario or the command only get their warnings.
+fn report_tables(scenario: &Scenario) {
+    for table in &scenario.tables {
+        let note = format!("note: {table}");
+        if !scenario.inputs.is_empty() && Path::new(&table.file).exists() && is_new(&note) {
+            say_aside(&note);
+        }
+        table.warnings().for_each(|warning| warn_once(&warning));
+    }
 }
 
 /// Reads a scenario or a compose file.

@@ -112,9 +112,6 @@ pub use protocol::{client, service};
 pub use simulation::Simulation;
 
 // Released paths of modules that are internal, or are documented under another path.
-#[cfg(feature = "data")]
-#[doc(hidden)]
-pub use base::recorded_times;
 #[cfg(feature = "formulas")]
 #[doc(hidden)]
 pub use base::variables;

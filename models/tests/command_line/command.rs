@@ -267,7 +267,7 @@ const BAD: [(&str, &str, &str); 19] = [
     (
         "model = \"paxos\"\nduration = \"5s\"\n[topology]\nround_trip_times = \"bent.csv\"",
         "bent.csv:2:",
-        "3 times: expected 2, as in the first row",
+        "more cells than the header has names",
     ),
     (
         "model = \"paxos\"\nduration = \"5s\"\n[topology]\nround_trip_times = \"two.csv\"\nplace.acceptor = [\"Mars\"]",

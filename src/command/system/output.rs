@@ -334,6 +334,7 @@ impl Directory {
             say_aside(&format!("note: {name} is not written: {why}; it needs {needs}"));
             return Ok(());
         }
+        figure.tables.iter().for_each(|table| say_aside(&format!("note: {name}: {table}")));
         figure.warnings.iter().for_each(|warning| say_aside(&format!("warning: {name}: {warning}")));
         let mut files = Drawing::FORMATS.iter().filter_map(|format| Some((format, figure.file(format)?)));
         files.try_for_each(|(format, content)| self.add(&format!("{name}.{format}"), content))

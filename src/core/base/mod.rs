@@ -15,11 +15,11 @@ pub mod node;
 pub(crate) mod number;
 pub(crate) mod outlined;
 pub mod random;
-#[cfg(feature = "data")]
-pub mod recorded_times;
 pub(crate) mod sort;
 pub mod sorted;
 pub mod table;
+#[cfg(test)]
+pub(crate) mod test_sizes;
 pub mod time;
 pub mod units;
 #[cfg(feature = "formulas")]

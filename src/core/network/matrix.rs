@@ -1,8 +1,20 @@
-//! Tables of round-trip times, as people measure and publish them.
+//! Tables of round-trip times: a matrix, or a list of pairs.
 
-use crate::base::table::{Row, remove_index, rows};
-use crate::base::time::nanoseconds_in;
+use crate::base::table::cells::{self, Placeholders, is_missing, is_text, is_value, normalize, not_a_time};
+use crate::base::table::names::{
+    self, LATENCY, TYPICAL, Unit, has_word, symbol, unit_of_corner, unit_of_name,
+};
+use crate::base::table::{Flaw, Range, Reading, Row, Table, Values};
+use crate::base::time::nanoseconds_of;
+use std::collections::BTreeMap;
 use std::time::Duration;
+
+/// The longest time that is accepted, in nanoseconds: about eleven days.
+const LONGEST: f64 = 1e15;
+/// Milliseconds, in nanoseconds.
+const DEFAULT_UNIT: u64 = 1_000_000;
+
+const UNIQUE: &str = "expected a name that is not empty and not repeated";
 
 /// The round-trip times between regions.
 #[derive(Debug)]
@@ -12,200 +24,268 @@ pub(super) struct Matrix {
     pub(super) times: Vec<Vec<Option<Duration>>>,
 }
 
-/// The line of a problem, and the problem.
-type Flaw = (usize, String);
+/// The places of the times in a table of either shape.
+#[derive(Default)]
+struct Shape<'t> {
+    regions: Vec<String>,
+    cells: Vec<Cell<'t>>,
+    /// The columns that are read.
+    columns: Vec<usize>,
+    units: Vec<(String, Unit)>,
+}
 
 /// A cell with the pair of regions that it belongs to.
 struct Cell<'t> {
     line: usize,
-    pair: (usize, usize),
+    from: usize,
+    to: usize,
     text: &'t str,
 }
 
-/// The longest time that is accepted, in nanoseconds: about eleven days.
-const LONGEST: f64 = 1e15;
-
 impl Matrix {
-    /// Parses a matrix, or a list of pairs with the header `from,to,ms`.
-    pub(super) fn parse(text: &str) -> Result<Matrix, Flaw> {
-        let mut rows = rows(text);
-        if rows.first().is_some_and(|header| header.cells.get(1..).is_some_and(is_list)) {
-            remove_index(&mut rows, 3);
+    /// Parses a table. `columns`, `unit` and `conditions` are keys of the scenario.
+    pub(super) fn parse(
+        text: &str,
+        columns: Option<&[String; 3]>,
+        unit: Option<Duration>,
+        conditions: &BTreeMap<String, String>,
+        reading: &mut Reading,
+    ) -> Result<Matrix, Flaw> {
+        let is_header = |row: &[String]| match columns {
+            Some(columns) => columns.iter().all(|name| names::find(row, name).is_some()),
+            None => row.len() > 2 && named_ends(row).is_some(),
+        };
+        let mut table = Table::parse(text, &is_header, reading)?;
+        table.select(conditions)?;
+
+        let list = match columns {
+            Some([from, to, time]) => Some([table.column(from)?, table.column(to)?, table.column(time)?]),
+            None => columns_of_list(&table)?,
+        };
+        if list.is_none() && table.header.cells.is_empty() {
+            // The names of the regions are numbers.
+            table.header = table.rows.remove(0);
         }
-        let Some(first) = rows.first() else {
-            return Err((1, "the table is empty: expected a row with the names of the regions".to_string()));
+        table.check_width()?;
+        reading.rows = table.rows.len();
+
+        let mut shape = match list {
+            Some(columns) => Shape::of_list(&table, columns)?,
+            None => Shape::of_matrix(&table, reading)?,
         };
-        // Above the header, there may be a title.
-        let Some(header) = rows.iter().position(|row| row.cells.len() > 1) else {
-            return Err((first.line, "no regions: expected `region,Oregon,Virginia,...`".to_string()));
+        shape.units.extend(table.unit_of_titles());
+        let times = shape.times(&table, unit, reading)?;
+        Ok(Matrix { regions: shape.regions, times })
+    }
+}
+
+/// Returns the columns of a list that are named like `src_region` and `dst_region`.
+fn named_ends(header: &[String]) -> Option<[usize; 2]> {
+    let from = header.iter().position(|name| has_word(name, &["from", "source", "src", "origin"]))?;
+    let to =
+        header.iter().position(|name| has_word(name, &["to", "destination", "dest", "dst", "target"]))?;
+    // `from/to` is the corner of a matrix.
+    if from == to { None } else { Some([from, to]) }
+}
+
+/// Returns the columns of both regions and of the time, if the table is a list.
+fn columns_of_list(table: &Table) -> Result<Option<[usize; 3]>, Flaw> {
+    let columns = table.columns(3);
+    let first_two = [columns.start, columns.start + 1];
+    let has_two_names = first_two.iter().all(|column| table.cells(*column).all(is_text));
+    let [from, to] = match named_ends(&table.header.cells) {
+        // In a matrix, regions can have such names, too.
+        Some([from, to]) if !table.cells(0).any(|name| name == table.header.cell(to)) => [from, to],
+        None if has_two_names => first_two,
+        _ => return Ok(None),
+    };
+
+    // Each test narrows the choice, unless no column passes it.
+    let tests: [&dyn Fn(&usize) -> bool; 4] = [
+        &|column| table.cells(*column).any(is_value),
+        &|column| {
+            let name = table.header.cell(*column);
+            has_word(name, &LATENCY)
+                || matches!(unit_of_name(name), Some(Unit::Time(_)))
+                || names::stem(name).iter().all(|word| TYPICAL.contains(&word.as_str()))
+        },
+        &|column| !has_word(table.header.cell(*column), &["jitter", "timestamp", "count"]),
+        &|column| has_word(table.header.cell(*column), &TYPICAL),
+    ];
+    let mut times = Vec::from_iter(columns.filter(|column| ![from, to].contains(column)));
+    for test in tests {
+        if times.iter().any(test) {
+            times.retain(test);
+        }
+    }
+
+    let [time] = times[..] else {
+        let names = table.header.cells.join(", ");
+        let advice = "set `columns` to those of both regions and the time, or use the header from,to,ms";
+        return Err((
+            table.header.line,
+            format!("cannot tell which column has the round-trip times among {names}: {advice}"),
+        ));
+    };
+    Ok(Some([from, to, time]))
+}
+
+impl<'t> Shape<'t> {
+    /// Returns the index of a region, which may be new.
+    fn region(&mut self, name: &str) -> usize {
+        self.regions.iter().position(|known| known == name).unwrap_or_else(|| {
+            self.regions.push(name.to_string());
+            self.regions.len() - 1
+        })
+    }
+
+    fn of_list(table: &'t Table, columns @ [from, to, time]: [usize; 3]) -> Result<Shape<'t>, Flaw> {
+        let mut shape = Shape { columns: columns.to_vec(), units: table.units_of(time), ..Shape::default() };
+        for row in &table.rows {
+            if row.cell(from).is_empty() || row.cell(to).is_empty() {
+                return Err((row.line, "expected the names of two regions".to_string()));
+            }
+            let from = shape.region(row.cell(from));
+            let to = shape.region(row.cell(to));
+            shape.cells.push(Cell { line: row.line, from, to, text: row.cell(time) });
+        }
+        Ok(shape)
+    }
+
+    /// The rows can be in any order, and a region can have only a row or only a column.
+    fn of_matrix(table: &'t Table, reading: &mut Reading) -> Result<Shape<'t>, Flaw> {
+        let header = &table.header;
+        let names_regions = |column: &usize| {
+            table.cells(*column).any(|cell| is_text(cell) && header.cells.contains(&cell.to_string()))
         };
-        let title = Vec::from_iter(rows[..header].iter().flat_map(|row| row.cells[0].split_whitespace()));
-        let (header, rows) = (&rows[header], &rows[header + 1..]);
-        let own_unit = unit_of(if is_list(&header.cells) { &header.cells[2] } else { &header.cells[0] });
-        // Elsewhere in a title, `us` can be a country.
-        let unit_of_title = title
-            .windows(2)
-            .filter(|pair| pair[0] == "in")
-            .find_map(|pair| unit_of(pair[1]).filter(|_| !pair[1].contains('-')));
-        let unit = own_unit.or(unit_of_title).unwrap_or("ms");
-        let (regions, cells) = match is_list(&header.cells) {
-            true => pairs(rows)?,
-            false => square(header, rows)?,
-        };
-        let has_decimal_comma = has_decimal_comma(&cells)?;
-        let mut times = vec![vec![None; regions.len()]; regions.len()];
-        for Cell { line, pair, text } in cells {
-            if let Some(time) =
-                parse_time(text, has_decimal_comma, unit).map_err(|problem| (line, problem))?
-                && times[pair.0][pair.1].replace(time).is_some()
-            {
-                let (from, to) = (&regions[pair.0], &regions[pair.1]);
-                return Err((line, format!("a second time from {from} to {to}: expected one")));
+        let corner = (0..table.width()).find(names_regions).unwrap_or(0);
+
+        let mut shape = Shape::default();
+        shape
+            .units
+            .extend(unit_of_corner(header.cell(corner)).map(|unit| (header.cell(corner).to_string(), unit)));
+        for column in table.columns(2).filter(|column| *column != corner) {
+            let name = header.cell(column);
+            let has_remarks = table.cells(column).any(is_text) && !table.cells(column).any(is_value);
+            if has_remarks && !table.cells(corner).any(|row| row == name) {
+                continue;
+            }
+            if name.is_empty() || shape.region(name) < shape.columns.len() {
+                return Err((header.line, format!("region `{name}`: {UNIQUE}")));
+            }
+            shape.columns.push(column);
+            shape.units.extend(table.unit_below(column));
+        }
+
+        let mut rows: Vec<(usize, &str)> = Vec::new();
+        for row @ Row { line, cells } in &table.rows {
+            let name = row.cell(corner);
+            let is_subheading = cells.len() == 1 && !header.cells.contains(&cells[0]);
+            if is_subheading {
+                continue;
+            }
+            if name.is_empty() || rows.iter().any(|(_, earlier)| *earlier == name) {
+                return Err((*line, format!("row `{name}`: {UNIQUE}")));
+            }
+            rows.push((*line, name));
+
+            let from = shape.region(name);
+            for (to, column) in shape.columns.iter().enumerate() {
+                shape.cells.push(Cell { line: *line, from, to, text: row.cell(*column) });
             }
         }
-        Ok(Matrix { regions, times })
-    }
-}
-
-/// Returns the unit in the header of times, such as `RTT (s)` or `rtt_us`.
-fn unit_of(header: &str) -> Option<&'static str> {
-    const UNITS: [(&str, &str); 9] = [
-        ("ms", "ms"),
-        ("s", "s"),
-        ("sec", "s"),
-        ("seconds", "s"),
-        ("us", "us"),
-        ("µs", "us"),
-        ("microseconds", "us"),
-        ("ns", "ns"),
-        ("nanoseconds", "ns"),
-    ];
-    let mut words = header.split(|c: char| !c.is_alphanumeric());
-    words.find_map(|word| UNITS.iter().find(|(name, _)| *name == word)).map(|(_, unit)| *unit)
-}
-
-/// Returns whether the table has a row for each pair of regions.
-fn is_list(header: &[String]) -> bool {
-    const NAMES: [[&str; 2]; 3] = [["from", "to"], ["source", "destination"], ["src", "dst"]];
-    let is_pair = |names: &[&str; 2]| names.iter().zip(header).all(|(a, b)| b.eq_ignore_ascii_case(a));
-    header.len() == 3 && NAMES.iter().any(is_pair)
-}
-
-fn pairs(rows: &[Row]) -> Result<(Vec<String>, Vec<Cell<'_>>), Flaw> {
-    let mut regions: Vec<String> = Vec::new();
-    let mut index = |name: &String| {
-        let known = regions.iter().position(|known| known == name);
-        known.unwrap_or_else(|| {
-            regions.push(name.clone());
-            regions.len() - 1
-        })
-    };
-    let mut cells = Vec::new();
-    for Row { line, cells: row } in rows {
-        let [from, to, text] = &row[..] else {
-            return Err((*line, format!("{} cells: expected from, to and a time", row.len())));
-        };
-        cells.push(Cell { line: *line, pair: (index(from), index(to)), text });
-    }
-    Ok((regions, cells))
-}
-
-/// Reads a matrix. Its rows can be in any order, and a region can have only a row or only a column.
-fn square<'t>(header: &Row, rows: &'t [Row]) -> Result<(Vec<String>, Vec<Cell<'t>>), Flaw> {
-    let mut regions: Vec<String> = header.cells[1..].to_vec();
-    let columns = regions.len();
-    let expected = "expected a name that is not empty and not repeated";
-    for (index, region) in regions.iter().enumerate() {
-        if region.is_empty() || regions[..index].contains(region) {
-            return Err((header.line, format!("region `{region}`: {expected}")));
+        if shape.cells.is_empty() {
+            let expected =
+                "expected a header such as region,Oregon,Virginia or from,to,ms, and rows below it";
+            return Err((header.line, format!("no times: {expected}")));
         }
+        check_rows(&rows, &shape.regions[..shape.columns.len()], reading);
+        Ok(shape)
     }
-    let mut lines = vec![None; columns];
-    let mut cells = Vec::new();
-    for Row { line, cells: row } in rows {
-        let (name, times) = (&row[0], &row[1..]);
-        let region = regions.iter().position(|known| known == name);
-        if region.is_none() && times.is_empty() {
-            continue; // a remark
+
+    fn times(
+        &self,
+        table: &Table,
+        key: Option<Duration>,
+        reading: &mut Reading,
+    ) -> Result<Vec<Vec<Option<Duration>>>, Flaw> {
+        let decimal_mark = table.decimal_mark(&self.columns);
+        let has_bare = self.cells.iter().any(|cell| cells::is_bare(cell.text, decimal_mark));
+        let stated = if has_bare { &self.units[..] } else { &[] };
+        let unit = table.agreed_unit(stated, key.map(nanoseconds_of), reading).unwrap_or(DEFAULT_UNIT);
+
+        let mut times = vec![vec![None; self.regions.len()]; self.regions.len()];
+        let mut placeholders = Placeholders::default();
+        let mut missing = Vec::new();
+        for &Cell { line, from, to, text } in &self.cells {
+            if is_missing(text) {
+                if from != to && !text.is_empty() {
+                    missing.push((line, text));
+                }
+                continue;
+            }
+
+            let time = parse_time(text, decimal_mark, unit).map_err(|problem| (line, problem))?;
+            if times[from][to].replace(time).is_some() {
+                let pair = format!("from {} to {}", self.regions[from], self.regions[to]);
+                return Err((line, format!("a second time {pair}: expected one; `where` can select rows")));
+            }
+            if time.is_zero() && from != to {
+                placeholders.suspect(line, text, 0.0);
+            } else {
+                placeholders.add(line, text, time.as_secs_f64());
+            }
         }
-        if times.len() > columns {
-            return Err((*line, format!("{} times: expected {columns}, as in the first row", times.len())));
-        }
-        let region = region.unwrap_or_else(|| {
-            regions.push(name.clone());
-            lines.push(None);
-            regions.len() - 1
+
+        placeholders.report(reading);
+        reading.warn_of(&missing, "is a missing value, so the time of the other direction applies");
+        reading.values.push(Values {
+            columns: self.columns.iter().map(|column| table.label(*column)).collect(),
+            units: vec![if has_bare { symbol(unit) } else { "durations" }],
+            range: Range::of_durations(times.iter().flatten().flatten().copied()),
         });
-        if name.is_empty() || lines[region].replace(*line).is_some() {
-            return Err((*line, format!("row `{name}`: {expected}")));
-        }
-        let cell = |(to, text): (usize, &'t String)| Cell { line: *line, pair: (region, to), text };
-        cells.extend(times.iter().enumerate().map(cell));
-    }
-    if cells.is_empty() {
-        return Err((header.line, "no times: expected a row for each region below the header".to_string()));
-    }
-    Ok((regions, cells))
-}
-
-/// Returns whether commas are decimal marks. Refuses a table in which they can have another meaning.
-fn has_decimal_comma(cells: &[Cell<'_>]) -> Result<bool, Flaw> {
-    if !cells.iter().any(|cell| cell.text.contains(',')) {
-        return Ok(false);
-    }
-    let ends_with_mark =
-        |text: &str, mark: char| text.rfind([',', '.']).is_some_and(|at| text[at..].starts_with(mark));
-    // `1,234` can have a separator of thousands, but not `0,234`, `1,23` or `1.234,5`.
-    let is_decimal = |text: &str| {
-        let (whole, fraction) = text.rsplit_once(',').unwrap_or_default();
-        let digits = fraction.chars().take_while(char::is_ascii_digit).count();
-        ends_with_mark(text, ',') && (digits != 3 || whole == "0" || whole.contains('.') || whole.len() > 3)
-    };
-    let find = |is: &dyn Fn(&str) -> bool| cells.iter().find(|cell| is(cell.text));
-    let point = find(&|text| ends_with_mark(text, '.'));
-    match (find(&is_decimal), point, find(&|text| ends_with_mark(text, ','))) {
-        (Some(Cell { text: comma, .. }), Some(Cell { line, text, .. }), _) => {
-            Err((*line, format!("`{text}` and `{comma}`: expected the same decimal mark in all cells")))
-        }
-        (None, _, Some(Cell { line, text, .. })) => {
-            let (whole, point) = (text.replace(',', ""), text.replace(',', "."));
-            Err((*line, format!("`{text}` can mean {whole} or {point}: write it without the comma")))
-        }
-        (comma, ..) => Ok(comma.is_some()),
+        Ok(times)
     }
 }
 
-/// Parses a number that can have separators of thousands: `1,234.5`, or `1.234,5` with a decimal comma.
-fn parse_number(text: &str, has_decimal_comma: bool) -> Option<f64> {
-    if !has_decimal_comma && !text.contains(',') {
-        return text.parse().ok();
+/// Refuses a row that matches no column, if the matrix is meant to be square. Other shapes only get a warning.
+fn check_rows(rows: &[(usize, &str)], columns: &[String], reading: &mut Reading) {
+    let unmatched =
+        Vec::from_iter(rows.iter().copied().filter(|(_, row)| !columns.iter().any(|column| column == row)));
+    let Some((line, name)) = unmatched.first() else { return };
+    let without_row =
+        Vec::from_iter(columns.iter().filter(|column| !rows.iter().any(|(_, row)| row == column)));
+
+    // A triangle without its diagonal lacks one row and one column, at opposite ends.
+    let names = rows.iter().map(|(_, name)| *name);
+    let is_triangle = names.clone().skip(1).eq(&columns[..columns.len() - 1])
+        || names.take(rows.len() - 1).eq(&columns[1..]);
+    let is_square = rows.len() == columns.len() && unmatched.len() < rows.len() && !is_triangle;
+
+    let mut meant = without_row.iter().find(|column| column.eq_ignore_ascii_case(name));
+    if is_square {
+        meant = meant.or(without_row.first());
     }
-    let (decimal, thousands) = if has_decimal_comma { (',', '.') } else { ('.', ',') };
-    let whole = text.split(decimal).next().unwrap_or_default();
-    let groups: Vec<&str> = whole.split(thousands).skip(1).collect();
-    let plain = text.replacen(thousands, "", groups.len()).replace(decimal, ".");
-    plain.parse().ok().filter(|_| groups.iter().all(|group| group.len() == 3))
+    match meant {
+        Some(column) => {
+            let problem = format!(
+                "row `{name}` matches no column, and column `{column}` no row: expected the same names"
+            );
+            reading.refusals.push((*line, problem));
+        }
+        None => reading.warn_of(&unmatched, "matches no column, so this row is a further region"),
+    }
 }
 
-/// Parses a time such as `81`, `0.25`, `2E+00` or `0.08 s`. Without a unit, it is in `unit`. Returns `None` if the time
-/// is missing.
-fn parse_time(cell: &str, has_decimal_comma: bool, unit: &str) -> Result<Option<Duration>, String> {
-    const MISSING: [&str; 8] = ["", "-", "–", "—", "n/a", "#n/a", "na", "nan"];
-    if MISSING.iter().any(|missing| cell.eq_ignore_ascii_case(missing)) {
-        return Ok(None);
-    }
-    let is_number = |c: char| c.is_ascii_digit() || "+-.,eE".contains(c);
-    let (number, own) = cell.split_at(cell.find(|c| !is_number(c)).unwrap_or(cell.len()));
-    let scale = match own.trim_start() {
-        "" => nanoseconds_in(unit),
-        own => nanoseconds_in(own),
-    };
-    let number = parse_number(number, has_decimal_comma);
-    let time = number.zip(scale).map(|(number, scale)| number * scale as f64);
-    match time.filter(|time| (0.0..=LONGEST).contains(time)) {
-        Some(time) => Ok(Some(Duration::from_nanos(time.round() as u64))),
-        None => Err(format!(
-            "`{cell}` is not a round-trip time: expected milliseconds, such as 81 or 0.25, in a matrix or in a list with the header from,to,ms"
+/// Parses a time such as `81`, `2E+00` or `0.08 s`. `unit` is that of a bare number.
+fn parse_time(cell: &str, decimal_mark: char, unit: u64) -> Result<Duration, String> {
+    let text = normalize(cell, decimal_mark)?;
+    let bare = text.parse::<f64>().ok().map(|number| number * unit as f64);
+    match bare.or_else(|| cells::duration(&text).map(|time| time as f64)) {
+        Some(time @ 0.0..=LONGEST) => Ok(Duration::from_nanos(time.round() as u64)),
+        _ => Err(not_a_time(
+            cell,
+            "a round trip such as 81 or 0.25ms, in a matrix or below the header from,to,ms",
         )),
     }
 }

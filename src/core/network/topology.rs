@@ -1,12 +1,16 @@
 //! Regions and the delays between them, from a matrix of round-trip times or from a graph.
 
 use crate::base::distribution::{Distribution, constant};
+use crate::base::table::{Flaw, Reading};
 #[cfg(feature = "graph")]
 use crate::base::time::nanoseconds_of;
+use crate::base::warning::warn_once;
 use crate::network::matrix::Matrix;
 #[cfg(feature = "graph")]
 use petgraph::{Undirected, algo::dijkstra, graph::Graph};
+use std::collections::BTreeMap;
 use std::fmt;
+use std::panic::Location;
 use std::time::Duration;
 
 /// A set of regions with the round-trip times between them, and a jitter for each region.
@@ -46,10 +50,33 @@ impl Topology {
     /// both directions are missing, the regions are one of the [`unknown_pairs`](Self::unknown_pairs).
     ///
     /// # Errors
-    /// Returns an error if a region has no row or is repeated, or if a time is negative, not a number or ambiguous.
+    /// Returns an error if a region is misspelt or repeated, if the unit is unknown, or if a time is negative, not a
+    /// number or ambiguous. A value that looks like a placeholder gets a warning on stderr.
+    #[track_caller]
     pub fn from_csv(text: &str) -> Result<Topology, TopologyError> {
-        let Matrix { regions, times } =
-            Matrix::parse(text).map_err(|(line, problem)| TopologyError { line, problem })?;
+        let mut reading = Reading::new("the table");
+        let mut topology = Topology::from_table(text, None, None, &BTreeMap::new(), &mut reading);
+        if let Some(refusal) = reading.refusals.first() {
+            topology = Err(refusal.clone());
+        }
+        let topology = topology.map_err(|(line, problem)| TopologyError { line, problem })?;
+
+        for warning in reading.warnings() {
+            warn_once(Location::caller(), &warning);
+        }
+        Ok(topology)
+    }
+
+    /// Like [`from_csv`](Self::from_csv), with the keys of a scenario.
+    #[doc(hidden)]
+    pub fn from_table(
+        text: &str,
+        columns: Option<&[String; 3]>,
+        unit: Option<Duration>,
+        conditions: &BTreeMap<String, String>,
+        reading: &mut Reading,
+    ) -> Result<Topology, Flaw> {
+        let Matrix { regions, times } = Matrix::parse(text, columns, unit, conditions, reading)?;
         let one_way = |from: usize, to: usize| match times[from][to].or(times[to][from]) {
             Some(round_trip) => Some(round_trip / 2),
             None => (from == to).then_some(Duration::ZERO),
@@ -208,20 +235,20 @@ mod tests {
     fn a_bad_table_is_refused_with_its_line() {
         for (text, line, expected) in [
             ("", 1, "empty"),
-            ("region\n", 1, "no regions"),
+            ("region\n", 1, "no rows"),
             ("r,A,A\nA,0,1\nA,1,0\n", 1, "not repeated"),
             ("r,A,,B\nA,0,,1\n", 1, "not empty"),
-            ("r,A,B\nA,0,1,2\nB,1,0\n", 2, "3 times: expected 2"),
+            ("r,A,B\nA,0,1,2\nB,1,0\n", 2, "more cells than the header"),
             ("r,A,B\nA,0,1\nA,1,0\n", 3, "row `A`: expected a name that is not empty and not repeated"),
-            ("r,A,B\n", 1, "no times"),
-            ("r,A,B\nA,0,-1\nB,1,0\n", 2, "`-1` is not a round-trip time"),
-            ("r,A,B\nA,0,fast\nB,1,0\n", 2, "`fast` is not a round-trip time"),
-            ("r,A,B\nA,0,inf\nB,1,0\n", 2, "`inf` is not a round-trip time"),
+            ("r,A,B\n", 1, "no rows"),
+            ("r,A,B\nA,0,-1\nB,1,0\n", 2, "`-1` is negative"),
+            ("r,A,B\nA,0,fast\nB,1,0\n", 2, "`fast` is not a time"),
+            ("r,A,B\nA,0,inf\nB,1,0\n", 2, "`inf` is not a time"),
             ("r;A;B\nA;0;1,234\nB;1;0\n", 2, "`1,234` can mean 1234 or 1.234: write it without the comma"),
-            ("r;A;B\nA;0;1,2,3.4\nB;1;0\n", 2, "`1,2,3.4` is not a round-trip time"),
-            ("r;A;B\nA;0;1,2\nB;1.3;0\n", 3, "`1.3` and `1,2`: expected the same decimal mark"),
+            ("r;A;B\nA;0;1,2,3.4\nB;1;0\n", 2, "`1,2,3.4` is not a time"),
+            ("r;A;B\nA;0;1,2\nB;1.300;0\n", 3, "`1.300` can mean 1300 or 1.300"),
             ("from,to,ms\nA,B,1\nA,B,2\n", 3, "a second time from A to B"),
-            ("from,to,ms\nA,B\n", 2, "2 cells: expected from, to and a time"),
+            ("from,to,ms\nA,,1\n", 2, "the names of two regions"),
         ] {
             let error = Topology::from_csv(text).expect_err(text);
             assert_eq!(error.line, line, "{text}: {error}");

@@ -7,7 +7,8 @@ use super::description::Plot;
 use super::reference::{Reference, Source};
 use super::reference_table::axes_of;
 use super::values::Unit;
-use crate::base::formula::{Amount, FormulaError};
+use crate::base::formula::{Amount, FormulaError, Real};
+use crate::base::table::Reading;
 use crate::base::variables::names_in;
 
 /// The number of straight pieces of a formula's curve.
@@ -26,6 +27,7 @@ pub(super) fn add<'p>(
     plot: &'p Plot,
     units: (f64, f64),
     warnings: &mut Vec<String>,
+    tables: &mut Vec<Reading>,
 ) -> Result<Vec<Pending<'p>>, String> {
     let references = plot.reference.as_deref().unwrap_or_default();
     let lines = Vec::from_iter(chart.series.iter().filter(|it| it.mark.is_line()).map(|it| it.colour));
@@ -49,7 +51,11 @@ pub(super) fn add<'p>(
                 points.iter().map(|(x, y)| Point::new(x * units.0, y * units.1)).collect()
             }
             Source::Table(table) => {
-                table.points(&axes_of(chart, [&plot.x_label, &plot.y_label], units), warnings)?
+                let axes = axes_of(chart, [&plot.x_label, &plot.y_label], units);
+                let (points, reading) = table.clone().points(&axes)?;
+                warnings.extend(reading.warnings());
+                tables.push(reading);
+                points
             }
             Source::File(file) => {
                 warnings.push(format!("the curve of {file} is left out: the file is not read here"));
@@ -117,8 +123,8 @@ impl Pending<'_> {
         let point = |at: f64| {
             // `x` is in the unit of the axis, but a variable has its own.
             let power = f64::from(chart.x.unit.seconds().is_some()) - f64::from(chart.x.is_rate);
-            let key = Amount { value: at * x.unit, power };
-            let given = [("x", Amount::number(at)), (chart.x.key.as_str(), key)];
+            let key = Amount::new(Real::Approximate(at * x.unit), power);
+            let given = [("x", Amount::number(Real::Approximate(at))), (chart.x.key.as_str(), key)];
 
             let amount =
                 scope.variables.values_with(&given).evaluate(self.formula).map_err(|error| match error {

@@ -4,6 +4,7 @@ use super::canvas::Canvas;
 use super::empty::Missing;
 use super::spot::Spot;
 use super::{pdf, raster, svg};
+use crate::base::table::Reading;
 use std::path::Path;
 use std::{fmt, fs, io};
 
@@ -19,6 +20,9 @@ pub struct Drawing {
     pub why_empty: Option<&'static str>,
     /// Each part of the data or the description that the figure cannot show.
     pub warnings: Vec<String>,
+    /// How the files of its reference curves were read.
+    #[doc(hidden)]
+    pub tables: Vec<Reading>,
     pub(super) missing: Option<Missing>,
     pub(super) canvas: Canvas,
     pub(super) spots: Vec<Spot>,

@@ -12,6 +12,8 @@ use super::layout::{Layout, Painted};
 use super::legend::Legend;
 use super::text::EM;
 use super::values::{Names, Size};
+use crate::base::sorted::Set;
+use crate::base::table::Reading;
 
 /// The plot gets at least this fraction of the figure's height.
 const MIN_PLOT: f64 = 0.6;
@@ -21,7 +23,8 @@ const TYPE_SCALES: [f64; 7] = [1.0, 0.92, 0.85, 0.78, 0.7, 0.6, 0.5];
 /// Draws a chart. `title` is the default title.
 pub(super) fn draw(mut chart: Chart, plot: &Plot, name: &str, title: &str) -> Result<Drawing, PlotError> {
     let mut warnings = Vec::new();
-    let painted = paint(&mut chart, plot, title, &mut warnings);
+    let mut tables = Vec::new();
+    let painted = paint(&mut chart, plot, title, &mut warnings, &mut tables);
     let Painted { mut canvas, spots, warnings: hidden, .. } =
         painted.map_err(|why| PlotError::Invalid(format!("the figure `{name}`: {why}")))?;
     warnings.extend(hidden);
@@ -32,6 +35,7 @@ pub(super) fn draw(mut chart: Chart, plot: &Plot, name: &str, title: &str) -> Re
         why_empty: chart.why_empty.map(Missing::text),
         missing: chart.why_empty,
         warnings,
+        tables,
         canvas,
         spots,
     })
@@ -55,7 +59,13 @@ fn blank(plot: &Plot, scale: f64) -> Result<Canvas, String> {
     Ok(Canvas::new((side(width), side(height)), (width, height)))
 }
 
-fn paint(chart: &mut Chart, plot: &Plot, title: &str, warnings: &mut Vec<String>) -> Result<Painted, String> {
+fn paint(
+    chart: &mut Chart,
+    plot: &Plot,
+    title: &str,
+    warnings: &mut Vec<String>,
+    tables: &mut Vec<Reading>,
+) -> Result<Painted, String> {
     let x_keys = Keys('x', plot.x_label.as_deref(), plot.x_unit, plot.x_scale, plot.x_range);
     let y_keys = Keys('y', plot.y_label.as_deref(), plot.y_unit, plot.y_scale, plot.y_range);
 
@@ -71,7 +81,7 @@ fn paint(chart: &mut Chart, plot: &Plot, title: &str, warnings: &mut Vec<String>
 
     name_single_line(chart, plot);
     let lines = chart.series.len();
-    let formulas = curves::add(chart, plot, units, warnings)?;
+    let formulas = curves::add(chart, plot, units, warnings, tables)?;
     chart.series.append(&mut chart.theory);
     apply_bands(chart, plot);
     rename(chart, plot)?;
@@ -138,19 +148,24 @@ fn apply_bands(chart: &mut Chart, plot: &Plot) {
 /// Applies the keys that replace names.
 fn rename(chart: &mut Chart, plot: &Plot) -> Result<(), String> {
     for pair in plot.rename.iter().flat_map(|Names(pairs)| pairs) {
-        let (old, new) =
-            pair.split_once(':').ok_or_else(|| format!("rename has `{pair}`: expected \"OLD: NEW\""))?;
-        let is_old = |part: &str| {
-            part == old.trim()
-                || chart.aliases.iter().any(|(earlier, current)| earlier == old.trim() && current == part)
-        };
+        // A name of the user's can have a colon of its own.
+        let given = chart.given_names.iter().filter(|name| pair.starts_with(&format!("{name}:")));
+        let colon = given.map(String::len).max().or(pair.find(':'));
+        let colon = colon.ok_or_else(|| format!("rename has `{pair}`: expected \"OLD: NEW\""))?;
+        let old = pair[..colon].trim();
+        let new = pair[colon + 1..].trim();
+
+        let aliases = chart.aliases.iter().filter(|(earlier, _)| earlier == old);
+        let drawn = Set::from_iter(aliases.map(|(_, current)| current.as_str()).chain([old]));
         let panels = chart.panels.iter_mut().map(|panel| &mut panel.name);
         let series = chart.series.iter_mut().map(|series| &mut series.name);
         let faults = chart.lanes.iter_mut().map(|lane| &mut lane.label);
         for name in panels.chain(series).chain(faults).chain(&mut chart.x.names) {
-            *name = Vec::from_iter(name.split(", ").map(|part| if is_old(part) { new.trim() } else { part }))
-                .join(", ");
+            for old in &drawn {
+                *name = with_parts_replaced(name, old, new);
+            }
         }
+        chart.given_names.push(new.to_string());
     }
 
     let panels = chart.panels.iter_mut().map(|panel| &mut panel.name);
@@ -170,4 +185,16 @@ fn rename(chart: &mut Chart, plot: &Plot) -> Result<(), String> {
         old.into_iter().zip(names).for_each(|(old, name)| old.clone_from(name));
     }
     Ok(())
+}
+
+/// Replaces `old` where it makes up whole parts of a name, which are separated by commas.
+fn with_parts_replaced(name: &str, old: &str, new: &str) -> String {
+    if name == old {
+        return new.to_string();
+    }
+    let own = name.strip_prefix(old).and_then(|rest| rest.strip_prefix(", "));
+    match own.map(|rest| (new, rest)).or(name.split_once(", ")) {
+        Some((first, rest)) => format!("{first}, {}", with_parts_replaced(rest, old, new)),
+        None => name.to_string(),
+    }
 }

@@ -1,8 +1,12 @@
 //! Reference curves: a formula, or the points of a CSV file.
 
-use super::reference_table::Table;
+use super::reference_table::ReferenceTable;
 use super::values::Parse;
 use crate::base::formula::{Amount, evaluate};
+
+/// These tell a file from a formula. The reader names the formats that it does not support.
+const EXTENSIONS: [&str; 12] =
+    [".csv", ".tsv", ".txt", ".dat", ".xlsx", ".xls", ".ods", ".json", ".html", ".parquet", ".gz", ".zip"];
 
 /// A dashed curve to compare with, in the units of the axes.
 #[derive(Clone, Debug, PartialEq)]
@@ -15,7 +19,7 @@ pub struct Reference {
 pub(super) enum Source {
     Formula(String),
     Points(Vec<(f64, f64)>),
-    Table(Table),
+    Table(Box<ReferenceTable>),
     /// A file that is not read yet.
     File(String),
 }
@@ -37,7 +41,7 @@ impl Reference {
         read: &mut dyn FnMut(&str) -> Result<String, String>,
     ) -> Result<(), String> {
         let Source::File(file) = &self.source else { return Ok(()) };
-        self.source = Source::Table(Table::parse(file, &read(file)?)?);
+        self.source = Source::Table(Box::new(ReferenceTable::parse(file, &read(file)?)?));
         Ok(())
     }
 }
@@ -48,7 +52,7 @@ impl Parse for Reference {
         let text = String::parse(texts)?;
         let (label, source) = text.rsplit_once(": ").or(text.rsplit_once(':')).unwrap_or((&text, &text));
         let (label, source) = (label.trim(), source.trim());
-        match [".csv", ".tsv", ".txt"].iter().any(|end| source.to_lowercase().ends_with(end)) {
+        match EXTENSIONS.iter().any(|end| source.to_lowercase().ends_with(end)) {
             true => Ok(Reference { label: label.to_string(), source: Source::File(source.to_string()) }),
             false => match evaluate(source, &|_| Some(Amount::ANY)) {
                 Ok(_) => Ok(Reference::formula(label, source)),

@@ -4,17 +4,14 @@ use super::chart::{Chart, Point, Quantity};
 use super::values::Unit;
 use crate::base::number::percentage;
 use crate::base::sort::ColdSort;
-use crate::base::table::{Row, remove_index, rows_and_separator};
-use crate::base::time::{nanoseconds_in, parse_span};
+use crate::base::table::cells::{self, Placeholders, is_text, is_value, normalize};
+use crate::base::table::names::{self, stem, symbol, unit_of_name, words};
+use crate::base::table::{Flaw, Range, Reading, Table, Values};
 
 #[derive(Clone, Debug, PartialEq)]
-pub(super) struct Table {
-    file: String,
-    /// The names of the columns. Empty without a header.
-    names: Vec<String>,
-    rows: Vec<Row>,
-    has_index: bool,
-    decimal_mark: char,
+pub(super) struct ReferenceTable {
+    table: Table,
+    reading: Reading,
 }
 
 /// What a column must have to belong to an axis.
@@ -50,172 +47,201 @@ pub(super) fn axes_of(
     [x, Wanted { own_columns, ..y }]
 }
 
-fn words(text: &str) -> Vec<String> {
-    let words = text.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty());
-    words.map(str::to_lowercase).collect()
-}
-
-/// Splits the name of a column into its words and its unit of time, in seconds. `network.delay` is named `delay`.
-fn words_and_unit(name: &str) -> (Vec<String>, Option<f64>) {
-    let mut words =
-        words(name.rsplit_once('.').filter(|_| !name.contains(' ')).map_or(name, |(_, last)| last));
-    let is_rate = name.contains('/') || words.iter().any(|word| word == "per");
-    // `latency_min` is a minimum.
-    let unit = words.last().filter(|word| !is_rate && *word != "min").and_then(|word| nanoseconds_in(word));
-    if unit.is_some() {
-        words.pop();
-    }
-    (words, unit.map(|nanoseconds| nanoseconds as f64 / 1e9))
-}
-
 impl Wanted {
+    fn is_time(&self) -> bool {
+        self.usual_unit.seconds().is_some()
+    }
+
+    fn has_words(&self, words: &[String]) -> bool {
+        !words.is_empty() && words.iter().all(|word| self.words.contains(word))
+    }
+
     fn is_named(&self, name: &str) -> bool {
-        let (words, unit) = words_and_unit(name);
-        let is_own = self.own_columns.as_ref().is_some_and(|[own, _]| own == name);
-        let fits_unit = unit.is_none() || self.usual_unit.seconds().is_some();
-        is_own || fits_unit && !words.is_empty() && words.iter().all(|word| self.words.contains(word))
+        if self.own_columns.as_ref().is_some_and(|[own, _]| own == name) {
+            return true;
+        }
+        let fits_unit = self.is_time() || !matches!(unit_of_name(name), Some(names::Unit::Time(_)));
+        // `network.delay` is named `delay`.
+        let last = name.rsplit('.').next().unwrap_or(name);
+        fits_unit && (self.has_words(&stem(name)) || self.has_words(&stem(last)))
+    }
+
+    /// Returns the name of a unit that has this size in the values of the chart.
+    fn symbol(&self, unit: f64) -> Option<&'static str> {
+        match symbol((unit * 1e9).round() as u64) {
+            symbol if self.is_time() && !symbol.is_empty() => Some(symbol),
+            _ if unit == 0.01 => Some("percent"),
+            _ => None,
+        }
     }
 }
 
-impl Table {
-    /// Parses the text of a file. It must have two columns of numbers, below any lines of text.
-    pub(super) fn parse(file: &str, text: &str) -> Result<Table, String> {
-        let (mut rows, separator) = rows_and_separator(text);
-        if rows.iter().all(|row| row.cells.len() == 1) {
-            // NumPy and gnuplot separate cells by spaces, and begin a header with `#`.
-            for Row { cells, .. } in &mut rows {
-                *cells =
-                    cells[0].split_whitespace().filter(|cell| *cell != "#").map(str::to_string).collect();
+impl ReferenceTable {
+    /// Parses the text of a file. It must have two columns of numbers.
+    pub(super) fn parse(file: &str, text: &str) -> Result<ReferenceTable, String> {
+        let mut reading = Reading::new(file);
+        let is_header = |row: &[String]| ["x", "y"].iter().all(|name| names::find(row, name).is_some());
+        let table = Table::parse(text, &is_header, &mut reading).map_err(|flaw| reading.locate(&flaw))?;
+
+        let mut reference = ReferenceTable { table, reading };
+        reference.check().map_err(|flaw| reference.reading.locate(&flaw))?;
+        Ok(reference)
+    }
+
+    /// Finds the errors that do not depend on the figure, before anything runs.
+    fn check(&mut self) -> Result<(), Flaw> {
+        // A remark beside a point needs no name.
+        let width = self.table.width();
+        for row in &mut self.table.rows {
+            if !row.cells.iter().skip(width).any(|cell| is_value(cell)) {
+                row.cells.truncate(width);
             }
-            rows.retain(|row| !row.cells.is_empty());
         }
-        let has_index = remove_index(&mut rows, 2);
-        let is_text = |cell: &String| !cell.starts_with(|c: char| c.is_ascii_digit() || "+-.".contains(c));
-        let headers = rows.iter().take_while(|row| row.cells.iter().take(2).all(is_text)).count();
-        let header = rows.drain(..headers).max_by_key(|row| row.cells.len());
-        let names = header.map(|row| row.cells).filter(|names| names.len() > 1).unwrap_or_default();
+        self.table.check_width()?;
 
-        // Where semicolons separate cells, a comma is the decimal mark.
-        let decimal_mark = if separator == b';' { ',' } else { '.' };
-        let table = Table { file: file.to_string(), names, rows, has_index, decimal_mark };
-        if separator == b',' {
-            table.refuse_surplus()?;
+        if self.table.rows.len() < 2 || width < 2 {
+            return Err((self.table.header.line, "expected at least two rows of x and y".to_string()));
         }
-        if table.rows.len() < 2 {
-            return Err(format!("{file}: expected at least two rows of x and y"));
+        if self.table.columns(2).len() == 2 {
+            let mut copy = self.clone();
+            for column in self.table.columns(2) {
+                copy.table.require(column, &mut copy.reading)?;
+                copy.numbers(column, 1.0)?;
+            }
         }
-        if table.numeric_columns().len() < 2 {
-            table.numbers(0, 1.0).and(table.numbers(1, 1.0))?;
-        }
-        Ok(table)
+        Ok(())
     }
 
-    /// `0,5,81` below `x,y` has a decimal comma, and must not become the point (0, 5).
-    fn refuse_surplus(&self) -> Result<(), String> {
-        let width = self.names.len();
-        match self.rows.iter().find(|row| width > 0 && self.number(row, width, 1.0).is_some()) {
-            Some(Row { line, .. }) => Err(format!(
-                "{}:{line}: more numbers than the header has names; write numbers without commas, or name each column",
-                self.file
-            )),
-            None => Ok(()),
+    /// Returns the values of a column. `unit` is that of a bare number, and `10%` and `5ms` have their own.
+    fn numbers(&mut self, column: usize, unit: f64) -> Result<Vec<f64>, Flaw> {
+        let decimal_mark = self.table.decimal_mark(&[column]);
+        let mut placeholders = Placeholders::default();
+        let mut numbers = Vec::new();
+        for row in &self.table.rows {
+            let cell = row.cell(column);
+            let text = normalize(cell, decimal_mark).map_err(|problem| (row.line, problem))?;
+            let number = (text.parse::<f64>().ok().map(|number| number * unit))
+                .or_else(|| percentage(&text))
+                .or_else(|| cells::duration(&text).map(|nanoseconds| nanoseconds as f64 / 1e9));
+            let Some(number) = number.filter(|number| number.is_finite()) else {
+                return Err((row.line, format!("`{cell}` in {} is not a number", self.table.label(column))));
+            };
+            placeholders.add(row.line, cell, number);
+            numbers.push(number);
         }
-    }
-
-    /// Returns the value of a cell. `unit` is that of a bare number, and `10%` and `5ms` have their own.
-    fn number(&self, row: &Row, column: usize, unit: f64) -> Option<f64> {
-        let cell = row.cells.get(column)?.replace(self.decimal_mark, ".");
-        let bare = cell.parse::<f64>().ok().map(|number| number * unit);
-        let duration = || parse_span(&cell).ok().map(|duration| duration.as_secs_f64());
-        bare.or_else(|| percentage(&cell)).or_else(duration).filter(|number| number.is_finite())
-    }
-
-    fn numbers(&self, column: usize, unit: f64) -> Result<Vec<f64>, String> {
-        let number = |row: &Row| {
-            self.number(row, column, unit).ok_or_else(|| {
-                let cells = row.cells.join(" | ");
-                format!("{}:{}: expected two numbers, x and y, not `{cells}`", self.file, row.line)
-            })
-        };
-        self.rows.iter().map(number).collect()
+        placeholders.report(&mut self.reading);
+        Ok(numbers)
     }
 
     fn numeric_columns(&self) -> Vec<usize> {
-        (0..self.rows[0].cells.len()).filter(|column| self.numbers(*column, 1.0).is_ok()).collect()
+        let table = &self.table;
+        table
+            .columns(2)
+            .filter(|at| is_value(table.rows[0].cell(*at)) && !table.cells(*at).any(is_text))
+            .collect()
     }
 
-    /// Returns the points in the values of a chart, from left to right.
-    pub(super) fn points(
-        &self,
-        axes: &[Wanted; 2],
-        warnings: &mut Vec<String>,
-    ) -> Result<Vec<Point>, String> {
-        let [x_column, y_column] = self.columns(axes, warnings);
-        let is_own =
-            axes[1].own_columns.as_ref().is_some_and(|own| own.iter().all(|name| self.names.contains(name)));
-        let x = self.values(x_column, &axes[0], is_own, warnings)?;
-        let y = self.values(y_column, &axes[1], is_own, warnings)?;
-
-        let mut points = Vec::from_iter(x.into_iter().zip(y));
+    /// Returns the points in the values of a chart, from left to right, and the report on them.
+    pub(super) fn points(mut self, axes: &[Wanted; 2]) -> Result<(Vec<Point>, Reading), String> {
+        let mut points = self.pairs(axes).map_err(|flaw| self.reading.locate(&flaw))?;
         points.cold_sort_by(|one, other| one.0.total_cmp(&other.0));
         if points.windows(2).any(|pair| pair[0].0 == pair[1].0) {
-            warnings.push(format!(
-                "{}: values of x repeat, so the curve jumps; give each curve a file",
-                self.file
-            ));
+            self.warn("values of x repeat, so the curve jumps; give each curve a file".to_string());
         }
-        Ok(points.into_iter().map(|(x, y)| Point::new(x, y)).collect())
+        Ok((points.into_iter().map(|(x, y)| Point::new(x, y)).collect(), self.reading))
+    }
+
+    fn pairs(&mut self, axes: &[Wanted; 2]) -> Result<Vec<(f64, f64)>, Flaw> {
+        let [x_column, y_column] = self.columns(axes);
+        self.table.require(x_column, &mut self.reading)?;
+        self.table.require(y_column, &mut self.reading)?;
+        self.check()?;
+        self.reading.rows = self.table.rows.len();
+
+        let names = &self.table.header.cells;
+        let is_own =
+            axes[1].own_columns.as_ref().is_some_and(|own| own.iter().all(|name| names.contains(name)));
+        let x = self.values(x_column, &axes[0], is_own)?;
+        let y = self.values(y_column, &axes[1], is_own)?;
+        Ok(x.into_iter().zip(y).collect())
+    }
+
+    fn warn(&mut self, problem: String) {
+        self.reading.warnings.push((self.table.header.line, problem));
     }
 
     /// Returns the columns of x and y: those with their names, or else the first of the others.
-    fn columns(&self, [x, y]: &[Wanted; 2], warnings: &mut Vec<String>) -> [usize; 2] {
-        let named_x = self.names.iter().position(|name| x.is_named(name));
-        let named_y = (0..self.names.len()).find(|at| Some(*at) != named_x && y.is_named(&self.names[*at]));
-        let first_except = |taken: Option<usize>| usize::from(taken == Some(0));
+    fn columns(&mut self, [x, y]: &[Wanted; 2]) -> [usize; 2] {
+        let header = &self.table.header;
+        let all = self.table.columns(2);
+        let named_x = all.clone().find(|at| x.is_named(header.cell(*at)));
+        let named_y = all.clone().find(|at| Some(*at) != named_x && y.is_named(header.cell(*at)));
+        let first_except = |taken: Option<usize>| all.start + usize::from(taken == Some(all.start));
         let x_column = named_x.unwrap_or(first_except(named_y));
         let y_column = named_y.unwrap_or(first_except(Some(x_column)));
 
         // What looks like an index can be x.
-        let has_choice = self.numeric_columns().len() > 2 || self.has_index && named_x.is_none();
+        let has_choice = self.numeric_columns().len() > 2 || all.start > 0 && named_x.is_none();
         if has_choice && (named_x.is_none() || named_y.is_none()) {
-            let [x, y] = [x_column, y_column].map(|column| self.title(column));
-            warnings.push(format!(
-                "{}: {x} is drawn as x, and {y} as y; to choose, name two columns x and y",
-                self.file
-            ));
+            let [x, y] = [x_column, y_column].map(|column| self.table.label(column));
+            self.warn(format!("{x} is drawn as x, and {y} as y; to choose, name two columns x and y"));
         }
         [x_column, y_column]
     }
 
-    fn title(&self, column: usize) -> String {
-        self.names.get(column).map_or(format!("column {}", column + 1), |name| format!("`{name}`"))
+    /// Returns the size of the unit that the table states for a column.
+    fn stated_unit(&mut self, column: usize, axis: &Wanted) -> Result<Option<f64>, Flaw> {
+        let mut stated = self.table.units_of(column);
+        if axis.is_time() {
+            // A title describes what was measured.
+            if axis.letter == "y" {
+                stated.extend(self.table.unit_of_titles());
+            }
+            let unit = self.table.agreed_unit(&stated, None, &mut self.reading);
+            return match self.reading.refusals.pop() {
+                Some(refusal) => Err(refusal),
+                None => Ok(unit.map(|nanoseconds| nanoseconds as f64 / 1e9)),
+            };
+        }
+
+        let Some((text, unit)) = stated.pop() else { return Ok(None) };
+        match unit {
+            names::Unit::Percent => return Ok(Some(0.01)),
+            // The axis has the same unit, as for a variable `jobs_per_hour`.
+            _ if axis.has_words(&words(&text)) => {}
+            names::Unit::Rate(nanoseconds) => return Ok(Some(1e9 / nanoseconds as f64)),
+            _ => self.warn(format!(
+                "the unit of `{text}` is ignored: its numbers are drawn in the unit of the {} axis",
+                axis.letter
+            )),
+        }
+        Ok(None)
     }
 
-    /// Returns the values of a column. They have the unit that its name ends in, or else that of the axis.
-    fn values(
-        &self,
-        column: usize,
-        axis: &Wanted,
-        is_own: bool,
-        warnings: &mut Vec<String>,
-    ) -> Result<Vec<f64>, String> {
-        let name = self.names.get(column).map_or("", String::as_str);
-        let named_unit = words_and_unit(name).1.filter(|_| axis.usual_unit.seconds().is_some());
-        // The files of netsplit have fractions, where its axes have percentages.
-        let unit =
-            named_unit.unwrap_or(if is_own && axis.usual_unit == Unit::Percent { 1.0 } else { axis.unit });
+    /// Returns the values of a column. They have the unit that the table states, or else that of the axis.
+    fn values(&mut self, column: usize, axis: &Wanted, is_own: bool) -> Result<Vec<f64>, Flaw> {
+        let decimal_mark = self.table.decimal_mark(&[column]);
+        let has_bare = self.table.cells(column).any(|cell| cells::is_bare(cell, decimal_mark));
+        let stated = if has_bare { self.stated_unit(column, axis)? } else { None };
 
-        let is_fraction = |row: &Row| {
-            row.cells.get(column).and_then(|cell| cell.parse().ok()).is_some_and(|it: f64| it <= 1.0)
-        };
-        if axis.usual_unit == Unit::Percent && unit == 0.01 && self.rows.iter().all(is_fraction) {
-            let title = self.title(column);
-            warnings.push(format!(
-                "{}: {title} is read as percent, like its axis; if it has fractions, set {}_unit=fraction",
-                self.file, axis.letter
-            ));
+        // The files of netsplit have fractions, where its axes have percentages.
+        let is_percent = axis.usual_unit == Unit::Percent;
+        let unit = stated.unwrap_or(if is_own && is_percent { 1.0 } else { axis.unit });
+        let values = self.numbers(column, unit)?;
+
+        let label = self.table.label(column);
+        let min = values.iter().copied().fold(f64::INFINITY, f64::min) / unit;
+        let max = values.iter().copied().fold(f64::NEG_INFINITY, f64::max) / unit;
+        if is_percent && unit == 0.01 && has_bare && stated.is_none() && max <= 1.0 {
+            let advice = format!("if it has fractions, set {}_unit=fraction", axis.letter);
+            self.warn(format!("{label} is read as percent, like its axis; {advice}"));
         }
-        self.numbers(column, unit)
+        self.reading.values.push(Values {
+            columns: vec![format!("{} is {label}", axis.letter)],
+            units: Vec::from_iter(axis.symbol(unit)),
+            range: Range::Numbers(min, max),
+        });
+        Ok(values)
     }
 }
 
@@ -231,11 +257,10 @@ mod tests {
         let csv = "replicas,mean_ms,mean_low_ms,mean_high_ms\n".to_string();
         let chart = Chart::new(x, Quantity::latency(&[Measure::Mean], "latency"), Vec::new(), csv);
 
-        let mut warnings = Vec::new();
         let axes = axes_of(&chart, [&None; 2], (1.0, 0.001));
-        let points = Table::parse("a.csv", text)?.points(&axes, &mut warnings)?;
+        let (points, reading) = ReferenceTable::parse("a.csv", text)?.points(&axes)?;
         let points = points.iter().map(|point| (point.x.middle, (point.y.middle * 1e6).round() / 1e3));
-        Ok((points.collect(), warnings.join("\n")))
+        Ok((points.collect(), reading.warnings().collect()))
     }
 
     #[test]
@@ -270,7 +295,7 @@ mod tests {
 
     #[test]
     fn further_columns_do_not_hide_bad_numbers() {
-        for text in ["x,y,z\n0,,2\n1,3,4\n", "x,y\n0,5,2\n1,3\n", "x,y,z\n0,\"1,234\",a;b\n1,3,c\n"] {
+        for text in ["x,y,z\n0,?,2\n1,3,4\n", "x,y\n0,5,2\n1,3\n", "x,y,z\n0,\"1,234\",a;b\n1,3,c\n"] {
             assert!(read(text).expect_err(text).starts_with("a.csv:2: "), "{text}");
         }
     }

@@ -13,6 +13,7 @@ use super::readiness::ReadyEntry;
 use super::requests::RequestsEntry;
 use super::slider::SliderEntry;
 use super::steps::StepEntry;
+use super::tables::{Conditions, Unit};
 use super::tasks::TaskEntry;
 use netsplit::check::tally::Allowed;
 use netsplit::distribution::Distribution;
@@ -182,8 +183,15 @@ fn one() -> u64 {
 
 section! {
     pub(super) struct TopologyEntry {
-        /// A CSV file of round-trip times in milliseconds, relative to the scenario. Required.
+        /// A CSV file of round-trip times, relative to the scenario. Required.
         pub(super) round_trip_times: Spanned<String>,
+        /// For a list of pairs, the names of three columns: `["from", "to", "p99"]`. Default: they are recognized by their names.
+        pub(super) columns: Option<[String; 3]>,
+        /// The unit of its numbers, as in `[requests]`. Default: the unit in the file, or else `"ms"`.
+        pub(super) unit: Option<Unit>,
+        /// Reads only the rows that have these texts in these columns: `{ tier = "premium" }`.
+        #[serde(default)]
+        pub(super) r#where: Conditions,
         /// A distribution of delays that is added to messages that leave a region.
         pub(super) jitter: Option<Distribution>,
         /// The same for single regions: `{ Oregon = "1ms" }`.

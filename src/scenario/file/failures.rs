@@ -4,7 +4,7 @@ use super::Scenario;
 use super::entries::{Inert, Names, two_sides};
 use super::faults::is_rest;
 use super::keys::section;
-use super::requests::Unit;
+use super::tables::{Conditions, Unit};
 use anyhow::Result;
 use netsplit::fault::{Failures, Fault, FaultPlan};
 use netsplit::network::Probability;
@@ -37,10 +37,13 @@ section! {
         mttr: Option<Spanned<String>>,
         /// In place of the mean times, recorded failures: a CSV file relative to the scenario, or the lines of such a file.
         pub(super) times: Option<Spanned<String>>,
-        /// The names of its columns. Default: `["node", "start", "end"]`.
+        /// The names of its columns. Default: `["node", "start", "end"]`. With only a start and an end, all nodes fail together.
         pub(super) columns: Option<Spanned<Vec<String>>>,
         /// The unit of its times that are numbers, as in `[requests]`.
         pub(super) unit: Option<Unit>,
+        /// Reads only the rows that have these texts in these columns: `{ service = "API" }`.
+        #[serde(default)]
+        pub(super) r#where: Conditions,
         /// The machines in it that the nodes stand for, in order. Default: it has the names of the nodes.
         pub(super) recorded_nodes: Option<Spanned<Vec<String>>>,
         /// `"allowed"` accepts that the failures have no effect under any seed, which otherwise fails a sweep.
@@ -97,9 +100,11 @@ impl Scenario {
 
     fn failures_of(&self, entry: &Spanned<FailuresEntry>, world: &World) -> Result<Failures> {
         let FailuresEntry { crash, kill, pause, links, mttf, down_probability, mttr, .. } = entry.get_ref();
-        let FailuresEntry { columns, unit, recorded_nodes, .. } = entry.get_ref();
-        if columns.is_some() || unit.is_some() || recorded_nodes.is_some() {
-            return Err(self.error(entry.span(), "`columns`, `unit` and `recorded_nodes` need `times`"));
+        let FailuresEntry { columns, unit, r#where, recorded_nodes, .. } = entry.get_ref();
+        if columns.is_some() || unit.is_some() || !r#where.is_empty() || recorded_nodes.is_some() {
+            return Err(
+                self.error(entry.span(), "`columns`, `unit`, `where` and `recorded_nodes` need `times`")
+            );
         }
         let mttr =
             mttr.as_ref().ok_or_else(|| self.error(entry.span(), "missing key \"mttr\" or \"times\""))?;

@@ -29,6 +29,7 @@ pub mod settable;
 pub mod shipped;
 pub mod slider;
 pub mod steps;
+mod tables;
 pub mod tasks;
 mod text_files;
 mod time_scale;
@@ -53,6 +54,7 @@ use errors::{in_plain_words, lookalike, misplaced};
 use netsplit::client::ClientOptions;
 use netsplit::network::{Link, Probability};
 use netsplit::simulation::Engine;
+use netsplit::table::Reading;
 use netsplit::topology::Topology;
 use netsplit::world::World;
 use overrides::{Setting, Text};
@@ -91,6 +93,10 @@ pub struct Scenario {
     recorded_failures: std::collections::BTreeMap<usize, Vec<recorded_failures::Outage>>,
     /// The number of their rows that `recorded_nodes` leaves out.
     failures_of_others: usize,
+    /// How its tables were read, except for reference curves.
+    pub tables: Vec<Reading>,
+    /// Whether it was given as text, as in a failure file. Then the refusals of its tables are only warnings.
+    is_stored: bool,
     /// The files that it was read from. Empty if it was given as text, as in a failure file.
     pub inputs: Vec<PathBuf>,
     /// The ids that its images had when a failure was saved, by their names.
@@ -236,6 +242,8 @@ impl Scenario {
             late_requests: 0,
             recorded_failures: Default::default(),
             failures_of_others: 0,
+            tables: Vec::new(),
+            is_stored: directory.is_none(),
             inputs: Vec::new(),
             saved_images: Default::default(),
             boundary: None,
@@ -243,8 +251,7 @@ impl Scenario {
             secrets: Default::default(),
             text,
         };
-        let start = scenario.read_requests(tables)?;
-        scenario.read_failures(tables, start)?;
+        scenario.read_recorded_times(tables)?;
         scenario.place_loads()?;
         scenario.check_nodes()?;
         scenario.check_readiness()?;
@@ -428,7 +435,7 @@ impl Scenario {
         self.content.topology.as_ref().is_some_and(|topology| topology.nearest)
     }
 
-    fn read_setup(&self) -> Result<Setup> {
+    fn read_setup(&mut self) -> Result<Setup> {
         let StorageEntry { sync_latency, ignore_syncs } = &self.content.storage;
         let NetworkEntry { ref delay, loss_probability, duplication_probability, .. } = self.content.network;
         let mut setup = Setup {
@@ -471,8 +478,13 @@ impl Scenario {
             }
         }
         let (Some(entry), Some(matrix)) = (&self.content.topology, &self.matrix) else { return Ok(setup) };
-        let mut topology = Topology::from_csv(&composed(&matrix.text))
-            .map_err(|error| anyhow!("{}:{}: {}", matrix.file, error.line, error.problem))?;
+        let mut reading = Reading::new(&matrix.file);
+        let text = composed(&matrix.text);
+        let unit = entry.unit.map(tables::Unit::length);
+        let parsed = Topology::from_table(&text, entry.columns.as_ref(), unit, &entry.r#where, &mut reading);
+        let mut topology = self.checked(parsed, &reading)?;
+        self.tables.push(reading);
+
         let mut regions = entry.jitter_by_region.keys().chain(entry.place.values().flatten());
         if let Some(region) = regions.find(|region| topology.find(&composed(region.get_ref())).is_none()) {
             return Err(self.error(region.span(), unknown("region", region.get_ref(), topology.regions())));

@@ -1,26 +1,37 @@
 //! The table of an entry of `[[failures]]`: which node was down from when to when.
 
 use super::failures::FailuresEntry;
-use super::requests::{Unit, in_quotes};
+use super::tables::{Unit, in_quotes, line_end};
 use super::{Matrix, ReadTable, Scenario, format_long};
 use crate::did_you_mean::unknown;
 use anyhow::{Result, anyhow};
 use netsplit::fault::{Fault, FaultPlan};
 use netsplit::node::NodeId;
-use netsplit::recorded_times::{self, Cells, Flaw, Start, Times};
-use netsplit::table::Row;
+use netsplit::table::times::{Clock, Times};
+use netsplit::table::{Flaw, Reading, Table, names};
 use netsplit::time::{Duration, Time, format_span};
 use netsplit::world::World;
 use std::collections::BTreeSet;
 use std::ops::Range;
 
 const COLUMNS: [&str; 3] = ["node", "start", "end"];
-/// How spreadsheets, databases, Python and R write an end that is missing.
-const MISSING: [&str; 8] = ["", "NaN", "nan", "NaT", "NA", "#N/A", "NULL", "None"];
+
+/// The table of an entry, before the start of the run is known.
+pub(super) struct Parsed {
+    /// The index of the entry.
+    index: usize,
+    rows: Rows,
+    pub times: Times,
+    reading: Reading,
+}
+
+/// The line and the node of each row.
+type Rows = Vec<(usize, Option<String>)>;
 
 /// A row of the table.
 pub(super) struct Outage {
-    node: String,
+    /// `None` if the outage hits all nodes of the entry.
+    node: Option<String>,
     start: Duration,
     /// `None` if the node has not come back.
     end: Option<Duration>,
@@ -33,96 +44,107 @@ impl Outage {
 }
 
 impl FailuresEntry {
-    fn column_names(&self) -> Vec<&str> {
-        self.columns
-            .as_ref()
-            .map_or(COLUMNS.to_vec(), |names| names.get_ref().iter().map(String::as_str).collect())
+    fn column_names(&self, has_node: bool) -> Vec<&str> {
+        match &self.columns {
+            Some(names) => names.get_ref().iter().map(String::as_str).collect(),
+            None if has_node => COLUMNS.to_vec(),
+            None => COLUMNS[1..].to_vec(),
+        }
     }
 
-    /// Parses the table for a run of this `duration`.
-    fn parse(
-        &self,
-        table: &str,
-        duration: Duration,
-        of_requests: Option<Start>,
-    ) -> Result<Vec<Outage>, Flaw> {
-        let mut rows = recorded_times::rows(table);
-        let Some((header, rows)) = rows.split_first_mut().filter(|(_, rows)| !rows.is_empty()) else {
-            return Err((
-                1,
-                "expected a header such as node,start,end, and a row for each failure".to_string(),
-            ));
-        };
-        let columns = self.column_names().into_iter().map(|name| column(header, name));
-        let [node, start, end] = columns.collect::<Result<Vec<_>, _>>()?[..] else {
-            return Err((
-                header.line,
-                "expected three `columns`: of the node, the start and the end".to_string(),
-            ));
-        };
-        recorded_times::fit(rows, header.cells.len())?;
+    /// Returns the column of the node, and those of the start and the end.
+    fn find_columns(&self, table: &Table) -> Result<(Option<usize>, [usize; 2]), Flaw> {
+        // Any further column can have the names of machines, which must not fail together by mistake.
+        let has_node = table.column("node").is_ok() || table.columns(2).len() > 2 + self.r#where.len();
+        let advice = "set `columns` to those of the node, the start and the end, or to the last two if all nodes fail together";
 
-        // An end that is missing is parsed as its start.
-        let mut has_end = Vec::new();
-        for Row { line, cells } in rows.iter_mut() {
-            cells.resize(header.cells.len(), String::new());
-            if cells[node].is_empty() {
-                return Err((*line, "the failure has no node".to_string()));
+        let mut columns = Vec::new();
+        for name in self.column_names(has_node) {
+            let mut column = table.column(name);
+            if name == "end" && self.columns.is_none() {
+                column = column.or_else(|flaw| table.column("duration").or(Err(flaw)));
             }
-            let is_missing = MISSING.contains(&&*cells[end]);
-            if is_missing {
-                cells[end] = cells[start].clone();
-            }
-            has_end.push(!is_missing);
+            columns.push(column.map_err(|(line, problem)| (line, format!("{problem}; {advice}")))?);
         }
-        let cells = Cells { table, rows, columns: &[start, end] };
-        let times = Times::parse(cells, self.unit.map(Unit::length), "`unit`")?;
-        let times = times
-            .since(times.start(duration, of_requests).map_err(|problem| (header.line, problem.to_string()))?);
+        match columns[..] {
+            [node, start, end] => Ok((Some(node), [start, end])),
+            [start, end] => Ok((None, [start, end])),
+            _ => Err((table.header.line, advice.to_string())),
+        }
+    }
 
-        let outage = |((row, times), has_end): ((&Row, &[Duration]), bool)| match times[0] <= times[1] {
-            true => Ok(Outage {
-                node: row.cells[node].clone(),
-                start: times[0],
-                end: has_end.then_some(times[1]),
-            }),
-            false => Err((row.line, "the failure ends before it starts".to_string())),
-        };
-        rows.iter().zip(times.chunks(2)).zip(has_end).map(outage).collect()
+    fn parse(&self, text: &str, reading: &mut Reading) -> Result<(Rows, Times), Flaw> {
+        let expected = self.column_names(false);
+        let is_header = |row: &[String]| expected.iter().all(|name| names::find(row, name).is_some());
+        let mut table = Table::parse(text, &is_header, reading)?;
+        table.check_width()?;
+        table.select(&self.r#where)?;
+
+        let (node, interval) = self.find_columns(&table)?;
+        let times = Times::parse(&mut table, &interval, self.unit.map(Unit::length), reading)?;
+
+        let mut rows = Vec::new();
+        for row in &table.rows {
+            let name = node.map(|column| row.cell(column));
+            if name == Some("") {
+                return Err((row.line, "the failure has no node".to_string()));
+            }
+            rows.push((row.line, name.map(str::to_string)));
+        }
+        Ok((rows, times))
     }
 }
 
-fn column(header: &Row, name: &str) -> Result<usize, Flaw> {
-    header.cells.iter().position(|cell| cell.eq_ignore_ascii_case(name)).ok_or_else(|| {
-        let names = header.cells.join(", ");
-        (header.line, format!("no column \"{name}\"; set `columns` to those of the node, the start and the end, among {names}"))
-    })
+impl Parsed {
+    fn outages(&mut self, clock: &Clock) -> Result<Vec<Outage>, Flaw> {
+        let times = self.times.in_run(clock, &mut self.reading)?;
+        let mut outages = Vec::new();
+        for ((line, node), &[start, end]) in self.rows.drain(..).zip(times.as_chunks().0) {
+            let start = start.expect("rows without a start are left out");
+            if end.is_some_and(|end| end < start) {
+                return Err((line, "the failure ends before it starts".to_string()));
+            }
+            outages.push(Outage { node, start, end });
+        }
+        Ok(outages)
+    }
 }
 
 impl Scenario {
-    /// Reads the tables of all entries. They share their start with the recorded requests.
-    pub(super) fn read_failures(&mut self, read: ReadTable<'_>, of_requests: Option<Start>) -> Result<()> {
+    /// Parses the tables of all entries.
+    pub(super) fn parse_failures(&self, read: ReadTable<'_>) -> Result<Vec<Parsed>> {
+        let mut tables = Vec::new();
         for (index, entry) in self.content.failures.iter().map(toml::Spanned::get_ref).enumerate() {
             let Some(times) = &entry.times else { continue };
             let Matrix { file, text } = self.table(times, "failures", read)?;
-            let parsed = entry.parse(&text, self.content.duration, of_requests);
-            let mut outages = parsed.map_err(|(line, problem)| anyhow!("{file}:{line}: {problem}"))?;
 
-            if let Some(chosen) = &entry.recorded_nodes {
-                let known = Vec::from_iter(BTreeSet::from_iter(outages.iter().map(|outage| &outage.node)));
-                if let Some(name) = chosen.get_ref().iter().find(|name| !known.contains(name)) {
-                    return Err(self.error(chosen.span(), unknown("recorded node", name, &known)));
-                }
-                self.failures_of_others +=
-                    outages.iter().filter(|it| !chosen.get_ref().contains(&it.node)).count();
-                outages.retain(|outage| chosen.get_ref().contains(&outage.node));
-            }
-            if !outages.iter().any(|outage| outage.is_within(self.content.duration)) {
-                let end = format_long(self.content.duration);
-                return Err(anyhow!("{file}: no failure is within the run, which ends at {end}"));
-            }
-            self.recorded_failures.insert(index, outages);
+            let mut reading = Reading::new(&file);
+            let (rows, times) = self.checked(entry.parse(&text, &mut reading), &reading)?;
+            tables.push(Parsed { index, rows, times, reading });
         }
+        Ok(tables)
+    }
+
+    /// Keeps the outages of the machines that the entry has chosen.
+    pub(super) fn add_failures(&mut self, mut table: Parsed, clock: &Clock) -> Result<()> {
+        let mut outages = self.checked(table.outages(clock), &table.reading)?;
+
+        if let Some(chosen) = &self.content.failures[table.index].get_ref().recorded_nodes {
+            let known = Vec::from_iter(BTreeSet::from_iter(outages.iter().flat_map(|outage| &outage.node)));
+            if let Some(name) = chosen.get_ref().iter().find(|name| !known.contains(name)) {
+                return Err(self.error(chosen.span(), unknown("recorded node", name, &known)));
+            }
+            let all = outages.len();
+            outages.retain(|outage| outage.node.as_ref().is_some_and(|node| chosen.get_ref().contains(node)));
+            self.failures_of_others += all - outages.len();
+        }
+        if !outages.iter().any(|outage| outage.is_within(self.content.duration)) {
+            let end = format_long(self.content.duration);
+            return Err(anyhow!("{}: no failure is within the run, which ends at {end}", table.reading));
+        }
+
+        self.recorded_failures.insert(table.index, outages);
+        self.tables.push(table.reading);
         Ok(())
     }
 
@@ -149,16 +171,23 @@ impl Scenario {
         let duration = self.content.duration;
         let mut events = Vec::new();
         for outage in &self.recorded_failures[&index] {
-            let Some(place) = names.iter().position(|name| *name == outage.node) else {
-                let problem = unknown("node", &outage.node, &names);
-                let advice =
-                    "to give the nodes the failures of other machines, list those in `recorded_nodes`";
-                return Err(self.error(entry.span(), format!("times: {problem}; {advice}")));
-            };
-            if outage.is_within(duration) {
-                // Liveness is checked after the last repair, so none may be long after the end.
-                let end = outage.end.map_or(duration, |end| end.min(duration));
-                let (_, fault) = &faults[place];
+            let mut hit = faults;
+            if let Some(node) = &outage.node {
+                let Some(place) = names.iter().position(|name| name == node) else {
+                    let problem = unknown("node", node, &names);
+                    let advice =
+                        "to give the nodes the failures of other machines, list those in `recorded_nodes`";
+                    return Err(self.error(entry.span(), format!("times: {problem}; {advice}")));
+                };
+                hit = &faults[place..=place];
+            }
+            if !outage.is_within(duration) {
+                continue;
+            }
+
+            // Liveness is checked after the last repair, so none may be long after the end.
+            let end = outage.end.map_or(duration, |end| end.min(duration));
+            for (_, fault) in hit {
                 events.push((outage.start, fault.clone()));
                 events.extend(fault.repair().map(|repair| (end, repair)));
             }
@@ -184,10 +213,16 @@ impl Scenario {
     pub(super) fn tables_of_failures(&self) -> impl Iterator<Item = (Range<usize>, String)> {
         self.recorded_failures.iter().filter_map(|(index, outages)| {
             let entry = self.content.failures[*index].get_ref();
-            let mut table = Vec::from_iter(entry.column_names().into_iter().map(in_quotes)).join(",") + "\n";
+            let columns = entry.column_names(outages[0].node.is_some());
+            let has_durations = names::is_duration(columns.last()?);
+
+            let mut table = Vec::from_iter(columns.into_iter().map(in_quotes)).join(",");
+            table += &line_end(entry.r#where.keys());
             for Outage { node, start, end } in outages {
-                let end = end.map(format_span).unwrap_or_default();
-                table += &format!("{},{},{end}\n", in_quotes(node), format_span(*start));
+                let node = node.as_ref().map(|node| in_quotes(node) + ",").unwrap_or_default();
+                let end = end.map(|end| format_span(if has_durations { end - *start } else { end }));
+                table += &format!("{node}{},{}", format_span(*start), end.unwrap_or_default());
+                table += &line_end(entry.r#where.values());
             }
             Some((entry.times.as_ref()?.span(), table))
         })

@@ -1,16 +1,15 @@
 //! The section `requests` of a scenario: recorded times at which clients send requests.
 
 use super::keys::section;
+use super::tables::{Conditions, Unit, in_quotes, line_end};
 use super::{Matrix, ReadTable, Scenario};
-use crate::did_you_mean::unknown;
-use anyhow::{Context, Result, anyhow, bail};
+use anyhow::{Result, bail};
 use netsplit::fingerprint::fingerprint;
 use netsplit::node::NodeId;
-use netsplit::recorded_times::{self, Cells, Flaw, Start, Times};
-use netsplit::table::Row;
-use netsplit::time::{format_span, seconds};
+use netsplit::table::times::{self, Clock, Times};
+use netsplit::table::{Flaw, Reading, Table, names};
+use netsplit::time::format_span;
 use netsplit::world::World;
-use std::time::Duration;
 use toml::Spanned;
 
 section! {
@@ -18,38 +17,15 @@ section! {
     pub struct RequestsEntry {
         /// A CSV file relative to the scenario, or the lines of such a file. Required.
         pub times: Spanned<String>,
-        /// The name of the column with the times, if there are several.
+        /// The name of the column with the times, if there are several. Default: `"time"`.
         column: Option<String>,
         /// The unit of times that are numbers: `"d"`, `"h"`, `"min"`, `"s"`, `"ms"`, `"us"` or `"ns"`.
         unit: Option<Unit>,
+        /// Reads only the rows that have these texts in these columns: `{ method = "GET" }`.
+        #[serde(default)]
+        r#where: Conditions,
         /// The role that sends the requests. Default: the clients of the model.
         pub clients: Option<Spanned<String>>,
-    }
-}
-
-#[derive(Clone, Copy, serde::Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub(super) enum Unit {
-    D,
-    H,
-    Min,
-    S,
-    Ms,
-    Us,
-    Ns,
-}
-
-impl Unit {
-    pub(super) fn length(self) -> Duration {
-        match self {
-            Unit::D => seconds(86_400),
-            Unit::H => seconds(3_600),
-            Unit::Min => seconds(60),
-            Unit::S => seconds(1),
-            Unit::Ms => Duration::from_millis(1),
-            Unit::Us => Duration::from_micros(1),
-            Unit::Ns => Duration::from_nanos(1),
-        }
     }
 }
 
@@ -69,79 +45,61 @@ impl RequestsEntry {
         }
     }
 
+    fn column_name(&self) -> &str {
+        self.column.as_deref().unwrap_or("time")
+    }
+
     /// Parses the times of a table.
-    fn parse(&self, table: &str) -> Result<Times, Flaw> {
-        let mut rows = recorded_times::rows(table);
-        let Some(first) = rows.first().map(|row| row.line) else {
-            return Err((1, "the table is empty".to_string()));
-        };
-        let (column, headers) = self.column(&rows)?;
-        if headers == rows.len() {
-            return Err((first, "no times below the header".to_string()));
+    fn parse(&self, text: &str, reading: &mut Reading) -> Result<Times, Flaw> {
+        let mut table = Table::parse(text, &|row| names::find(row, self.column_name()).is_some(), reading)?;
+        table.join_single_column();
+        table.check_width()?;
+        table.select(&self.r#where)?;
+
+        let column = self.column(&table)?;
+        Times::parse(&mut table, &[column], self.unit.map(Unit::length), reading)
+    }
+
+    /// Returns the column with the times.
+    fn column(&self, table: &Table) -> Result<usize, Flaw> {
+        let named = table.column(self.column_name());
+        if named.is_ok() || self.column.is_some() {
+            return named;
+        }
+        let columns = table.columns(1);
+        if columns.len() == 1 {
+            return Ok(columns.start);
         }
 
-        let (headers, rows) = rows.split_at_mut(headers);
-        recorded_times::fit(rows, headers.last().map_or(1, |header| header.cells.len()))?;
-        Times::parse(Cells { table, rows, columns: &[column] }, self.unit.map(Unit::length), "requests.unit")
+        let header = &table.header;
+        if header.cells.is_empty() {
+            let expected =
+                "expected a first line with their names, or with `time` if commas are decimal marks";
+            return Err((header.line, format!("several columns without names: {expected}")));
+        }
+        Err((
+            header.line,
+            format!("several columns: set requests.column to one of {}", header.cells.join(", ")),
+        ))
     }
-
-    /// Returns the column with the times, and the number of rows up to the header.
-    fn column(&self, rows: &[Row]) -> Result<(usize, usize), Flaw> {
-        let first = &rows[0];
-        let Some(name) = &self.column else {
-            // There may be a title above the names of the columns.
-            let is_header = |row: &&Row| !is_like_time(row);
-            return match rows.iter().take_while(is_header).last() {
-                Some(last) if last.cells.len() > 1 => {
-                    // If the first column has text, all rows look like headers.
-                    let Row { line, cells } =
-                        rows.iter().find(|row| row.cells.len() == last.cells.len()).unwrap_or(last);
-                    let names = cells.join(", ");
-                    Err((*line, format!("several columns: set requests.column to one of {names}")))
-                }
-                None if rows.iter().any(|row| row.cells.len() > 1) => {
-                    let expected =
-                        "expected a first line with their names, or with `time` if commas are decimal marks";
-                    Err((first.line, format!("several columns without names: {expected}")))
-                }
-                names => Ok((0, usize::from(names.is_some()))),
-            };
-        };
-        let find = |is: &dyn Fn(&String) -> bool| {
-            rows.iter().zip(1..).find_map(|(row, headers)| Some((row.cells.iter().position(is)?, headers)))
-        };
-        let found = find(&|cell| cell == name).or_else(|| find(&|cell| cell.eq_ignore_ascii_case(name)));
-        found.ok_or_else(|| (first.line, unknown("column", name, &first.cells)))
-    }
-}
-
-/// Tells a time from the name of a column, so that a misspelt time is an error and not a header.
-fn is_like_time(Row { cells, .. }: &Row) -> bool {
-    cells[0].starts_with(|c: char| c.is_ascii_digit() || "[.".contains(c))
-        || recorded_times::is_date(&cells.join(","))
 }
 
 impl Scenario {
-    /// Returns the table of a key `times`, which has its lines or the name of its file. `key` names it in errors.
-    pub(super) fn table(&self, times: &Spanned<String>, key: &str, read: ReadTable<'_>) -> Result<Matrix> {
-        let place = self.text.place(&self.file, times.span().start);
-        match times.get_ref() {
-            lines if lines.contains('\n') => {
-                Ok(Matrix { file: format!("{place}: {key}.times"), text: lines.clone() })
-            }
-            named => read(named, &format!("the times of the {key}")).context(place),
-        }
-    }
-
-    /// Reads the recorded requests. Returns the start of the run on their clock.
-    pub(super) fn read_requests(&mut self, read: ReadTable<'_>) -> Result<Option<Start>> {
+    pub(super) fn parse_requests(&self, read: ReadTable<'_>) -> Result<Option<(Times, Reading)>> {
         let Some(entry) = &self.content.requests else { return Ok(None) };
         let Matrix { file, text } = self.table(&entry.times, "requests", read)?;
-        let times = entry.parse(&text).map_err(|(line, problem)| anyhow!("{file}:{line}: {problem}"))?;
 
+        let mut reading = Reading::new(&file);
+        let times = self.checked(entry.parse(&text, &mut reading), &reading)?;
+        Ok(Some((times, reading)))
+    }
+
+    /// Keeps the requests that are within the run.
+    pub(super) fn add_requests(&mut self, times: &Times, clock: &Clock, mut reading: Reading) -> Result<()> {
+        let mut requests = self.checked(times.sorted(clock, &mut reading), &reading)?;
+
+        let file = &reading.file;
         let end = self.content.duration;
-        let start = times.start(end, None).map_err(|problem| anyhow!("{file}: {problem}"))?;
-        let mut requests = times.sorted(start);
         let late = requests.split_off(requests.partition_point(|time| *time < end));
         if requests.is_empty() {
             let [first, end] = [late[0], end].map(format_span);
@@ -149,7 +107,8 @@ impl Scenario {
         }
         self.requests = requests;
         self.late_requests = late.len();
-        Ok(Some(start))
+        self.tables.push(reading);
+        Ok(())
     }
 
     /// Returns the text with the recorded requests and failures in place of the names of their files, as `rewrite` formats this TOML.
@@ -160,8 +119,9 @@ impl Scenario {
         let placeholder = format!("{:032x}", fingerprint(&self.text.text));
         let mut tables = Vec::from_iter(self.tables_of_failures());
         if let Some(entry) = self.content.requests.as_ref().filter(|entry| !entry.has_lines()) {
-            let name = in_quotes(entry.column.as_deref().unwrap_or("time"));
-            tables.push((entry.times.span(), format!("{name}\n{placeholder}\n{placeholder}\n")));
+            let header = in_quotes(entry.column_name()) + &line_end(entry.r#where.keys());
+            let row = placeholder.clone() + &line_end(entry.r#where.values());
+            tables.push((entry.times.span(), format!("{header}{row}{row}")));
         }
 
         let mut text = self.text.text.clone();
@@ -175,27 +135,26 @@ impl Scenario {
         let [before, line_break, after] = text.split(&placeholder).collect::<Vec<_>>()[..] else {
             return text;
         };
-        [before, &recorded_times::join(&self.requests, line_break), after].concat()
+        [before, &times::join(&self.requests, line_break), after].concat()
     }
-}
-
-/// Returns a cell of a CSV file.
-pub(super) fn in_quotes(text: &str) -> String {
-    format!("\"{}\"", text.replace('"', "\"\""))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::file::overrides::Text;
+    use netsplit::time::{Duration, seconds};
 
     fn entry(keys: &str) -> RequestsEntry {
         toml::from_str(&format!("times = 'requests.csv'\n{keys}")).expect(keys)
     }
 
     fn parse(keys: &str, table: &str) -> Result<Vec<u64>, String> {
-        let times = entry(keys).parse(table).map_err(|(line, problem)| format!("{line}: {problem}"))?;
-        Ok(times.sorted(times.start(seconds(60), None)?).iter().map(|time| time.as_millis() as u64).collect())
+        let reading = &mut Reading::default();
+        let times =
+            entry(keys).parse(table, reading).map_err(|(line, problem)| format!("{line}: {problem}"))?;
+        let clock = Clock::new(Some(&times), &[], seconds(60));
+        Ok(times.sorted(&clock, reading).expect(table).iter().map(|time| time.as_millis() as u64).collect())
     }
 
     #[test]
@@ -248,17 +207,17 @@ mod tests {
     fn a_table_that_cannot_be_read_is_refused_with_its_line() {
         for (keys, table, expected) in [
             ("", "", "1: the table is empty"),
-            ("column = 'time'", "Time\n", "1: no times below the header"),
-            ("", "time,path\n1s,/a\n", "1: several columns: set requests.column to one of time, path"),
-            ("column = 'tim'", "time,path\n1s,/a\n", "1: unknown column \"tim\"; did you mean \"time\"?"),
-            ("column = 'time'", "time,path\n1s,/a\n,/b\n", "3: `` is not a time"),
-            ("", "time\n12.5\n", "2: `12.5` has no unit: set requests.unit"),
+            ("column = 'time'", "Time\n", "1: no rows of values below the header"),
+            ("", "at,path\n1s,/a\n", "1: several columns: set requests.column to one of at, path"),
+            ("column = 'tim'", "time,path\n1s,/a\n", "1: no column \"tim\" among time, path"),
+            ("column = 'time'", "time,path\n1s,/a\n?,/b\n", "3: `?` is not a time"),
+            ("", "time\n12.5\n", "2: `12.5` has no unit: set `unit`"),
             ("", "time\n24/12/26 10:00\n", "2: `24/12/26 10:00` is not a time"),
             ("", "time\n3/4/2026 10:00\n3/5/2026 10:00\n", "2: the dates can be month/day or day/month"),
             (
                 "",
-                "level,time\nINFO,1s\nWARN,2s\n",
-                "1: several columns: set requests.column to one of level, time",
+                "level,at\nINFO,1s\nWARN,2s\n",
+                "1: several columns: set requests.column to one of level, at",
             ),
             ("", "time\n1.79811E+12\n", "2: `1.79811E+12` has lost most of its digits"),
             ("", "23:59:59\n00:00:01\n", "2: the time goes back by more than 12 hours"),
@@ -266,8 +225,8 @@ mod tests {
             ("column = 'time'", "time,path\n1s,/a,/b\n", "2: more cells than the header"),
             (
                 "",
-                "Requests in May\nid,time\n1,1s\n",
-                "2: several columns: set requests.column to one of id, time",
+                "Requests in May\nid,at\n1,1s\n",
+                "2: several columns: set requests.column to one of id, at",
             ),
             ("", "2026-12-24 10:00:00,500\n", "1: several columns without names: expected a first line"),
             (

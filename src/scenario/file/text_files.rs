@@ -14,6 +14,18 @@ const LARGEST: u64 = 1_000;
 /// The largest scenario, in MB. Parsing one takes about 0.3 s for each MB.
 pub const LARGEST_SCENARIO: u64 = 16;
 
+/// The first bytes of binary formats in which data is published, each with its name and a remedy.
+const BINARY_FORMATS: [(&[u8], &str); 8] = [
+    (b"PK\x03\x04", "a spreadsheet (xlsx, ods) or a zip archive; export it as CSV, or unpack it"),
+    (b"\xd0\xcf\x11\xe0", "a spreadsheet (xls); export it as CSV"),
+    (b"PAR1\x15", "a Parquet file; export it as CSV"),
+    (b"SQLite format 3", "an SQLite database; export it as CSV"),
+    (b"%PDF-", "a PDF file; expected plain text"),
+    (b"\x1f\x8b", "compressed with gzip; unpack it"),
+    (b"\xfd7zXZ", "compressed with xz; unpack it"),
+    (b"\x28\xb5\x2f\xfd", "compressed with zstd; unpack it"),
+];
+
 /// The texts of pipes. A pipe can be read only once, and a sweep reads its scenario for each setting.
 static PIPES: Mutex<BTreeMap<PathBuf, String>> = Mutex::new(BTreeMap::new());
 
@@ -53,6 +65,9 @@ pub fn read_text_up_to(megabytes: u64, path: &Path, what: &str) -> Result<String
     let mut bytes = Vec::new();
     // The first part shows whether this is text: /dev/zero and archives end here.
     file.by_ref().take(4096).read_to_end(&mut bytes).with_context(cannot)?;
+    if let Some((_, format)) = BINARY_FORMATS.iter().find(|(magic, _)| bytes.starts_with(magic)) {
+        bail!("{}: it is {format}", cannot());
+    }
     let is_utf16 = bytes.starts_with(&[0xff, 0xfe]) || bytes.starts_with(&[0xfe, 0xff]);
     if bytes.contains(&0) && !is_utf16 {
         bail!("{}: it is not a text", cannot());

@@ -5,7 +5,10 @@ use libfuzzer_sys::fuzz_target;
 use netsplit::topology::Topology;
 
 fuzz_target!(|input: &str| {
-    if let Ok(topology) = Topology::from_csv(input) {
+    // `from_csv` would print the warnings.
+    if let Ok(topology) =
+        Topology::from_table(input, None, None, &Default::default(), &mut Default::default())
+    {
         for region in topology.regions() {
             assert!(topology.find(region).is_some());
         }

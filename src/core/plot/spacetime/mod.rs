@@ -140,6 +140,7 @@ fn drawing(mut canvas: Canvas) -> Drawing {
         csv: String::new(),
         why_empty: None,
         warnings: canvas.borrow_glyphs(None),
+        tables: Vec::new(),
         missing: None,
         spots: Vec::new(),
         canvas,

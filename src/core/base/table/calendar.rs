@@ -19,7 +19,7 @@ pub(super) enum Order {
 
 /// Returns whether a text begins with a date whose meaning depends on the [`Order`].
 pub(super) fn needs_order(text: &str) -> bool {
-    text.split('/').take(2).all(|field| field.len() <= 2)
+    text.bytes().take(3).any(|byte| byte == b'/') && text.split('/').take(2).all(|field| field.len() <= 2)
 }
 
 /// Parses a date with an optional time. Without a time zone, it is in UTC.

@@ -1,4 +1,4 @@
-//! Tables as spreadsheets and other programs export them: values separated by commas, semicolons or tabs.
+//! Splits a text into rows and cells, which commas, semicolons or tabs separate.
 
 use csv_core::{ReadRecordResult, ReaderBuilder};
 
@@ -11,50 +11,37 @@ pub struct Row {
     pub cells: Vec<String>,
 }
 
+impl Row {
+    /// Returns a cell, which is empty beyond the end of the row.
+    pub fn cell(&self, column: usize) -> &str {
+        self.cells.get(column).map_or("", String::as_str)
+    }
+}
+
 /// In the order of preference if a table can be read in several ways: `0,5;81,2` has two cells.
 const SEPARATORS: [u8; 3] = [b'\t', b';', b','];
 
-/// The number of lines that determine the separator.
-const SAMPLE: usize = 100;
+/// The number of lines that determine the separator and the header.
+pub(super) const SAMPLE: usize = 100;
 
-/// Returns the rows of a table. The separator is the one that gives the longest rows, and occurs.
+/// Returns the rows of a table. The separator is the one that occurs in the most consecutive lines.
 pub fn rows(text: &str) -> Vec<Row> {
     rows_and_separator(text).0
 }
 
 /// Returns the [`rows`] of a table, and their separator.
-pub(crate) fn rows_and_separator(text: &str) -> (Vec<Row>, u8) {
+pub(super) fn rows_and_separator(text: &str) -> (Vec<Row>, u8) {
     let text = text.trim_start_matches('\u{feff}').replace("\r\n", "\n").replace('\r', "\n");
     let sample: String = text.split_inclusive('\n').take(SAMPLE).collect();
-    let typical_length = |separator: &u8| {
-        let mut lengths: Vec<usize> = split(&sample, *separator).iter().map(|row| row.cells.len()).collect();
-        lengths.sort_unstable();
-        (lengths.get(lengths.len() / 2).copied(), sample.as_bytes().contains(separator))
-    };
+    let unquoted: String = sample.split('"').step_by(2).collect();
+    let lines = Vec::from_iter(unquoted.lines().filter(|line| !line.trim().is_empty()));
+
     // Of equal elements, `max_by_key` returns the last one.
-    let separator = SEPARATORS.iter().rev().max_by_key(|separator| typical_length(separator));
+    let separator = SEPARATORS.iter().rev().max_by_key(|separator| {
+        lines.split(|line| !line.as_bytes().contains(separator)).map(<[_]>::len).max()
+    });
     let separator = *separator.unwrap_or(&b',');
     (split(&text, separator), separator)
-}
-
-/// Removes the column of row numbers that pandas and R write first, if more than `needed` columns exist. Returns whether there was one.
-pub(crate) fn remove_index(rows: &mut [Row], needed: usize) -> bool {
-    let Some((header, below)) = rows.split_first_mut() else { return false };
-    let is_index = ["", "Unnamed: 0"].contains(&&*header.cells[0])
-        && header.cells.len() > needed
-        && below.iter().all(|row| row.cells.len() > 1 && row.cells[0].parse::<u64>().is_ok());
-    if !is_index {
-        return false;
-    }
-
-    // pandas numbers the columns that have no name, which would make the header look like data.
-    for name in header.cells.iter_mut().filter(|name| name.parse::<u64>().is_ok()) {
-        name.insert_str(0, "column ");
-    }
-    for row in rows {
-        row.cells.remove(0);
-    }
-    true
 }
 
 fn split(text: &str, separator: u8) -> Vec<Row> {

@@ -1,0 +1,162 @@
+//! The values of single cells: numbers, durations, missing values and placeholders.
+
+use super::calendar::{self, Order};
+use super::names::time_unit;
+use super::reading::Reading;
+use crate::base::time::parse_span;
+use std::borrow::Cow;
+
+/// How spreadsheets, databases, Python and R write a missing value.
+const MISSING: [&str; 14] =
+    ["", "-", "–", "—", "n/a", "#n/a", "na", "nan", "nat", "null", "none", "#value!", "#div/0!", "#ref!"];
+
+/// Spaces that can separate thousands.
+const SPACES: [char; 3] = [' ', '\u{a0}', '\u{202f}'];
+
+pub(crate) fn is_missing(cell: &str) -> bool {
+    MISSING.iter().any(|missing| cell.eq_ignore_ascii_case(missing))
+}
+
+/// Returns whether a cell begins like a number or is a date. A misspelt value must not pass as a name.
+pub(crate) fn is_value(cell: &str) -> bool {
+    cell.trim_start_matches(['+', '-', '.', '[']).starts_with(char::is_numeric) || is_date(cell)
+}
+
+pub(crate) fn is_text(cell: &str) -> bool {
+    !is_value(cell) && !is_missing(cell)
+}
+
+pub(super) fn is_date(cell: &str) -> bool {
+    calendar::since_1970(cell, Order::MonthFirst).is_some()
+}
+
+/// Returns the sign of a cell, its digits with their marks, and the rest.
+fn parts(cell: &str) -> (&str, &str, &str) {
+    let (sign, unsigned) = cell.split_at(usize::from(cell.starts_with(['+', '-'])));
+    let end = unsigned.find(|c: char| !c.is_ascii_digit() && c != '.' && c != ',' && !SPACES.contains(&c));
+    let digits = unsigned[..end.unwrap_or(unsigned.len())].trim_end();
+    (sign, digits, &unsigned[digits.len()..])
+}
+
+/// Returns whether `mark` can separate the thousands of a whole number, as in `1.234`.
+fn is_grouped(digits: &str, mark: char) -> bool {
+    let Some((first, rest)) = digits.split_once(mark) else { return false };
+    (1..=3).contains(&first.len())
+        && first != "0"
+        && rest.split(mark).all(|group| group.len() == 3)
+        && digits.chars().all(|c| c == mark || c.is_ascii_digit())
+}
+
+/// Returns whether a cell is a number that certainly has a decimal comma, such as `0,5`.
+pub(super) fn has_decimal_comma(cell: &str) -> bool {
+    let (_, digits, _) = parts(cell);
+    let Some((_, fraction)) = digits.split_once(',') else { return false };
+    !fraction.is_empty() && fraction.bytes().all(|byte| byte.is_ascii_digit()) && !is_grouped(digits, ',')
+}
+
+/// Returns a cell with a decimal point and without separators of thousands. Fails if its only mark can be either.
+pub(crate) fn normalize(cell: &str, decimal_mark: char) -> Result<Cow<'_, str>, String> {
+    let (sign, digits, rest) = parts(cell);
+    if decimal_mark == '.' && !digits.contains(',') && !digits.contains(SPACES) {
+        return Ok(cell.into());
+    }
+
+    let mut whole = digits;
+    let mut fraction = String::new();
+    if let Some(mark) = digits.chars().rfind(|c| ['.', ','].contains(c))
+        && let Some((before, after)) = digits.split_once(mark)
+        && !after.contains(mark)
+    {
+        if mark != decimal_mark && is_grouped(digits, mark) {
+            let name = if mark == ',' { "comma" } else { "point" };
+            return Err(format!(
+                "`{cell}` can mean {before}{after} or {before}.{after}: write it without the {name}"
+            ));
+        }
+        whole = before;
+        fraction = format!(".{after}");
+    }
+
+    let whole = match whole.chars().find(|c| !c.is_ascii_digit()) {
+        Some(mark) if is_grouped(whole, mark) => whole.replace(mark, ""),
+        _ => whole.to_string(),
+    };
+    Ok(format!("{sign}{whole}{fraction}{rest}").into())
+}
+
+/// Returns whether a cell is a number without a unit.
+pub(crate) fn is_bare(cell: &str, decimal_mark: char) -> bool {
+    normalize(cell, decimal_mark).is_ok_and(|text| text.parse().is_ok_and(f64::is_finite))
+}
+
+/// Parses a normalized cell that has its own unit, such as `0.08 s`, `1m30s` or `0:01:30`, as nanoseconds.
+pub(crate) fn duration(cell: &str) -> Option<i128> {
+    if let Ok(exact) = parse_span(cell) {
+        return Some(exact.as_nanos() as i128);
+    }
+    if let Some(time) = calendar::time_of_day(cell).or_else(|| calendar::days_and_time(cell)) {
+        return Some(time);
+    }
+
+    let number = cell.trim_end_matches(char::is_alphabetic);
+    let unit = time_unit(&cell[number.len()..])?;
+    let nanoseconds = number.trim_end().parse::<f64>().ok()? * unit as f64;
+    if !(0.0..u64::MAX as f64).contains(&nanoseconds) {
+        return None;
+    }
+    Some(nanoseconds.round() as i128)
+}
+
+/// Returns the error for a cell that is no time.
+pub(crate) fn not_a_time(cell: &str, expected: &str) -> String {
+    if cell.starts_with('-') {
+        return format!(
+            "`{cell}` is negative; if it is a placeholder for a missing time, leave the cell empty"
+        );
+    }
+    format!("`{cell}` is not a time: expected {expected}")
+}
+
+/// Returns whether programs write this value when they have none.
+fn is_placeholder(cell: &str, value: f64) -> bool {
+    if ["0001-01-01", "1899-12-30", "1900-01-01", "1970-01-01"].iter().any(|date| cell.starts_with(date)) {
+        return value <= 0.0;
+    }
+    let (sign, digits, _) = parts(cell);
+    let whole = digits.split(['.', ',']).next().unwrap_or_default();
+    let is_nines = whole.len() >= 3 && whole.bytes().all(|digit| digit == b'9');
+    is_nines || (sign == "-" && whole == "1") || ["65535", "2147483647", "4294967295"].contains(&whole)
+}
+
+/// Finds values such as 9999 that are far from all others.
+#[derive(Default)]
+pub(crate) struct Placeholders<'t> {
+    suspects: Vec<(usize, &'t str, f64)>,
+    /// The range of zero and the other values.
+    min: f64,
+    max: f64,
+}
+
+impl<'t> Placeholders<'t> {
+    pub(crate) fn add(&mut self, line: usize, cell: &'t str, value: f64) {
+        if is_placeholder(cell, value) {
+            self.suspect(line, cell, value);
+        } else {
+            self.min = self.min.min(value);
+            self.max = self.max.max(value);
+        }
+    }
+
+    pub(crate) fn suspect(&mut self, line: usize, cell: &'t str, value: f64) {
+        self.suspects.push((line, cell, value));
+    }
+
+    pub(crate) fn report(&self, reading: &mut Reading) {
+        let far =
+            self.suspects.iter().filter(|(.., value)| *value <= 2.0 * self.min || *value > 2.0 * self.max);
+        reading.warn_of(
+            &Vec::from_iter(far.map(|(line, cell, _)| (*line, *cell))),
+            "looks like a placeholder, but is read as a value; if the value is missing, leave the cell empty",
+        );
+    }
+}

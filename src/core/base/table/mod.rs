@@ -1,0 +1,21 @@
+//! The reader of all tables: round-trip times, requests, outages and reference curves. Internal, except for [`rows`].
+//!
+//! [`Table::parse`] finds the header and the data. The caller chooses columns and reads their values, while a
+//! [`Reading`] collects what the user must be told.
+
+// Only scenarios and figures together need all of it.
+#![cfg_attr(not(all(feature = "data", feature = "plot")), allow(dead_code))]
+
+mod calendar;
+pub(crate) mod cells;
+mod layout;
+pub mod names;
+mod reading;
+mod split;
+#[cfg(feature = "data")]
+pub mod times;
+
+pub use layout::Table;
+pub use reading::{Flaw, Reading};
+pub(crate) use reading::{Range, Values};
+pub use split::{Row, rows};

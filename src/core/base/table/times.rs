@@ -1,0 +1,287 @@
+//! Columns of recorded times, and the clock that all of them share.
+//!
+//! A trace can have millions of rows, and the crate that reads scenarios is built without optimization.
+
+use super::calendar::{self, DAY, Order, SECOND};
+use super::cells::{self, Placeholders, is_missing, normalize, not_a_time};
+use super::layout::Table;
+use super::names::{is_duration, symbol};
+use super::reading::{Flaw, Range, Reading, Values};
+use crate::base::time::{Duration, LONGEST, format_span, nanoseconds_of};
+use std::borrow::Cow;
+
+const AMBIGUOUS: &str = "the dates can be month/day or day/month: write them like 2026-12-24";
+
+/// Numbers in this range count from 1970. It lasts from 2001 to the year 10000.
+const UNIX_TIMES: std::ops::Range<i128> = 1_000_000_000 * SECOND..253_402_300_800 * SECOND;
+
+/// What a time counts from.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+enum Origin {
+    Epoch,
+    Midnight,
+    #[default]
+    Start,
+}
+
+/// The times of one column, or the starts and ends of intervals.
+#[derive(Debug, Default)]
+pub struct Times {
+    origin: Origin,
+    /// Row by row. Only an end can be missing.
+    nanoseconds: Vec<Option<i128>>,
+    /// Whether the dates can be month/day or day/month. Both give the same differences.
+    is_ambiguous: bool,
+    /// The line of the first row.
+    line: usize,
+    labels: Vec<String>,
+    units: Vec<&'static str>,
+}
+
+impl Times {
+    /// Parses one or two columns, and removes the rows without a value in the first. `unit` is the scenario's key.
+    pub fn parse(
+        table: &mut Table,
+        columns: &[usize],
+        unit: Option<Duration>,
+        reading: &mut Reading,
+    ) -> Result<Times, Flaw> {
+        table.require(columns[0], reading)?;
+        reading.rows = table.rows.len();
+
+        let decimal_mark = table.decimal_mark(columns);
+        let mut formats = Vec::new();
+        for &column in columns {
+            // A unit only applies to bare numbers, so `Start (CET)` above dates is no error.
+            let mut stated = Vec::new();
+            if table.cells(column).any(|cell| cells::is_bare(cell, decimal_mark)) {
+                stated.extend(table.units_of(column).into_iter().chain(table.unit_of_titles()));
+            }
+            let unit = table.agreed_unit(&stated, unit.map(nanoseconds_of), reading);
+            let is_duration = !formats.is_empty() && is_duration(table.header.cell(column));
+            formats.push(Format { column, unit, decimal_mark, is_duration });
+        }
+
+        let times = Times::in_either_order(table, &formats)?;
+        times.report_placeholders(table, columns, reading);
+        Ok(times)
+    }
+
+    fn in_either_order(table: &Table, formats: &[Format]) -> Result<Times, Flaw> {
+        let month_first = Times::in_order(table, formats, Order::MonthFirst);
+        if !formats.iter().any(|format| table.cells(format.column).any(calendar::needs_order)) {
+            return month_first;
+        }
+
+        // Only the whole column tells whether `03/04/2026` is in March.
+        match (month_first, Times::in_order(table, formats, Order::DayFirst)) {
+            (Ok(one), Ok(other)) if !one.differences().eq(other.differences()) => {
+                Err((one.line, AMBIGUOUS.to_string()))
+            }
+            (Ok(one), Ok(other)) => Ok(Times { is_ambiguous: one.nanoseconds != other.nanoseconds, ..one }),
+            (Ok(times), _) | (_, Ok(times)) => Ok(times),
+            (Err(one), Err(other)) => Err(one.max(other)),
+        }
+    }
+
+    fn in_order(table: &Table, formats: &[Format], order: Order) -> Result<Times, Flaw> {
+        let labels = formats.iter().map(|format| table.label(format.column)).collect();
+        let mut times = Times { line: table.rows[0].line, labels, ..Times::default() };
+        for row in &table.rows {
+            for format in formats {
+                times.push(row.cell(format.column), format, order).map_err(|problem| (row.line, problem))?;
+            }
+        }
+        Ok(times)
+    }
+
+    fn push(&mut self, cell: &str, format: &Format, order: Order) -> Result<(), String> {
+        if is_missing(cell) {
+            self.nanoseconds.push(None);
+            return Ok(());
+        }
+        let (origin, time, unit) = format.parse(cell, order)?;
+        if !self.units.contains(&unit) {
+            self.units.push(unit);
+        }
+
+        let previous = self.nanoseconds.last().copied().flatten();
+        if format.is_duration && origin != Origin::Epoch {
+            self.nanoseconds.push(previous.map(|start| start + time));
+            return Ok(());
+        }
+
+        // Intervals can overlap, and need no order.
+        let goes_back = previous.is_some_and(|previous| previous - time > DAY / 2);
+        if goes_back && origin == Origin::Midnight && self.labels.len() == 1 {
+            return Err(
+                "the time goes back by more than 12 hours: times across midnight need their dates".into()
+            );
+        }
+
+        // Python writes the days of a duration only from the first one on.
+        if self.nanoseconds.is_empty() || (self.origin == Origin::Midnight && origin == Origin::Start) {
+            self.origin = origin;
+        }
+        if (self.origin == Origin::Epoch) != (origin == Origin::Epoch) {
+            return Err(format!(
+                "some times have a date and others do not: `{cell}` differs from those before it"
+            ));
+        }
+        self.nanoseconds.push(Some(time));
+        Ok(())
+    }
+
+    fn report_placeholders(&self, table: &Table, columns: &[usize], reading: &mut Reading) {
+        let mut placeholders = Placeholders::default();
+        let mut missing = Vec::new();
+        let cells =
+            table.rows.iter().flat_map(|row| columns.iter().map(|column| (row.line, row.cell(*column))));
+        for ((line, cell), time) in cells.zip(&self.nanoseconds) {
+            match time {
+                Some(time) => placeholders.add(line, cell, *time as f64),
+                None if cell.is_empty() => {}
+                None => missing.push((line, cell)),
+            }
+        }
+        placeholders.report(reading);
+        reading.warn_of(&missing, "is a missing value, so the outage lasts to the end of the run");
+    }
+
+    fn known(&self) -> impl Iterator<Item = i128> {
+        self.nanoseconds.iter().flatten().copied()
+    }
+
+    fn differences(&self) -> impl Iterator<Item = i128> {
+        self.known().zip(self.known().skip(1)).map(|(one, next)| next - one)
+    }
+
+    /// Returns the times since the start of the run, from zero to the longest duration that a scenario can have.
+    pub fn in_run(&self, clock: &Clock, reading: &mut Reading) -> Result<Vec<Option<Duration>>, Flaw> {
+        if self.is_ambiguous && clock.tables_with_dates > 1 {
+            return Err((self.line, AMBIGUOUS.to_string()));
+        }
+        let start = match self.origin {
+            Origin::Epoch => clock.date,
+            Origin::Midnight => clock.time_of_day,
+            Origin::Start => 0,
+        };
+        if self.origin == Origin::Midnight && start > 0 && clock.tables_with_dates > 0 {
+            let problem = "these times of day need their dates, because another table has dates";
+            reading.refusals.push((self.line, problem.to_string()));
+        }
+
+        let since_start = |time: i128| Duration::from_nanos((time - start).clamp(0, LONGEST.into()) as u64);
+        let times = Vec::from_iter(self.nanoseconds.iter().map(|time| time.map(since_start)));
+        let range = Range::of_durations(times.iter().flatten().copied());
+        reading.values.push(Values { columns: self.labels.clone(), units: self.units.clone(), range });
+        Ok(times)
+    }
+
+    /// Like [`in_run`](Self::in_run), in ascending order.
+    pub fn sorted(&self, clock: &Clock, reading: &mut Reading) -> Result<Vec<Duration>, Flaw> {
+        let mut times = Vec::from_iter(self.in_run(clock, reading)?.into_iter().flatten());
+        times.sort_unstable();
+        Ok(times)
+    }
+}
+
+/// The start of a run, for all tables of its scenario.
+#[derive(Debug)]
+pub struct Clock {
+    date: i128,
+    time_of_day: i128,
+    tables_with_dates: usize,
+}
+
+impl Clock {
+    /// Starts a run of this `duration` with the first request, or else with the first outage of any table.
+    pub fn new(requests: Option<&Times>, outages: &[&Times], duration: Duration) -> Clock {
+        let start = |origin| earliest(requests.as_slice(), origin).or(earliest(outages, origin)).unwrap_or(0);
+
+        // `10:00:05` is a time of day, unless the run is long enough to reach it.
+        let mut time_of_day = start(Origin::Midnight);
+        if time_of_day < duration.as_nanos() as i128 {
+            time_of_day = 0;
+        }
+
+        let tables_with_dates =
+            requests.iter().chain(outages).filter(|it| it.origin == Origin::Epoch).count();
+        Clock { date: start(Origin::Epoch), time_of_day, tables_with_dates }
+    }
+}
+
+fn earliest(tables: &[&Times], origin: Origin) -> Option<i128> {
+    tables.iter().filter(|times| times.origin == origin).flat_map(|times| times.known()).min()
+}
+
+/// Formats times for [`Times::parse`], with a separator between them.
+pub fn join(times: &[Duration], separator: &str) -> String {
+    let mut text = String::new();
+    for time in times {
+        text += if text.is_empty() { "" } else { separator };
+        text += &format_span(*time);
+    }
+    text
+}
+
+/// How a column writes its times.
+struct Format {
+    column: usize,
+    /// The unit of bare numbers, in nanoseconds.
+    unit: Option<u64>,
+    decimal_mark: char,
+    /// Whether it counts from the start of its interval.
+    is_duration: bool,
+}
+
+impl Format {
+    /// Returns a time in nanoseconds, between its origin and the name of its unit.
+    fn parse(&self, cell: &str, order: Order) -> Result<(Origin, i128, &'static str), String> {
+        if let Some(time) = calendar::since_1970(cell, order) {
+            return Ok((Origin::Epoch, time, "dates"));
+        }
+        if let Some(time) = calendar::time_of_day(cell) {
+            return Ok((Origin::Midnight, time, "h:min:s"));
+        }
+
+        let text = without_exponent(normalize(cell, self.decimal_mark)?);
+        let (whole, fraction) = text.split_once('.').unwrap_or((&text, ""));
+        let fits = whole.len() <= 19 && whole.len() + fraction.len() > 0;
+        if !fits || !whole.bytes().chain(fraction.bytes()).all(|byte| byte.is_ascii_digit()) {
+            let expected = "a date and a time such as 2026-12-24T10:15:00.5Z, the time since 1970, or the time since \
+                            the start with a unit, such as 1.5s";
+            let offset = cells::duration(&text).ok_or_else(|| not_a_time(cell, expected))?;
+            return Ok((Origin::Start, offset, "durations"));
+        }
+
+        let unit = match (self.unit, whole.len()) {
+            (Some(unit), _) => unit,
+            // From 2001 to 2286, the number of digits gives the unit.
+            (None, digits @ (10 | 13 | 16 | 19)) => 10u64.pow(19 - digits as u32),
+            (None, _) => {
+                return Err(format!("`{cell}` has no unit: set `unit` to d, h, min, s, ms, us or ns"));
+            }
+        };
+        let time = whole.parse::<i128>().unwrap_or_default() * i128::from(unit)
+            + calendar::fraction_of(unit.into(), fraction);
+        if time < UNIX_TIMES.start {
+            return Ok((Origin::Start, time, symbol(unit)));
+        }
+        if time >= UNIX_TIMES.end {
+            return Err(format!("`{cell}` is too large for a time in {}", symbol(unit)));
+        }
+
+        // A spreadsheet saves a long number as it shows it.
+        if cell.split_once(['e', 'E']).is_some_and(|(digits, _)| digits.len() < 10) {
+            return Err(format!("`{cell}` has lost most of its digits: export whole numbers"));
+        }
+        Ok((Origin::Epoch, time, symbol(unit)))
+    }
+}
+
+/// Writes out a number such as `5E-01`.
+fn without_exponent(text: Cow<'_, str>) -> Cow<'_, str> {
+    let number = text.contains(['e', 'E']).then(|| text.parse::<f64>().ok()).flatten();
+    number.map_or(text, |number| number.to_string().into())
+}

@@ -1,0 +1,86 @@
+//! What the tables of a scenario share: their keys, their clock, and the reports on them.
+
+use super::{Matrix, ReadTable, Scenario};
+use anyhow::{Context, Result, anyhow};
+use netsplit::table::times::Clock;
+use netsplit::table::{Flaw, Reading};
+use netsplit::time::{Duration, seconds};
+use std::collections::BTreeMap;
+use toml::Spanned;
+
+/// The key `where`: the text that a row must have in each of some columns.
+pub(super) type Conditions = BTreeMap<String, String>;
+
+/// The key `unit`.
+#[derive(Clone, Copy, serde::Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(super) enum Unit {
+    D,
+    H,
+    Min,
+    S,
+    Ms,
+    Us,
+    Ns,
+}
+
+impl Unit {
+    pub(super) fn length(self) -> Duration {
+        match self {
+            Unit::D => seconds(86_400),
+            Unit::H => seconds(3_600),
+            Unit::Min => seconds(60),
+            Unit::S => seconds(1),
+            Unit::Ms => Duration::from_millis(1),
+            Unit::Us => Duration::from_micros(1),
+            Unit::Ns => Duration::from_nanos(1),
+        }
+    }
+}
+
+impl Scenario {
+    /// Returns the table of a key `times`, which has its lines or the name of its file. `key` names it in errors.
+    pub(super) fn table(&self, times: &Spanned<String>, key: &str, read: ReadTable<'_>) -> Result<Matrix> {
+        let place = self.text.place(&self.file, times.span().start);
+        match times.get_ref() {
+            lines if lines.contains('\n') => {
+                Ok(Matrix { file: format!("{place}: {key}.times"), text: lines.clone() })
+            }
+            named => read(named, &format!("the times of the {key}")).context(place),
+        }
+    }
+
+    /// Reads the recorded requests and failures. The start of the run is known only when all of them are parsed.
+    pub(super) fn read_recorded_times(&mut self, read: ReadTable<'_>) -> Result<()> {
+        let requests = self.parse_requests(read)?;
+        let failures = self.parse_failures(read)?;
+
+        let outages = Vec::from_iter(failures.iter().map(|table| &table.times));
+        let clock = Clock::new(requests.as_ref().map(|(times, _)| times), &outages, self.content.duration);
+
+        if let Some((times, reading)) = requests {
+            self.add_requests(&times, &clock, reading)?;
+        }
+        failures.into_iter().try_for_each(|table| self.add_failures(table, &clock))
+    }
+
+    /// Gives the error of a table its place. A refusal comes first, because it can be the cause.
+    pub(super) fn checked<T>(&self, result: Result<T, Flaw>, reading: &Reading) -> Result<T> {
+        if let Some(refusal) = reading.refusals.first()
+            && !self.is_stored
+        {
+            return Err(anyhow!(reading.locate(refusal)));
+        }
+        result.map_err(|flaw| anyhow!(reading.locate(&flaw)))
+    }
+}
+
+/// Returns a cell of a CSV file.
+pub(super) fn in_quotes(text: &str) -> String {
+    format!("\"{}\"", text.replace('"', "\"\""))
+}
+
+/// Returns the end of a line with these further cells. A table in a failure file needs them to pass its `where`.
+pub(super) fn line_end<'c>(cells: impl Iterator<Item = &'c String>) -> String {
+    String::from_iter(cells.map(|cell| format!(",{}", in_quotes(cell)))) + "\n"
+}
