@@ -58,6 +58,7 @@ pages! {
     stories "stories",
     sweep "sweep",
     syscalls "syscalls",
+    tables "tables",
     test "test",
     tuning "tuning",
     watch "watch",
