@@ -1,7 +1,7 @@
 //! Named formulas, which can use each other. Scenarios define them, and reference curves use them.
 
-use super::formula::evaluate;
 pub use super::formula::{Amount, FormulaError};
+use super::formula::{Real, evaluate};
 use crate::base::sorted::Map;
 use crate::base::time::parse_span;
 
@@ -40,8 +40,8 @@ impl Variables {
                 if values.known.contains_key(name) {
                     continue;
                 }
-                let duration = parse_span(formula).map(|duration| Amount::seconds(duration.as_secs_f64()));
-                match duration.or_else(|_| values.evaluate(formula)) {
+                let nanoseconds = parse_span(formula).map(|it| Real::whole(it.as_nanos() as i128));
+                match nanoseconds.map(Amount::of_nanoseconds).or_else(|_| values.evaluate(formula)) {
                     Ok(amount) => _ = values.known.insert(name.clone(), amount),
                     Err(error) => _ = values.errors.insert(name.clone(), error),
                 }

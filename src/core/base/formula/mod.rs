@@ -1,24 +1,29 @@
 //! Evaluates formulas of numbers, durations and names, with the same result on every machine.
 
+mod real;
+
+pub(crate) use real::Real;
+
 use crate::base::time::nanoseconds_in;
+use std::cmp::Ordering;
 use std::fmt;
 
 /// Longer formulas could overflow the stack.
 const LONGEST: usize = 500;
 
 /// A function of one argument, and what it makes of the power of time. `None` takes only numbers.
-type Function = (&'static str, fn(f64) -> f64, Option<f64>);
+type Function = (&'static str, fn(Real) -> Real, Option<f64>);
 
 const FUNCTIONS: [Function; 9] = [
     ("", |x| x, Some(1.0)),
-    ("ln", libm::log, None),
-    ("log2", libm::log2, None),
-    ("log10", libm::log10, None),
-    ("exp", libm::exp, None),
-    ("sqrt", f64::sqrt, Some(0.5)),
-    ("floor", f64::floor, None),
-    ("ceil", f64::ceil, None),
-    ("round", f64::round, None),
+    ("ln", |x| x.log(libm::log), None),
+    ("log2", |x| x.log(libm::log2), None),
+    ("log10", |x| x.log(libm::log10), None),
+    ("exp", |x| x.approximate(libm::exp), None),
+    ("sqrt", Real::sqrt, Some(0.5)),
+    ("floor", Real::floor, None),
+    ("ceil", Real::ceil, None),
+    ("round", Real::round, None),
 ];
 
 /// A number with its unit, which is a power of seconds.
@@ -29,19 +34,25 @@ pub struct Amount {
     pub value: f64,
     /// 0 for a number, 1 for a duration, and -1 for a rate.
     pub power: f64,
+    /// The value before it is rounded to an `f64`.
+    real: Real,
 }
 
 impl Amount {
     /// Stands in for a name while only the syntax is checked. It agrees with every unit.
     #[cfg(feature = "plot")]
-    pub(crate) const ANY: Amount = Amount { value: 1.0, power: f64::NAN };
+    pub(crate) const ANY: Amount = Amount { value: 1.0, power: f64::NAN, real: Real::Approximate(1.0) };
 
-    pub(crate) fn number(value: f64) -> Amount {
-        Amount { value, power: 0.0 }
+    pub(crate) fn new(real: Real, power: f64) -> Amount {
+        Amount { value: real.to_f64(), power, real }
     }
 
-    pub(crate) fn seconds(value: f64) -> Amount {
-        Amount { value, power: 1.0 }
+    pub(crate) fn number(value: Real) -> Amount {
+        Amount::new(value, 0.0)
+    }
+
+    pub(crate) fn of_nanoseconds(count: Real) -> Amount {
+        Amount::new(count / Real::whole(1_000_000_000), 1.0)
     }
 
     /// Returns whether its unit is this power of seconds.
@@ -115,7 +126,7 @@ impl<'a> Reader<'a> {
         let mut sum = self.product()?;
         while let Some(sign) = ["+", "-"].into_iter().find(|sign| self.takes(sign)) {
             let term = alike(sign, sum, self.product()?)?;
-            sum.value += if sign == "+" { term } else { -term };
+            sum = Amount::new(sum.real + if sign == "+" { term } else { -term }, sum.power);
         }
         Ok(sum)
     }
@@ -123,10 +134,10 @@ impl<'a> Reader<'a> {
     fn product(&mut self) -> Evaluated {
         let mut product = self.power()?;
         while let Some(sign) = ["*", "/"].into_iter().find(|sign| self.takes(sign)) {
-            let Amount { value, power } = self.per_unit(sign).map_or_else(|| self.power(), Ok)?;
+            let Amount { real, power, .. } = self.per_unit(sign).map_or_else(|| self.power(), Ok)?;
             product = match sign {
-                "*" => Amount { value: product.value * value, power: product.power + power },
-                _ => Amount { value: product.value / value, power: product.power - power },
+                "*" => Amount::new(product.real * real, product.power + power),
+                _ => Amount::new(product.real / real, product.power - power),
             };
         }
         Ok(product)
@@ -142,12 +153,12 @@ impl<'a> Reader<'a> {
             return None;
         }
         self.rest = ahead.rest;
-        Some(Amount::seconds(nanoseconds as f64 / 1e9))
+        Some(Amount::of_nanoseconds(Real::whole(nanoseconds.into())))
     }
 
     fn power(&mut self) -> Evaluated {
         if self.takes("-") {
-            return self.power().map(|positive| Amount { value: -positive.value, ..positive });
+            return self.power().map(|positive| Amount::new(-positive.real, positive.power));
         }
         let base = self.operand()?;
         if !self.takes("^") {
@@ -155,8 +166,8 @@ impl<'a> Reader<'a> {
         }
 
         let exponent = number("an exponent", self.power()?)?;
-        let power = if base.power == 0.0 { 0.0 } else { base.power * exponent };
-        Ok(Amount { value: libm::pow(base.value, exponent), power })
+        let power = if base.power == 0.0 { 0.0 } else { base.power * exponent.to_f64() };
+        Ok(Amount::new(base.real.pow(exponent), power))
     }
 
     fn operand(&mut self) -> Evaluated {
@@ -175,8 +186,8 @@ impl<'a> Reader<'a> {
             self.expect(",")?;
             let second = alike(name, first, self.sum()?)?;
             self.expect(")")?;
-            let value = if name == "min" { first.value.min(second) } else { first.value.max(second) };
-            return Ok(Amount { value, ..first });
+            let wanted = if name == "min" { Ordering::Less } else { Ordering::Greater };
+            return Ok(Amount::new(first.real.extreme(second, wanted), first.power));
         }
 
         let Some((_, function, factor)) = FUNCTIONS.iter().find(|(known, ..)| *known == name) else {
@@ -186,7 +197,7 @@ impl<'a> Reader<'a> {
         let argument = self.sum()?;
         self.expect(")")?;
         Ok(match factor {
-            Some(factor) => Amount { value: function(argument.value), power: argument.power * factor },
+            Some(factor) => Amount::new(function(argument.real), argument.power * factor),
             None => Amount::number(function(number(&format!("the argument of {name}"), argument)?)),
         })
     }
@@ -205,13 +216,13 @@ impl<'a> Reader<'a> {
     /// Takes a number with its unit: `3`, `10%` or `1.5ms`.
     fn literal(&mut self) -> Evaluated {
         let start = self.rest;
-        let prefix = |end| Some((start.get(..end)?.parse().ok().filter(|it: &f64| it.is_finite())?, end));
+        let prefix = |end| Some((Real::parse(start.get(..end)?)?, end));
         let Some((value, end)) = (1..=start.len().min(32)).rev().find_map(prefix) else {
             return Err(self.syntax_error());
         };
         self.rest = &start[end..];
         if self.takes("%") {
-            return Ok(Amount::number(value / 100.0));
+            return Ok(Amount::number(value / Real::whole(100)));
         }
 
         let unit = self.name();
@@ -222,19 +233,20 @@ impl<'a> Reader<'a> {
         // With a variable `d`, `6d` is hardly six days.
         let is_variable = (self.lookup)(unit).is_some_and(|amount| !amount.power.is_nan());
         match nanoseconds_in(unit).filter(|_| !is_variable) {
-            Some(nanoseconds) => Ok(Amount::seconds(value * nanoseconds as f64 / 1e9)),
+            Some(nanoseconds) => Ok(Amount::of_nanoseconds(value * Real::whole(nanoseconds.into()))),
             None => Err(FormulaError::Invalid(format!(
-                "the formula is invalid at `{}`: a product needs its sign, as in {value} * {unit}",
-                start.trim_end()
+                "the formula is invalid at `{}`: a product needs its sign, as in {} * {unit}",
+                start.trim_end(),
+                &start[..end]
             ))),
         }
     }
 }
 
 /// Returns the value of the second operand of `operator`, if it has the unit of the first.
-fn alike(operator: &str, first: Amount, second: Amount) -> Result<f64, FormulaError> {
+fn alike(operator: &str, first: Amount, second: Amount) -> Result<Real, FormulaError> {
     match first.has_power(second.power) {
-        true => Ok(second.value),
+        true => Ok(second.real),
         false => Err(FormulaError::Invalid(format!(
             "`{operator}` needs equal units, but has {} and {}",
             first.kind(),
@@ -243,9 +255,9 @@ fn alike(operator: &str, first: Amount, second: Amount) -> Result<f64, FormulaEr
     }
 }
 
-fn number(role: &str, amount: Amount) -> Result<f64, FormulaError> {
+fn number(role: &str, amount: Amount) -> Result<Real, FormulaError> {
     match amount.has_power(0.0) {
-        true => Ok(amount.value),
+        true => Ok(amount.real),
         false => Err(FormulaError::Invalid(format!("{role} is {}: expected a number", amount.kind()))),
     }
 }
@@ -256,8 +268,8 @@ mod tests {
 
     fn of(formula: &str) -> Result<(f64, f64), String> {
         let lookup = |name: &str| match name {
-            "d" => Some(Amount::seconds(0.25)),
-            "n" => Some(Amount::number(5.0)),
+            "d" => Some(Amount::of_nanoseconds(Real::whole(250_000_000))),
+            "n" => Some(Amount::number(Real::whole(5))),
             _ => None,
         };
         evaluate(formula, &lookup).map(|it| (it.value, it.power)).map_err(|error| error.to_string())
@@ -275,6 +287,42 @@ mod tests {
             ("-2^2 + 1e1", (6.0, 0.0)),
         ] {
             assert_eq!(of(formula), Ok(expected), "{formula}");
+        }
+    }
+
+    #[test]
+    fn rounded_quotients_are_those_of_whole_numbers() {
+        for a in 0..80_u32 {
+            for b in 1..12 {
+                for (formula, expected) in [
+                    (format!("floor({a}00ms / {b}00ms)"), a / b),
+                    (format!("ceil(0.{a:02} / {b}%)"), a.div_ceil(b)),
+                    (format!("-round(-{a}e-1 / {b}e-1)"), (2 * a + b) / (2 * b)),
+                    (format!("({a}ms - {b}ms * floor({a}ms / {b}ms)) / 1ms"), a % b),
+                ] {
+                    assert_eq!(of(&formula), Ok((f64::from(expected), 0.0)), "{formula}");
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn only_rounding_errors_are_ignored() {
+        for (formula, expected) in [
+            ("floor(2.99999999999999999999)", 2.0),
+            ("ceil((8760h + 1ns) / 8760h)", 2.0),
+            ("floor(min(1, 1 - 0.1^30))", 0.0),
+            ("ceil(max(1, 1 + 1e-30))", 2.0),
+            ("ceil(0.1 + 0.2 - 0.3)", 0.0),
+            ("ceil(sqrt(1.21) - 1.1)", 0.0),
+            ("floor(ln(0.001) / ln(0.1))", 3.0),
+            ("ceil(ln(0.999^2) / ln(0.999)) + floor(ln(0.999^2) / ln(0.999))", 4.0),
+            ("floor(1000^(1/3))", 10.0),
+            ("floor(log2(2^40 - 1))", 39.0),
+            ("round(1e60 / 4e59)", 3.0),
+            ("floor(1 / 0)", f64::INFINITY),
+        ] {
+            assert_eq!(of(formula), Ok((expected, 0.0)), "{formula}");
         }
     }
 
