@@ -269,7 +269,7 @@ fn formulas_are_typeset_and_keep_their_source() {
     let [one, two, three, four, five, six] = formulas;
     let lesson = format!(
         "${one}$ and ${two}$ cost $5-$10 in $HOME/$USER \\[1\\], if \\( {three} \\) and not `\\(x\\)`.\n\n$${four}$$\n\n\\[{five}\\]\n\n\
-         ```math\n{six}\n```\n\n$\\nosuch{{x}}$\n\n`netsplit lab ballot`\n"
+         ```math\n{six}\n```\n\n$\\nosuch{{x}}$\n\n$$\na\n=\n- b\n$$\n\n`netsplit lab ballot`\n"
     );
     let desk = Desk::new("formulas", &lesson);
     let warnings = desk.export(0, &["course/my.md"]);
@@ -286,7 +286,7 @@ fn formulas_are_typeset_and_keep_their_source() {
         &page,
         &["cost $5-$10 in $HOME/$USER [1]", r"<code>\(x\)</code>", "<mfrac>", r"<code>\nosuch{x}</code>"],
     );
-    assert_eq!((page.matches("<math").count(), page.matches("<math display=\"block\"").count()), (6, 3));
+    assert_eq!((page.matches("<math").count(), page.matches("<math display=\"block\"").count()), (7, 4));
 }
 
 #[test]
@@ -298,7 +298,8 @@ fn text_that_markdown_swallows_gets_a_warning() {
         "[1]: Lamport",
         "| a |\n|---|\n| |x| |",
         "$9%$",
-        "$$\na\n- b\n$$",
+        "So $$a\n=\nb$$",
+        r"$\frac{a}{b$",
     ];
     let shown = "A <b>bold</b><br>line, *stress*, `<T>` and [a link][2].\n\n[2]: https://example.org";
     let desk =
@@ -315,6 +316,7 @@ fn text_that_markdown_swallows_gets_a_warning() {
             "my.md:11: ",
             "my.md:13: ",
             "my.md:15: ",
+            r"my.md:19: \frac",
         ],
     );
     assert_eq!(warnings.lines().count(), swallowed.len(), "{warnings}");

@@ -1,34 +1,7 @@
-//! Formulas in TeX's notation. They become MathML, which browsers typeset without a script or a network.
+//! Finds the formulas in Markdown, and protects them from its other rules.
 
-use crate::results::document::escaped;
 use pulldown_cmark::{Event, Parser, Tag};
-use pulldown_latex::config::DisplayMode;
-use pulldown_latex::{RenderConfig, Storage};
 use std::ops::Range;
-
-/// Returns the MathML of a formula, with its source as an annotation. The error has the source as code, and the problem.
-pub(super) fn typeset(source: &str, is_display: bool) -> Result<String, (String, String)> {
-    // GitHub allows backticks inside the dollars.
-    let formula = source.trim_matches('`');
-    let storage = Storage::new();
-    let events = Vec::from_iter(pulldown_latex::Parser::new(formula, &storage));
-    let as_code = |problem: String| (format!("<code>{}</code>", escaped(formula)), problem);
-    if formula.replace("\\%", "").contains('%') {
-        return Err(as_code("% begins a comment in TeX; write \\%".to_string()));
-    }
-    if let Some(Err(error)) = events.iter().find(|event| event.is_err()) {
-        return Err(as_code(error.to_string().lines().next().unwrap_or_default().to_string()));
-    }
-
-    let display_mode = if is_display { DisplayMode::Block } else { DisplayMode::Inline };
-    // The library writes the annotation as it is.
-    let annotation = escaped(formula);
-    let config = RenderConfig { display_mode, annotation: Some(&annotation), ..RenderConfig::default() };
-    let mut mathml = String::new();
-    pulldown_latex::push_mathml(&mut mathml, events.into_iter(), config)
-        .map_err(|error| as_code(error.to_string()))?;
-    Ok(mathml)
-}
 
 /// Returns whether the dollars around a formula belong to prices or variables, as in `$5-$10` and `$HOME/$USER`. `after` follows the last.
 pub(super) fn is_text(formula: &str, after: &str) -> bool {
@@ -87,4 +60,35 @@ fn in_dollars(before: &str, rest: &str) -> Option<(String, usize)> {
     let ends_line = after.split('\n').next()?.trim().is_empty();
     (begins_line && ends_line || formula.contains(['\\', '^', '=']))
         .then(|| (format!("$${formula}$$"), formula.len() + 4))
+}
+
+/// Indents the further lines of each `$$…$$` that begins a line. Otherwise `=` would make a heading there, and `- b` a list.
+pub(super) fn with_indented_lines(text: &str) -> String {
+    let events = Parser::new_ext(text, super::OPTIONS).into_offset_iter();
+    let code = events.filter(|(event, _)| {
+        matches!(event, Event::Code(_) | Event::Html(_) | Event::Start(Tag::CodeBlock(_)))
+    });
+    let code = Vec::from_iter(code.map(|(_, source)| source));
+
+    let mut done = String::new();
+    let mut copied = 0;
+    for (start, _) in text.match_indices("$$") {
+        if start < copied || code.iter().any(|range| range.contains(&start)) {
+            continue;
+        }
+        let inside = start + 2;
+        let paragraph = text[inside..].split("\n\n").next().unwrap_or_default();
+        let Some((formula, _)) = paragraph.split_once("$$") else { continue };
+
+        done += &text[copied..inside];
+        let margin = text[..start].rsplit('\n').next().unwrap_or_default();
+        if margin.trim_matches([' ', '\t', '>']).is_empty() {
+            done += &formula.replace(&format!("\n{margin}"), &format!("\n{margin}    "));
+        } else {
+            done += formula;
+        }
+        done += "$$";
+        copied = inside + formula.len() + 2;
+    }
+    done + &text[copied..]
 }

@@ -3,14 +3,17 @@
 mod call;
 mod formulas;
 mod front_matter;
+mod macros;
 mod raw_html;
 mod slips;
+mod tex;
 
 pub(crate) use call::Call;
 
 use super::document::{attribute, document_in, escaped};
 use super::url;
 use front_matter::FrontMatter;
+use macros::Macros;
 use pulldown_cmark::CodeBlockKind::Fenced;
 use pulldown_cmark::{Event, HeadingLevel, LinkType, Options, Parser, Tag, TagEnd, html};
 use std::collections::BTreeSet;
@@ -49,7 +52,7 @@ impl Rendered {
 /// Renders a text. `name` is its title if it has no other.
 pub(crate) fn render(name: &str, markdown: &str, addresses: &mut dyn Addresses) -> Rendered {
     let (front, text) = FrontMatter::split(&markdown.replace("\r\n", "\n").replace('\r', "\n"));
-    let text = formulas::with_dollars(&text);
+    let text = formulas::with_indented_lines(&formulas::with_dollars(&text));
     let mut events = parse(&text);
     for (line, problem) in front.warning.into_iter().chain(slips::swallowed(&text, &events)) {
         addresses.warn(line, &problem);
@@ -142,6 +145,7 @@ fn with_addresses<'t>(text: &str, events: Events<'t>, addresses: &mut dyn Addres
     let (mut paragraph, mut is_watched, mut is_in_code) = ("", false, false);
     // For each link or image around the event, whether it has an address.
     let mut links: Vec<bool> = Vec::new();
+    let mut macros = Macros::default();
     for (mut event, source) in events {
         let line = 1 + line_ends.partition_point(|end| *end < source.start);
         let source = text[source].trim();
@@ -172,11 +176,18 @@ fn with_addresses<'t>(text: &str, events: Events<'t>, addresses: &mut dyn Addres
             }
             Event::InlineMath(formula) | Event::DisplayMath(formula) => {
                 let is_display = !source.starts_with('$') || source.starts_with("$$");
-                let html = formulas::typeset(formula, is_display).unwrap_or_else(|(code, problem)| {
+                // GitHub allows backticks inside the dollars.
+                let formula = formula.trim_matches('`');
+                let html = tex::typeset(formula, is_display, &mut macros).unwrap_or_else(|problem| {
                     addresses.warn(line, &format!("this formula is shown as code: {problem}"));
-                    code
+                    format!("<code>{}</code>", escaped(formula))
                 });
                 event = Event::InlineHtml(html.into());
+            }
+            Event::Text(text) if !is_in_code => {
+                if let Some(problem) = slips::stray_command(text, paragraph) {
+                    addresses.warn(line, &problem);
+                }
             }
             Event::Code(code) if links.is_empty() => {
                 let code = code.trim_start_matches("$ ");

@@ -1,13 +1,13 @@
 //! Finds valid Markdown that is unlikely to give what its author means.
 
+use super::macros::{is_word, tokens};
 use super::{Events, OPTIONS};
 use pulldown_cmark::{CodeBlockKind, Event, Parser, Tag, TagEnd};
 
 const IMAGE: &str = "this image is shown as text; write ![title](figure.svg), or ![title](<my figure.svg>)";
 const COMMAND: &str =
     "this command shows no run; put it in backticks, between empty lines and without indentation";
-const FORMULA: &str =
-    "this formula is not closed, or a line in it is empty or begins a list; put it in a block of `math`";
+const FORMULA: &str = "this formula is not closed, or a line in it is empty or makes a list or a heading; put it in a block of `math`";
 const COMMENT: &str = "this comment hides the text after it; close it with -->";
 
 /// The elements of HTML that need no end tag.
@@ -22,6 +22,11 @@ pub(super) fn slip(event: &Event<'_>, source: &str) -> Option<&'static str> {
         Event::Start(Tag::Paragraph) if source.starts_with("$$") && !source[2..].contains("$$") => {
             Some(FORMULA)
         }
+        Event::Start(Tag::Heading { .. })
+            if !source.starts_with('#') && source.matches("$$").count() == 1 =>
+        {
+            Some(FORMULA)
+        }
         Event::Start(Tag::Paragraph) if source.starts_with("netsplit lab ") => Some(COMMAND),
         Event::Start(Tag::CodeBlock(CodeBlockKind::Indented)) if has_command(source) => Some(COMMAND),
         Event::Html(html) => match html.rsplit_once("<!--") {
@@ -30,6 +35,17 @@ pub(super) fn slip(event: &Event<'_>, source: &str) -> Option<&'static str> {
         },
         _ => None,
     }
+}
+
+/// Returns the problem of a text with a command of TeX, as when the braces of a formula do not match.
+pub(super) fn stray_command(text: &str, paragraph: &str) -> Option<String> {
+    // Without braces or dollars, a backslash is more often part of a path.
+    let mut commands = tokens(text).into_iter().filter(|token| is_word(token));
+    let command =
+        commands.find(|it| text.contains(&format!("{it}{{")) || paragraph.matches('$').count() > 1)?;
+    Some(format!(
+        "{command} is shown as text; a formula needs matching braces, and $ directly before and after it"
+    ))
 }
 
 /// Returns the text that the page would not show, as lines with their problems.
