@@ -3,7 +3,7 @@
 use crate::consent::Consent;
 use crate::resolve::{self, Named, resolve};
 use crate::results::failure::watch_seed;
-use crate::settings::{Settings, contradiction, flags, warn_of_overridden};
+use crate::settings::{Settings, contradiction, flags, warn_of_overridden, warn_of_parameters};
 use crate::system::progress::preparing;
 use crate::system::terminal::{program, quoted};
 use anyhow::{Context, Result, bail, ensure};
@@ -52,6 +52,9 @@ impl ScenarioArguments {
             }
         }
         warn_of_overridden(&scenario);
+        if let Some(model) = models.find(scenario.content.model.get_ref()) {
+            warn_of_parameters(&**model, &scenario)?;
+        }
         Ok(scenario)
     }
 

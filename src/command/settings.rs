@@ -3,9 +3,11 @@
 use crate::system::terminal::{quoted, warn_once};
 use clap::error::ErrorKind;
 use clap::{ArgMatches, Args, Command, Error, FromArgMatches};
+use netsplit::page::Parameter;
 use netsplit::time::parse_span;
-use netsplit_scenario::file::overrides::{ADD_FAULT, path_of};
+use netsplit_scenario::file::overrides::{ADD_FAULT, Text, path_of};
 use netsplit_scenario::file::{Content, Scenario};
+use netsplit_scenario::models::AnyModel;
 use serde::{Deserialize, Serialize};
 
 #[derive(Args)]
@@ -93,13 +95,15 @@ pub(crate) fn flags(settings: &[String]) -> String {
 
 /// Warns of the settings over which other keys of the scenario take precedence.
 pub(crate) fn warn_of_overridden(Scenario { text, content, setup, .. }: &Scenario) {
-    let is_set = |path: &[&str]| text.find(path).is_some_and(|value| text.is_set(value.start));
     let mut faults = (0..).map_while(|index: usize| text.find(&["faults", &index.to_string()]));
-    if content.no_faults && (is_set(&["nemesis", "kinds"]) || faults.any(|entry| text.is_set(entry.start))) {
+    if content.no_faults
+        && (is_set(text, &["nemesis", "kinds"]) || faults.any(|entry| text.is_set(entry.start)))
+    {
         warn_once("no_faults=true also disables the faults of --fault and --nemesis");
     }
 
-    let (has_delay, has_loss) = (is_set(&["network", "delay"]), is_set(&["network", "loss_probability"]));
+    let has_delay = is_set(text, &["network", "delay"]);
+    let has_loss = is_set(text, &["network", "loss_probability"]);
     if has_loss && text.find(&["network", "loss_probability"]).is_some_and(|value| &text.text[value] == "1") {
         warn_once(
             "a loss of 1 is every message; write 1% for one in a hundred, or 100% to say that you mean it",
@@ -120,6 +124,53 @@ pub(crate) fn warn_of_overridden(Scenario { text, content, setup, .. }: &Scenari
             warn("network.loss_probability (--loss)");
         }
     }
+}
+
+/// Warns of the settings that miss a parameter of the model, or change more of it than they name.
+pub(crate) fn warn_of_parameters(model: &dyn AnyModel, scenario: &Scenario) -> anyhow::Result<()> {
+    let keys = Content::names();
+    for default in model.parameters(None)? {
+        let name = &default.name;
+        let is_hidden = path_of(name, &keys) == [name];
+        if is_hidden && is_set(&scenario.text, &[name]) && !is_set(&scenario.text, &["parameters", name]) {
+            warn_once(&format!(
+                "{name} sets the key of the scenario; for the parameter of {}, set parameters.{name}",
+                model.name()
+            ));
+        }
+
+        let changes = unnamed_changes(model, scenario, &default).unwrap_or_default();
+        if !changes.is_empty() {
+            warn_once(&format!(
+                "setting a key of {name} resets its other keys; to keep the defaults of {}, add{}",
+                model.name(),
+                flags(&changes)
+            ));
+        }
+    }
+    Ok(())
+}
+
+/// Returns the settings that restore the defaults of `client` which a scenario changes by omitting them.
+fn unnamed_changes(model: &dyn AnyModel, scenario: &Scenario, default: &Parameter) -> Option<Vec<String>> {
+    let name = &default.name;
+    if name != "client" || model.merges_client() {
+        return None;
+    }
+
+    let given = scenario.content.parameters.get(name)?;
+    let actual = model.parameters(Some(scenario)).ok()?.into_iter().find(|it| it.name == *name)?;
+    let actual: toml::Value = actual.value.parse().ok()?;
+    let defaults: toml::Value = default.value.parse().ok()?;
+
+    let omitted = defaults.as_table()?.iter().filter(|(key, _)| given.get(key).is_none());
+    let changed = omitted.filter(|(key, value)| actual.get(key) != Some(value));
+    Some(changed.map(|(key, value)| format!("{name}.{key}={value}")).collect())
+}
+
+/// Returns whether a flag or a chosen set gives a key its value.
+fn is_set(text: &Text, path: &[&str]) -> bool {
+    text.find(path).is_some_and(|value| text.is_set(value.start))
 }
 
 impl FromArgMatches for Settings {

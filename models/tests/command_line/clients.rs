@@ -1,7 +1,7 @@
 //! The clients of models: their options, their servers, and the marks on their operations.
 
 use super::inputs::write;
-use crate::support::{empty_directory, netsplit};
+use crate::support::{empty_directory, netsplit, netsplit_line};
 use netsplit::client::RequestId;
 use netsplit::process::{Mark, Outcome};
 use netsplit::record::{Observer, Record, What};
@@ -147,4 +147,17 @@ fn queued_messages_are_marked_when_they_are_processed() {
         assert_eq!(marks.count(Mark::Queued), marks.invoked.len(), "{model}");
         assert!(marks.count(Mark::Processed) > 0, "{model}");
     }
+}
+
+#[test]
+fn a_setting_that_misses_or_resets_a_parameter_gets_a_warning() {
+    let directory = empty_directory("surprises");
+    let warnings = |flags: &str| netsplit_line(&directory, &format!("run --duration 100ms {flags}")).stderr;
+
+    assert!(warnings("calls --set deadline=1s").contains("set parameters.deadline"));
+    assert!(!warnings("calls --set parameters.deadline=1s").contains("set parameters.deadline"));
+
+    let reset = warnings("3pc --set client.timeout=1s");
+    assert!(reset.contains("--set client.attempts=2") && !reset.contains("client.timeout"), "{reset}");
+    assert!(!warnings("2pc --set client.attempts=3 --set think_time=7ms").contains("resets"));
 }
