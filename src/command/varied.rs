@@ -12,8 +12,13 @@ pub(crate) fn vary(text: &str) -> Result<Key, String> {
     let mut values = vec![String::new()];
     // Commas in lists, tables and strings do not separate values.
     let (mut depth, mut quoted) = (0, false);
-    for character in list.chars() {
+    for (at, character) in list.char_indices() {
         match character {
+            // This quote ends a name, as in `3.5",ssd`.
+            '"' if !quoted
+                && list[..at].ends_with(char::is_alphanumeric)
+                && list[at + 1..].starts_with(',')
+                && !key.starts_with("nodes.") => {}
             '"' => quoted = !quoted,
             '[' | '{' if !quoted => depth += 1,
             ']' | '}' if !quoted => depth -= 1,
@@ -67,6 +72,7 @@ mod tests {
         assert_eq!(values("replicas=3, 5,7"), ["3", "5", "7"]);
         let kinds = values(r#"nemesis.kinds=["crashes"],["crashes","pauses"]"#);
         assert_eq!(kinds, [r#"["crashes"]"#, r#"["crashes","pauses"]"#]);
+        assert_eq!(values(r#"disk=3.5","a,b",2.5""#), [r#"3.5""#, r#""a,b""#, r#"2.5""#]);
         for text in ["=3", "replicas=", "replicas=3,,5"] {
             assert!(vary(text).is_err(), "{text}");
         }

@@ -302,6 +302,8 @@ pub(super) struct Chart {
     pub heading: String,
     /// Earlier names of lines and bars, each with the current one.
     pub aliases: Vec<(String, String)>,
+    /// The names that the user has given. The legend keeps them whole.
+    pub given_names: Vec<String>,
     /// The reason that is shown instead of data.
     pub why_empty: Option<Missing>,
     pub csv: String,
@@ -320,6 +322,7 @@ impl Chart {
             scopes: vec![Scope::default()],
             heading: String::new(),
             aliases: Vec::new(),
+            given_names: Vec::new(),
             why_empty: None,
             csv,
         }
@@ -342,7 +345,13 @@ impl Chart {
     }
 }
 
+/// Capitalizes the first word, unless its case matters, as in the variable `n` or in `gRPC`.
 pub(super) fn capitalized(text: &str) -> String {
+    let word = text.split([' ', ',', ';']).next().unwrap_or_default();
+    if word.len() == 1 || word.contains(char::is_uppercase) {
+        return text.to_string();
+    }
+
     let mut rest = text.chars();
     rest.next().map(|first| first.to_ascii_uppercase()).into_iter().chain(rest).collect()
 }

@@ -168,7 +168,11 @@ impl FromStr for Plot {
                 let hint = "a list needs brackets, and text with a comma needs double quotes";
                 return Err(PlotError::Invalid(format!("expected KEY=VALUE, not `{pair}`; {hint}")));
             };
-            let list = value.trim().strip_prefix('[').and_then(|list| list.strip_suffix(']'));
+            let list = match key.trim() {
+                // The brackets belong to the text: `y_label=[ms]`.
+                "title" | "x_label" | "y_label" => None,
+                _ => value.trim().strip_prefix('[').and_then(|list| list.strip_suffix(']')),
+            };
             let items = list.map_or(Ok(vec![value.trim()]), split)?.into_iter();
             let items =
                 items.map(|item| item.strip_prefix('"').and_then(|it| it.strip_suffix('"')).unwrap_or(item));

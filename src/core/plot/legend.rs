@@ -43,7 +43,7 @@ impl<'s> Legend<'s> {
         let lines = all[..lines].iter().filter(is_listed).count();
         let is_drawn = |(_, series): &&mut (String, &Series)| !series.points.is_empty();
         let mut names = Vec::from_iter(entries[..lines].iter_mut().filter(is_drawn).map(|(name, _)| name));
-        let title = take_shared(&mut names, &chart.heading);
+        let title = take_title(&mut names, chart);
         (!entries.is_empty()).then_some(Legend { title, entries })
     }
 
@@ -110,6 +110,21 @@ impl Block<'_> {
             canvas.write(text, self.type_size, (left + x + indent(*series), top + y), Anchor::Start);
         }
     }
+}
+
+/// Like [`take_shared`], but changes nothing if that would cut a name that the user has given.
+fn take_title(names: &mut [&mut String], chart: &Chart) -> String {
+    let whole = Vec::from_iter(names.iter().map(|name| name.to_string()));
+    let title = take_shared(names, &chart.heading);
+
+    let is_cut = whole.iter().zip(&*names).any(|(whole, rest)| {
+        chart.given_names.iter().any(|given| whole.contains(given) && !rest.contains(given))
+    });
+    if !is_cut {
+        return title;
+    }
+    names.iter_mut().zip(whole).for_each(|(name, whole)| **name = whole);
+    capitalized(&chart.heading)
 }
 
 /// Removes what several names share, and returns it: whole parts between commas, a remark in brackets, and the key before a value.
@@ -180,7 +195,7 @@ mod tests {
             (["abd, replicas 3", "abd, replicas 5"], "Abd; replicas", ["3", "5"]),
             (["open loop (100 ms)", "closed loop (100 ms)"], "100 ms", ["open loop", "closed loop"]),
             (["reads 1, writes 3", "reads 2, writes 1"], "Reads, writes", ["1, 3", "2, 1"]),
-            (["n 1: p50 2, p99 3", "n 2: p50 4, p99 5"], "N", ["1: p50 2, p99 3", "2: p50 4, p99 5"]),
+            (["n 1: p50 2, p99 3", "n 2: p50 4, p99 5"], "n", ["1: p50 2, p99 3", "2: p50 4, p99 5"]),
             (["no retries", "no timeout"], "", ["no retries", "no timeout"]),
             (["p99", "p99"], "", ["p99", "p99"]),
         ] {

@@ -53,7 +53,7 @@ impl Setting {
 
     /// Returns the value after the `=`.
     pub(super) fn value(&self) -> &str {
-        self.text.split_once('=').map_or("", |(_, value)| value.trim())
+        self.text.split_once('=').map_or("", |(_, value)| value)
     }
 
     /// Returns the key before the `=`.

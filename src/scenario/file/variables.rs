@@ -141,8 +141,12 @@ impl Definitions {
             return Ok(false);
         };
         let names = choice.set_names();
-        let wanted = setting.value().trim_matches('"');
-        let chosen = names.iter().position(|name| name == wanted);
+
+        // Spaces and quotes around a name are optional, but can also be part of it.
+        let trimmed = setting.value().trim();
+        let wanted = trimmed.strip_prefix('"').and_then(|rest| rest.strip_suffix('"')).unwrap_or(trimmed);
+        let readings = [setting.value(), trimmed, wanted];
+        let chosen = readings.iter().find_map(|reading| names.iter().position(|name| name == reading));
         choice.chosen =
             chosen.ok_or_else(|| anyhow!("{}: {}", setting.place(), unknown("value", wanted, &names)))?;
         choice.is_given = true;
@@ -413,6 +417,7 @@ impl super::Scenario {
 
     /// Returns the names of the sets among which a variable chooses.
     pub fn choice(&self, variable: &str) -> Option<&[String]> {
+        let variable = variable.trim_start_matches("variables.");
         self.text.choices.iter().find(|(name, _)| name == variable).map(|(_, sets)| &sets[..])
     }
 

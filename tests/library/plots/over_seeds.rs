@@ -165,8 +165,7 @@ fn forty_settings_of_long_names_still_have_a_readable_key() {
     let figure = sweep.draw(&preset("availability")).expect("a figure");
     assert_nothing_overlaps(&figure.svg());
     let written = Vec::from_iter(texts(&figure.svg()).into_iter().map(|(text, _)| text));
-    assert!(written.contains(&"A setting with the number".to_string()), "{written:?}");
-    assert!((0..40).all(|index| written.contains(&index.to_string())), "{written:?}");
+    assert!(names.iter().all(|name| written.contains(name)), "{written:?}");
     assert_eq!(sweep::suitable(&sweep), ["availability-against-staleness"]);
 }
 

@@ -60,7 +60,7 @@ impl Plan {
         let mut plan = self.clone();
         for Key { name, values } in plan.vary.iter_mut().filter(|key| key.values.is_empty()) {
             let scenario = self.input.read(models, &[])?;
-            let sets = scenario.choice(name.trim_start_matches("variables.")).with_context(|| {
+            let sets = scenario.choice(name).with_context(|| {
                 format!("--vary {name}: {EXPECTED_VALUES}; only a variable with named sets needs no values")
             })?;
             *values = sets.to_vec();
@@ -200,7 +200,10 @@ impl Plan {
         let mut flags = Vec::from_iter(self.others.iter().map(|other| quoted(&other.to_string_lossy())));
         flags.push(format!("--seeds {:?}{}", self.seeds, self.input.flags(&[])));
         for Key { name, values } in &self.vary {
-            flags.push(format!("--vary {}", quoted(&format!("{name}={}", values.join(",")))));
+            // Names that no list can express, such as `a, b`, come from a `--vary` without values.
+            let list = format!("{name}={}", values.join(","));
+            let is_listable = vary(&list).is_ok_and(|key| key.values == *values);
+            flags.push(format!("--vary {}", quoted(if is_listable { &list } else { name })));
         }
         flags.extend(self.together.iter().map(|keys| format!("--together {}", quoted(keys))));
         command_line(program, "plot", &self.input.scenario, &flags.join(" "))

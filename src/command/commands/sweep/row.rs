@@ -119,6 +119,9 @@ impl Plan {
             for (key, words) in zeros.get_or_init(|| unlimited(&runner, &free)) {
                 runs.set_unlimited(key, words);
             }
+            for sets in self.vary.iter().filter_map(|key| scenario.choice(&key.name)) {
+                runs.add_given_names(sets);
+            }
             Ok(Row {
                 values,
                 tally: runner.tally(),

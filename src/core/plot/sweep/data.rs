@@ -137,8 +137,29 @@ impl SweepData<'_> {
     pub(super) fn setting(&self, key: &Key, value: &str) -> String {
         match self.unlimited(key, value) {
             Some(unlimited) => words::of_unlimited(&key.name, unlimited),
-            None => words::of_setting(&key.name, value),
+            None if self.stands_alone(key, value) => self.value(key, value),
+            None => words::of_setting(&key.name, value, self.value(key, value)),
         }
+    }
+
+    /// Returns whether a value is a name that needs no key before it: `2PC`, but not `2`.
+    fn stands_alone(&self, key: &Key, value: &str) -> bool {
+        let Some(name) = self.given_name(key, value) else { return false };
+        let is_value = evaluate(&name, &|_| None).is_ok() || name.parse::<bool>().is_ok();
+        !is_value && !key.name.starts_with("faults.")
+    }
+
+    /// Returns the words for a value without its key.
+    fn value(&self, key: &Key, value: &str) -> String {
+        match self.unlimited(key, value) {
+            Some(unlimited) => unlimited.clone(),
+            None => self.given_name(key, value).unwrap_or_else(|| words::of_value(value)),
+        }
+    }
+
+    /// Returns the name that the user has given, if a value is one.
+    pub(super) fn given_name(&self, key: &Key, value: &str) -> Option<String> {
+        words::given_name(&key.name, value, &self.settings.first()?.given_names)
     }
 
     /// Returns the words for the only key in which lines differ, if its values are names that need them, such as `acks`.
@@ -150,7 +171,10 @@ impl SweepData<'_> {
         let is_group = Grouping::ALL.iter().any(|grouping| grouping.name() == key.name);
         let is_clear =
             is_group || ["model", "scenario"].contains(&&*key.name) || key.name.starts_with("faults.");
-        let is_named = key.values.iter().all(|value| words::needs_key(&key.name, value));
+        let is_named = key
+            .values
+            .iter()
+            .all(|value| words::needs_key(&key.name, value) && !self.stands_alone(key, value));
         if is_clear || is_named { String::new() } else { words::of_key(&key.name) }
     }
 
@@ -208,12 +232,15 @@ impl SweepData<'_> {
 
         let mut groups = Vec::new();
         for (runs, mut own) in self.settings.iter().zip(divided) {
+            let given_names = [&runs.given_names[..], &values].concat();
             for value in &values {
                 let values = [&runs.values[..], std::slice::from_ref(value)].concat();
-                groups.push(match own.iter().position(|group| group.values == values) {
+                let mut group = match own.iter().position(|group| group.values == values) {
                     Some(place) => own.swap_remove(place),
                     None => Runs::new(&values, runs.duration, None),
-                });
+                };
+                group.given_names.clone_from(&given_names);
+                groups.push(group);
             }
         }
         Ok((Key { name: name.to_string(), values }, groups))
@@ -229,19 +256,15 @@ impl SweepData<'_> {
 
     /// Returns the other names that `rename` accepts for a setting and its value, each with the name that is drawn.
     pub(super) fn aliases(&self, key: &Key, value: &str) -> Vec<(String, String)> {
-        let earlier = words::earlier_names(&key.name, value);
-        let Some(unlimited) = self.unlimited(key, value) else { return earlier.into() };
-        let drawn = [self.setting(key, value), unlimited.clone()];
-        let both = earlier.into_iter().zip(drawn);
-        both.flat_map(|((first, second), drawn)| [(first, drawn.clone()), (second, drawn)]).collect()
+        let drawn = [self.setting(key, value), self.value(key, value)];
+        let versions = words::earlier_names(&key.name, value);
+        versions.into_iter().flat_map(|earlier| earlier.into_iter().zip(drawn.clone())).collect()
     }
 
     /// Returns an axis with the names of a key's values, and their positions.
     pub(super) fn categories(&self, key: &Key) -> (Quantity, Vec<f64>) {
-        let name =
-            |value: &String| self.unlimited(key, value).cloned().unwrap_or_else(|| words::of_value(value));
         let label = if key.name == "scenario" { String::new() } else { words::of_key(&key.name) };
-        let axis = Quantity::names(&label, key.values.iter().map(name).collect());
+        let axis = Quantity::names(&label, key.values.iter().map(|value| self.value(key, value)).collect());
         let positions = (1..=key.values.len()).map(|place| place as f64).collect();
         (Quantity { key: key.variable().to_string(), ..axis }, positions)
     }
@@ -256,6 +279,10 @@ impl SweepData<'_> {
             || plot.reference.as_ref().is_some_and(|curves| !curves.is_empty())
         {
             return (axis, numbers);
+        }
+        // A name can end in a number: `R = 2`.
+        if self.given_name(key, &key.values[0]).is_some() && !key.has_quantities() {
+            return self.categories(key);
         }
         if self.unlimited(key, "0").is_none() || !numbers.contains(&0.0) {
             return (axis, numbers);

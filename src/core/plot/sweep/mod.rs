@@ -102,7 +102,7 @@ impl SweepData<'_> {
             (Some(grouping), _) => self.chart_of_groups(&it, grouping, it.plot.only.as_ref())?,
             (None, Some(stage)) => {
                 let chart = self.chart_of_groups(&it, Grouping::Stage, Some(&Names(vec![stage.clone()])))?;
-                Chart { csv: with_column(&chart.csv, "stage", stage), ..chart }
+                Chart { csv: with_column(&chart.csv, "stage", &csv_cell(stage)), ..chart }
             }
             (None, None) => self.chart(&it)?,
         };
@@ -194,6 +194,7 @@ impl SweepData<'_> {
         chart.scopes = self.scopes(&chart.series);
         for key in self.keys {
             chart.aliases.extend(key.values.iter().flat_map(|value| self.aliases(key, value)));
+            chart.given_names.extend(key.values.iter().filter_map(|value| self.given_name(key, value)));
         }
         if matches!(it.y[0].quantity(), "gauge" | "count") {
             return Ok(chart);

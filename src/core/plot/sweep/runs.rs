@@ -73,6 +73,8 @@ pub struct Runs {
     /// The varied keys whose value of zero stands for infinity, each with the words for that.
     #[cfg_attr(feature = "data", serde(skip))]
     pub(super) unlimited: Map<String, String>,
+    #[cfg_attr(feature = "data", serde(skip))]
+    pub(super) given_names: Vec<String>,
 }
 
 /// One gauge, summed over all nodes, with one value for each run.
@@ -137,6 +139,12 @@ impl Runs {
     #[doc(hidden)]
     pub fn set_unlimited(&mut self, key: &str, words: &str) {
         self.unlimited.insert(key.to_string(), words.to_string());
+    }
+
+    /// Says that these values of a varied key are names, which figures draw as typed. They are neither merged nor serialized.
+    #[doc(hidden)]
+    pub fn add_given_names(&mut self, names: &[String]) {
+        self.given_names.extend_from_slice(names);
     }
 
     /// Sets what theory predicts. It is neither merged nor serialized.

@@ -33,7 +33,53 @@ fn of_path(path: &[&str]) -> String {
     }
 }
 
-/// Returns the words for a value: `closed loop (exponential 40 ms)` for `{ closed = { exponential = "40ms" } }`.
+/// Returns the name that the user has given, if a value is one. Figures draw it as typed.
+///
+/// A name that looks like notation, such as `no_retries`, needs quotes or a place among the `known` names.
+pub(super) fn given_name(key: &str, value: &str, known: &[String]) -> Option<String> {
+    let quoted = value.strip_prefix('"').and_then(|rest| rest.strip_suffix('"'));
+    if let Some(name) = [value].into_iter().chain(quoted).find(|text| known.iter().any(|name| name == text)) {
+        return Some(name.to_string());
+    }
+    if let Some(text) = quoted {
+        return if parse_span(text).is_ok() { None } else { Some(unescaped(text)) };
+    }
+
+    // Keys that vary in step can have one value: `read_quorum=1, write_quorum=3`.
+    let is_notation = if value.starts_with(&format!("{key}=")) {
+        !known.iter().any(|name| value.contains(&format!("={name}")))
+    } else {
+        value.starts_with(['{', '[', '@', '='])
+            || value.chars().all(|c| c.is_alphanumeric() || "_-.%/".contains(c))
+    };
+    if is_notation { None } else { Some(value.to_string()) }
+}
+
+/// Undoes the escapes of `Debug`, with which a sweep in Rust prints its strings.
+fn unescaped(mut rest: &str) -> String {
+    let mut text = String::new();
+    while let Some((before, escape)) = rest.split_once('\\') {
+        let (character, after) = escaped_character(escape).unwrap_or(('\\', escape));
+        text.push_str(before);
+        text.push(character);
+        rest = after;
+    }
+    text + rest
+}
+
+/// Splits the text after a backslash into the character that it stands for, and the rest.
+fn escaped_character(text: &str) -> Option<(char, &str)> {
+    match text.chars().next()? {
+        literal @ ('"' | '\\') => Some((literal, &text[1..])),
+        'n' | 'r' | 't' => Some((' ', &text[1..])),
+        _ => {
+            let (code, rest) = text.strip_prefix("u{")?.split_once('}')?;
+            Some((char::from_u32(u32::from_str_radix(code, 16).ok()?)?, rest))
+        }
+    }
+}
+
+/// Returns the words for a value in TOML: `closed loop (exponential 40 ms)` for `{ closed = { exponential = "40ms" } }`.
 pub(super) fn of_value(value: &str) -> String {
     let is_table = value.starts_with('{');
     let mut text = plain(value.trim_start_matches(['"', '@']));
@@ -61,11 +107,11 @@ fn with_space_before_unit(word: &str) -> String {
     }
 }
 
-/// Returns the words for a setting. A value that says little alone follows its key: `replicas 5`, `crash leader`.
-pub(super) fn of_setting(key: &str, value: &str) -> String {
+/// Returns the words for a setting whose value has these `words`. A value that says little alone follows its key: `replicas 5`, `crash leader`.
+pub(super) fn of_setting(key: &str, value: &str, words: String) -> String {
     match needs_key(key, value) || key.starts_with("faults.") {
-        true => format!("{} {}", of_key(key), of_value(value)),
-        false => of_value(value),
+        true => format!("{} {words}", of_key(key)),
+        false => words,
     }
 }
 
@@ -78,8 +124,8 @@ pub(super) fn needs_key(key: &str, value: &str) -> bool {
     key != "scenario" && (value.parse::<bool>().is_ok() || is_quantity(value) && !value.contains('{'))
 }
 
-/// Returns the names of a setting and of its value up to version 0.1.2, each with the current one. `rename` accepts both.
-pub(super) fn earlier_names(key: &str, value: &str) -> [(String, String); 2] {
+/// Returns the names of a setting and of its value up to version 0.1.2, and those of 0.1.3. `rename` accepts all.
+pub(super) fn earlier_names(key: &str, value: &str) -> [[String; 2]; 2] {
     let words = match Vec::from_iter(key.split('.'))[..] {
         ["faults", _, "for" | "at"] => of_key(key),
         ["failures", _, key] => plain(key),
@@ -89,7 +135,7 @@ pub(super) fn earlier_names(key: &str, value: &str) -> [(String, String); 2] {
         ref all => plain(&all.join(" ")),
     };
     let setting = if needs_key(key, value) { format!("{words} {}", plain(value)) } else { plain(value) };
-    [(setting, of_setting(key, value)), (plain(value), of_value(value))]
+    [[setting, plain(value)], [of_setting(key, value, of_value(value)), of_value(value)]]
 }
 
 /// Returns whether a value is a number, a duration or a distribution. A name can begin with a digit, too: `3 retries`.
@@ -121,7 +167,7 @@ mod tests {
             ("policy", "3 retries", "3 retries"),
             ("model", "two-phase-commit", "two-phase-commit"),
         ] {
-            assert_eq!(of_setting(key, value), expected);
+            assert_eq!(of_setting(key, value, of_value(value)), expected);
         }
     }
 }

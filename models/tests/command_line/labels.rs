@@ -1,0 +1,106 @@
+//! Names and labels reach every output as they were typed. PNG and PDF draw the same canvas as SVG.
+
+use crate::support::{empty_directory, netsplit_line};
+use netsplit::plot::Plot;
+use netsplit::plot::sweep::{Key, Runs, SweepData};
+use netsplit::time::seconds;
+use rand::SeedableRng;
+use rand::seq::IndexedRandom;
+use rand_chacha::ChaCha8Rng;
+use serde_json::json;
+use std::fs;
+
+/// Returns a text of pieces that have a meaning in TOML, flags, legends, CSV or XML.
+fn generated(random: &mut ChaCha8Rng) -> String {
+    let pieces = "R+W|<=|>|!=|n = 1|_|\"|'|\\|{|}|[|]|a, b|a: b|a (b)|@|&amp;|<b>|5ms|%|#|$&|é|e\u{301}|ρ";
+    Vec::from_iter(pieces.split('|')).sample(random, 3).copied().collect()
+}
+
+fn unescaped(xml: &str) -> String {
+    let entities = [("&lt;", "<"), ("&gt;", ">"), ("&quot;", "\""), ("&apos;", "'"), ("&amp;", "&")];
+    entities.iter().fold(xml.to_string(), |text, (entity, plain)| text.replace(entity, plain))
+}
+
+#[track_caller]
+fn assert_draws(svg: &str, label: &str) {
+    let texts = svg.split("<text").skip(1).filter_map(|element| element.split(['>', '<']).nth(1));
+    let texts = Vec::from_iter(texts.map(unescaped));
+    assert!(texts.iter().any(|text| text.trim() == label), "{label} is not in {texts:?}");
+}
+
+#[test]
+fn figures_draw_the_strings_of_rust_as_typed() {
+    let mut random = ChaCha8Rng::seed_from_u64(0);
+    for _ in 0..20 {
+        let name = generated(&mut random);
+        let keys = [Key { name: "design".to_string(), values: vec![format!("{name:?}")] }];
+        let runs =
+            Runs::new(&keys[0].values, seconds(1), None).with_counted(vec![("commits".to_string(), 1)]);
+
+        let plot: Plot = "x=design,y=counts,kind=bars,y_label=[1]".parse().expect("a description");
+        let figure =
+            SweepData { title: "", keys: &keys, settings: vec![&runs] }.draw(&plot).expect("a figure");
+        assert_draws(&figure.svg(), &name);
+        assert_draws(&figure.svg(), "[1]");
+    }
+}
+
+/// Sweeps over two sets with these names, and gives its figures generated labels.
+fn check_outputs(names: [&str; 2], seed: u64) {
+    let mut random = ChaCha8Rng::seed_from_u64(seed);
+    let labels = std::array::from_fn(|_| generated(&mut random));
+    let [title, x_label, y_label, reference, renamed] = &labels;
+    let scenario = json!({
+        "model": "mm1",
+        "duration": "200ms",
+        "variables": { "design": { names[0]: { "servers": 1 }, names[1]: { "servers": 2 } } },
+        "plots": [
+            { "name": "lines", "x": "service_time", "y": "mean" },
+            {
+                "name": "bars", "x": "design", "y": "mean", "kind": "bars",
+                "title": title, "x_label": x_label, "y_label": y_label,
+                "reference": format!("{reference}: 1"),
+                "rename": format!("{}: {renamed}", names[0]),
+            },
+        ],
+    });
+    let directory = empty_directory(&format!("labels-{seed}"));
+    fs::write(directory.join("it.toml"), toml::to_string(&scenario).expect("TOML")).expect("a file");
+
+    let line = "sweep it.toml --vary design --vary service_time=5ms,9ms --seeds 1 --search-states 0 --out out --junit junit.xml";
+    let output = netsplit_line(&directory, line);
+    output.assert_code(0);
+
+    let read = |file: &str| fs::read_to_string(directory.join(file)).expect(file);
+    for label in labels.iter().map(String::as_str).chain([names[1]]) {
+        assert_draws(&read("out/bars.svg"), label);
+    }
+    for name in names {
+        assert_draws(&read("out/lines.svg"), name);
+        assert!(output.stdout.contains(name), "{name}: {}", output.stdout);
+
+        let setting = format!("design={name} service_time=5ms");
+        assert!(unescaped(&read("junit.xml")).contains(&setting), "{name}");
+        for (file, expected) in [
+            ("out/lines.csv", name.replace('"', "\"\"")),
+            ("out/sweep.csv", name.replace('"', "\"\"")),
+            ("out/summary.json", json!(name).to_string()),
+            ("out/index.html", json!(setting).to_string().replace('<', "\\u003c")),
+        ] {
+            assert!(read(file).contains(&expected), "{file} lacks {expected}");
+        }
+    }
+}
+
+#[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
+fn all_outputs_have_names_as_typed() {
+    check_outputs(["R+W<=N", "3.5\""], 0);
+    check_outputs(["n = 3, r = 1", "n = 3, r = 2"], 1);
+    check_outputs(["no_retries", "\"no_retries\""], 2);
+
+    let mut random = ChaCha8Rng::seed_from_u64(0);
+    for seed in 3..12 {
+        check_outputs([&generated(&mut random), &generated(&mut random)], seed);
+    }
+}
