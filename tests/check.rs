@@ -111,6 +111,11 @@ fn a_failure_says_property_seed_time_plan_state_story_and_how_to_replay_it() {
     let violation = careless_violation();
     let text = violation.to_string().replace("nextest run", "test");
     let seed = violation.seed;
+    let variable = if cfg!(windows) {
+        format!("try {{ $env:NETSPLIT_SEED='{seed}';")
+    } else {
+        format!("NETSPLIT_SEED={seed}")
+    };
     for part in [
         "`an answer is not forgotten` is violated: it does not hold at ".to_string(),
         format!("seed    {seed}, the lowest that fails (engine {})", netsplit::ENGINE),
@@ -119,7 +124,7 @@ fn a_failure_says_property_seed_time_plan_state_story_and_how_to_replay_it() {
         "server gets Increment from user-0".to_string(),
         "server crashes (lost 1 write)".to_string(),
         "server restarts  => lost count: ".to_string(),
-        format!("replay  NETSPLIT_SEED={seed} cargo test -p netsplit-tests --test check "),
+        format!("replay  {variable} cargo test -p netsplit-tests --test check "),
         " -- --exact a_failure_says_property_seed_time_plan_state_story_and_how_to_replay_it".to_string(),
     ] {
         assert!(text.contains(&part), "expected {part:?} in\n{text}");
@@ -159,7 +164,11 @@ fn a_panic_in_a_handler_is_a_violation_with_its_place() {
     .report();
     let violation = report.violation.expect("one in five seeds breaks");
     assert_eq!(violation.property, "nothing panics");
-    assert!(violation.how.starts_with("the fragile one broke at tests/check.rs:"), "{}", violation.how);
+    assert!(
+        violation.how.starts_with(concat!("the fragile one broke at ", file!(), ":")),
+        "{}",
+        violation.how
+    );
 }
 
 #[test]

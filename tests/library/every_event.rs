@@ -168,7 +168,7 @@ fn a_test_says_which_events_were_not_checked_or_never_came() {
     let output = subject("looks_away").output().expect("it runs");
     let stderr = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success(), "{stderr}");
-    assert_eq!(stderr.matches("warning: tests/library/every_event.rs:").count(), 4, "{stderr}");
+    assert_eq!(stderr.matches(concat!("warning: ", file!(), ":")).count(), 4, "{stderr}");
     for text in [
         "the set-up runs the simulation, and no check sees those events",
         "the events of the set-up were not checked",

@@ -519,7 +519,7 @@ fn a_test_that_passes_says_what_it_has_not_tested() {
         assert!(stderr.contains(warning), "{warning}\n{stderr}");
     }
     assert!(
-        stderr.lines().all(|line| line.starts_with("netsplit: warning: tests/library/rules.rs:")),
+        stderr.lines().all(|line| line.starts_with(concat!("netsplit: warning: ", file!(), ":"))),
         "{stderr}"
     );
 }

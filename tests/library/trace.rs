@@ -102,11 +102,8 @@ fn a_figure_has_the_declared_state_and_only_the_debugger_has_source_locations() 
         .expect("a diagram")
         .svg();
     assert!(svg.contains("before_sync: 1") && svg.contains("after_sync: 1") && !svg.contains(".rs"), "{svg}");
-    assert!(
-        Run { recording, ..Run::default() }
-            .to_json()
-            .contains("recv Call\\u003cPing> at tests/library/trace.rs")
-    );
+    let json = Run { recording, ..Run::default() }.to_json();
+    assert!(json.contains(&format!("recv Call\\u003cPing> at {}", file!().escape_default())));
 }
 
 #[test]

@@ -2,8 +2,8 @@
 
 use super::naive::count;
 use super::{Bound, Exploration, Messages, Order, Verdict, explore};
+use crate::base::test_sizes::sample;
 use crate::prelude::*;
-use netsplit_tests::sample;
 
 #[derive(Clone, Debug, Hash, PartialEq)]
 enum Message {

@@ -2,9 +2,9 @@
 
 use super::*;
 use crate::base::clock::Offset;
+use crate::base::test_sizes::sized;
 use crate::base::time::{milliseconds, seconds};
 use crate::network::links::Links;
-use netsplit_tests::sized;
 
 fn at(span: Duration) -> Time {
     Time::ZERO + span

@@ -2,6 +2,7 @@
 
 use super::Reported;
 use crate::base::clock::Offset;
+use crate::base::test_sizes::sized;
 use crate::base::time::Time;
 use crate::check::Sweep;
 use crate::check::experiment::{Run, Stop, Trial};
@@ -11,7 +12,6 @@ use crate::check::shrink::{Base, Case, Drawn, Options, Redraw, Shrinking, Spell}
 use crate::faults::fault::{DiskFault, Edit, Fault, LinkFault};
 use crate::network::links::Links;
 use crate::prelude::*;
-use netsplit_tests::sized;
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
