@@ -357,7 +357,7 @@ fn the_table_of_a_figure_is_its_own_reference() {
             &format!("merge a --plot 'name=b,y=availability,reference=old: {file}' --out b"),
             0,
         );
-        assert!(!printed.contains(".csv:"), "{printed}");
+        assert!(printed.contains("note: b: ") && printed.matches(".csv:").count() == 1, "{printed}");
         fs::read_to_string(directory.join("b/b.svg")).expect("a figure")
     };
     assert_eq!(figure("a/a.csv"), figure("plain.csv"));

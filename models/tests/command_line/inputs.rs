@@ -34,7 +34,7 @@ fn round_trip_times_are_the_same_however_they_are_saved() {
         netsplit(&folder, &["run", "sites.toml", "--set", &setting]).text()
     };
     for file in ["german.csv", "unicode.txt", "decomposed.csv", "mean.csv"] {
-        assert_eq!(run(file), run("plain.csv"), "{file}");
+        assert_eq!(run(file).replace(file, "plain.csv"), run("plain.csv"), "{file}");
     }
     let unknown = run("unknown.csv");
     assert!(unknown.contains("no round-trip time between Malmö and East in unknown.csv"), "{unknown}");

@@ -23,6 +23,7 @@ mod junit;
 #[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
 mod kept_inputs;
 mod lab;
+mod labels;
 mod lazy_nodes;
 mod measures;
 mod outcomes;
@@ -47,6 +48,7 @@ mod space_time;
 #[path = "../support/mod.rs"]
 mod support;
 mod sweep;
+mod tables;
 mod tallies;
 mod time_scales;
 mod variables;

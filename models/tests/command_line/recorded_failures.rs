@@ -80,7 +80,7 @@ fn a_failure_file_contains_the_table() {
 fn a_table_that_does_not_fit_is_refused_with_the_cause() {
     let directory = empty_directory("refused");
     for (keys, table, expected) in [
-        ("", "node,start,duration\nreplica-0,1s,2s\n", "down.csv:1: no column \"end\""),
+        ("", "node,start,until\nreplica-0,1s,2s\n", "down.csv:1: no column \"end\""),
         ("", "node,start,end\nreplica-0,2s,1s\n", "down.csv:2: the failure ends before it starts"),
         ("", "node,start,end\nreplica-0,1,2\n", "down.csv:2: `1` has no unit"),
         ("", "node,start,end\nreplica-0,5s,6s\n", "no failure is within the run"),

@@ -69,6 +69,14 @@ impl Matrix {
         table.check_width()?;
         reading.rows = table.rows.len();
 
+        let name = table.header.cell(list.map_or(0, |[.., time]| time));
+        if names::words(name).concat().contains("oneway") {
+            reading.warn_of(
+                &[(table.header.line, name)],
+                "is read as a round trip, so each direction takes half",
+            );
+        }
+
         let mut shape = match list {
             Some(columns) => Shape::of_list(&table, columns)?,
             None => Shape::of_matrix(&table, reading)?,
@@ -90,34 +98,25 @@ fn named_ends(header: &[String]) -> Option<[usize; 2]> {
 
 /// Returns the columns of both regions and of the time, if the table is a list.
 fn columns_of_list(table: &Table) -> Result<Option<[usize; 3]>, Flaw> {
+    // The rows of a matrix have the names of its columns.
+    if table.cells(0).any(|name| table.header.cells.iter().skip(1).any(|column| column == name)) {
+        return Ok(None);
+    }
+
     let columns = table.columns(3);
     let first_two = [columns.start, columns.start + 1];
     let has_two_names = first_two.iter().all(|column| table.cells(*column).all(is_text));
     let [from, to] = match named_ends(&table.header.cells) {
-        // In a matrix, regions can have such names, too.
-        Some([from, to]) if !table.cells(0).any(|name| name == table.header.cell(to)) => [from, to],
+        Some(ends) => ends,
         None if has_two_names => first_two,
-        _ => return Ok(None),
+        None => return Ok(None),
     };
 
-    // Each test narrows the choice, unless no column passes it.
-    let tests: [&dyn Fn(&usize) -> bool; 4] = [
-        &|column| table.cells(*column).any(is_value),
-        &|column| {
-            let name = table.header.cell(*column);
-            has_word(name, &LATENCY)
-                || matches!(unit_of_name(name), Some(Unit::Time(_)))
-                || names::stem(name).iter().all(|word| TYPICAL.contains(&word.as_str()))
-        },
-        &|column| !has_word(table.header.cell(*column), &["jitter", "timestamp", "count"]),
-        &|column| has_word(table.header.cell(*column), &TYPICAL),
-    ];
+    let header = &table.header;
     let mut times = Vec::from_iter(columns.filter(|column| ![from, to].contains(column)));
-    for test in tests {
-        if times.iter().any(test) {
-            times.retain(test);
-        }
-    }
+    prefer(&mut times, |column| table.cells(*column).any(is_value));
+    prefer(&mut times, |column| can_name_round_trips(header.cell(*column)));
+    prefer(&mut times, |column| has_word(header.cell(*column), &TYPICAL));
 
     let [time] = times[..] else {
         let names = table.header.cells.join(", ");
@@ -128,6 +127,22 @@ fn columns_of_list(table: &Table) -> Result<Option<[usize; 3]>, Flaw> {
         ));
     };
     Ok(Some([from, to, time]))
+}
+
+/// Keeps the columns that pass a test, unless none does.
+fn prefer(columns: &mut Vec<usize>, test: impl Fn(&usize) -> bool) {
+    if columns.iter().any(&test) {
+        columns.retain(test);
+    }
+}
+
+fn can_name_round_trips(name: &str) -> bool {
+    if has_word(name, &["jitter", "timestamp", "count", "loss"]) {
+        return false;
+    }
+    has_word(name, &LATENCY)
+        || TYPICAL.contains(&name.to_lowercase().as_str())
+        || matches!(unit_of_name(name), Some(Unit::Time(_)))
 }
 
 impl<'t> Shape<'t> {

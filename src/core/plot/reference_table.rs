@@ -7,6 +7,7 @@ use crate::base::sort::ColdSort;
 use crate::base::table::cells::{self, Placeholders, is_text, is_value, normalize};
 use crate::base::table::names::{self, stem, symbol, unit_of_name, words};
 use crate::base::table::{Flaw, Range, Reading, Table, Values};
+use std::time::Duration;
 
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct ReferenceTable {
@@ -230,16 +231,21 @@ impl ReferenceTable {
         let values = self.numbers(column, unit)?;
 
         let label = self.table.label(column);
-        let min = values.iter().copied().fold(f64::INFINITY, f64::min) / unit;
-        let max = values.iter().copied().fold(f64::NEG_INFINITY, f64::max) / unit;
-        if is_percent && unit == 0.01 && has_bare && stated.is_none() && max <= 1.0 {
+        let min = values.iter().copied().fold(f64::INFINITY, f64::min);
+        let max = values.iter().copied().fold(f64::NEG_INFINITY, f64::max);
+        if is_percent && unit == 0.01 && has_bare && stated.is_none() && max <= unit {
             let advice = format!("if it has fractions, set {}_unit=fraction", axis.letter);
             self.warn(format!("{label} is read as percent, like its axis; {advice}"));
         }
+
+        let range = match [min, max].map(Duration::try_from_secs_f64) {
+            [Ok(min), Ok(max)] if axis.is_time() => Range::Durations(min, max),
+            _ => Range::Numbers(min / unit, max / unit),
+        };
         self.reading.values.push(Values {
             columns: vec![format!("{} is {label}", axis.letter)],
             units: Vec::from_iter(axis.symbol(unit)),
-            range: Range::Numbers(min, max),
+            range,
         });
         Ok(values)
     }

@@ -148,7 +148,12 @@ impl Scenario {
             let checks = toml::Value::from(vec![check.as_str()]);
             settings.push(Setting::new("expect_violation, with", &format!("checks={checks}")));
         }
-        Runner::new(self.subject.models(), self.subject.read(&settings)?)
+
+        let scenario = self.subject.read(&settings)?;
+        for warning in scenario.tables.iter().flat_map(|table| table.warnings()) {
+            eprintln!("warning: {warning}");
+        }
+        Runner::new(self.subject.models(), scenario)
     }
 
     /// One runner gives the sweep its experiment, for searches and reports, and the other runs the seeds. Checks cannot be cloned.

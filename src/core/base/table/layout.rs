@@ -38,7 +38,9 @@ impl Table {
         if rows.is_empty() {
             return Err((1, "the table is empty".to_string()));
         }
-        split_at_spaces(&mut rows);
+        if !rows.iter().take(SAMPLE).any(|row| is_header(&row.cells)) {
+            split_at_spaces(&mut rows);
+        }
 
         let sample = &rows[..rows.len().min(SAMPLE)];
         let expected = sample.iter().position(|row| is_header(&row.cells));
@@ -49,6 +51,16 @@ impl Table {
             Some(_) => rows.remove(0),
             None => Row { line: rows[0].line, cells: Vec::new() },
         };
+
+        // In a single column, a title of one word and a header look like a header and a bad value.
+        if let ([name], Some(title), None) = (&header.cells[..], titles.last(), expected)
+            && !title.cell(0).contains(' ')
+        {
+            reading.warn_of(
+                &[(header.line, name)],
+                "is taken for the header, and the line above it for a title",
+            );
+        }
 
         let mut table = Table { header, rows, titles, units: None, separator };
         table.take_units();
@@ -289,6 +301,17 @@ fn has_only_units(row: &Row) -> bool {
     row.cells.iter().all(|cell| is_unit(cell))
 }
 
+/// Ranks a row by the number of columns that it names, and then by further signs of a header.
+fn rank_as_header(row: &Row, width: usize) -> (usize, [bool; 4]) {
+    // The corner of a matrix can be empty.
+    let names = 1 + row.cells[1..].iter().filter(|cell| !is_missing(cell)).count();
+    let has_text = row.cells.iter().any(|cell| is_text(cell));
+
+    // `about 12` is a bad value, which must get an error.
+    let has_number = row.cells.iter().any(|cell| cell.split_whitespace().any(is_value));
+    (names.min(width), [has_text, !is_comment(row), !has_only_units(row), !has_number])
+}
+
 /// Returns the row above the data that names the most columns.
 fn find_header(rows: &[Row]) -> Option<usize> {
     let mut widths = Vec::from_iter(rows.iter().filter(|row| has_value(row)).map(|row| row.cells.len()));
@@ -300,19 +323,7 @@ fn find_header(rows: &[Row]) -> Option<usize> {
     // A shorter row with a value can be a title, such as `Exported,2026-12-24`.
     let first = rows.iter().position(|row| has_value(row) && row.cells.len() >= width)?;
     let candidates = (0..first).filter(|at| !has_value(&rows[*at]) && rows[*at].cells.len() >= width.min(2));
-    let best = candidates.max_by_key(|at| {
-        let row = &rows[*at];
-        let names = 1 + row.cells[1..].iter().filter(|cell| !is_missing(cell)).count();
-        // `about 12` is a bad value, which must get an error.
-        let has_number = row.cells.iter().any(|cell| cell.split_whitespace().any(is_value));
-        (
-            names.min(width),
-            !row.cells.iter().all(|cell| is_missing(cell)),
-            !is_comment(row),
-            !has_only_units(row),
-            !has_number,
-        )
-    });
+    let best = candidates.max_by_key(|at| rank_as_header(&rows[*at], width));
     if best.is_some() {
         return best;
     }

@@ -8,9 +8,9 @@ pub(crate) const LATENCY: [&str; 7] = ["rtt", "rtts", "latency", "latencies", "p
 pub(crate) const TYPICAL: [&str; 5] = ["avg", "average", "mean", "median", "p50"];
 /// Other words that can stand where a unit would.
 const QUALIFIERS: [&str; 8] = ["max", "measured", "utc", "gmt", "local", "unix", "epoch", "rtt"];
-/// Units that are recognized without brackets, although they measure no time.
-const FOREIGN: [&str; 11] =
-    ["km", "miles", "hops", "bytes", "kb", "mb", "kbps", "mbps", "gbps", "ticks", "cycles"];
+/// Unsupported units that are recognized even without brackets.
+const FOREIGN: [&str; 13] =
+    ["km", "miles", "hops", "bytes", "kb", "mb", "kbps", "mbps", "gbps", "ticks", "cycles", "ps", "weeks"];
 
 /// The unit in a name.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -107,8 +107,10 @@ pub(crate) fn unit_of_name(name: &str) -> Option<Unit> {
     match unit.or_else(|| unit_without_brackets(outside)) {
         Some(Unit::Time(unit)) if is_rate(name) => Some(Unit::Rate(unit)),
         None if name.contains('%') && !name.contains(char::is_numeric) => Some(Unit::Percent),
-        // A longer text in brackets is a remark.
-        None if bracketed.len() == 1 => bracketed.pop().map(Unit::Unknown),
+        // Several words in brackets are a remark, and so is an acronym such as `CET`.
+        None if bracketed.len() == 1 && inside.contains(char::is_lowercase) => {
+            bracketed.pop().map(Unit::Unknown)
+        }
         unit => unit,
     }
 }
@@ -147,6 +149,11 @@ fn is_about_time(name: &str) -> bool {
 /// Returns the unit in the corner of a matrix. `Region(s)` and `us-east` describe the rows instead.
 pub(crate) fn unit_of_corner(corner: &str) -> Option<Unit> {
     if is_about_time(corner) {
+        let last = corner.rsplit(' ').next().unwrap_or(corner);
+        let is_plural = last.len() > 3 && last.ends_with("(s)") && !is_about_time(last);
+        if is_plural || ["US", "(US)"].contains(&last) {
+            return unit_of_name(&corner[..corner.len() - last.len()]);
+        }
         return unit_of_name(corner);
     }
     let words = words(corner);

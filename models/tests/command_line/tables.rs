@@ -1,0 +1,200 @@
+//! Round-trip times, requests, outages and reference curves have one reader, so each variant of a table is tried on all.
+
+use crate::support::{empty_directory, netsplit_line};
+use netsplit::metrics::Metrics;
+use netsplit_scenario::file::{Matrix, Scenario};
+use std::fs;
+use std::path::Path;
+
+const HEAD: &str = "model = 'abd'\nduration = '1h'\n";
+const TOPOLOGY: &str = "[topology]\nround_trip_times = 't.csv'\n";
+const REQUESTS: &str = "[requests]\ntimes = 't.csv'\n";
+const OUTAGES: &str = "[[failures]]\ncrash = 'replica'\ntimes = 't.csv'\n";
+
+/// Each kind with a table that has the same times.
+const KINDS: [(&str, &str); 5] = [
+    (TOPOLOGY, "rtt (ms),A,B\nA,12.5,250\nB,300,1200.5\nC,300,300\n"),
+    (TOPOLOGY, "from,to,rtt (ms)\nA,B,12.5\nA,C,250\nB,C,1200.5\n"),
+    (REQUESTS, "path,time (ms)\n/a,12.5\n/b,250\n/c,1200.5\n"),
+    (OUTAGES, "node,start (ms),end (ms)\na,12.5,300\nb,12.5,250\nc,300,1200.5\n"),
+    ("plots = ['x=time,y=mean,reference=t.csv']", "x,latency (ms)\n1,12.5\n2,250\n3,1200.5\n"),
+];
+
+fn read(directory: &Path, keys: &str, table: impl AsRef<[u8]>) -> Result<Scenario, String> {
+    fs::write(directory.join("s.toml"), format!("{HEAD}{keys}")).expect("a file");
+    fs::write(directory.join("t.csv"), table).expect("a file");
+    Scenario::read(&directory.join("s.toml"), &[]).map_err(|error| format!("{error:#}"))
+}
+
+/// Returns the summary of the last table, and its warnings on the next line.
+fn report(directory: &Path, keys: &str, table: impl AsRef<[u8]>) -> Result<String, String> {
+    let mut scenario = read(directory, keys, table)?;
+    for figure in scenario.figures(&Metrics::default()) {
+        scenario.tables.extend(figure.map_err(|error| format!("{error:#}"))?.tables);
+    }
+    let table = scenario.tables.last().expect("a table");
+    Ok(format!("{table}\n{}", String::from_iter(table.warnings())))
+}
+
+fn each_line(table: &str, change: fn(usize, &str) -> String) -> String {
+    table.lines().enumerate().map(|(index, line)| change(index, line) + "\n").collect()
+}
+
+#[test]
+fn all_kinds_accept_the_same_variants() {
+    let variants: [fn(&str) -> String; 18] = [
+        |it| format!("\u{feff}{}", it.replace('\n', "\r\n")),
+        |it| it.replace(',', "\t"),
+        |it| it.replace(" (ms)", "_ms").replace(',', " "),
+        |it| it.replace(',', ";").replace('.', ","),
+        |it| it.replace("1200.5", "\"1,200.5\""),
+        |it| it.replace("1200.5", "1.2005E+03"),
+        |it| it.replace("1200.5", "1.2005 s"),
+        |it| it.replace("(ms)", "[Milliseconds]"),
+        |it| format!("Measured in ms\n{}", it.replace(" (ms)", "")),
+        |it| format!("sep=,\n{it}"),
+        |it| format!("2026 in the US,,\n,,\n{it}"),
+        |it| format!("# Exported: 2026-12-24\n# By: us, them\n{it}"),
+        |it| format!("Details,Values\n{it}"),
+        |it| format!("```csv\n{it}```\n"),
+        |it| format!("{it}Total,7\nSource: ping\n"),
+        |it| each_line(it, |_, line| format!("{line},remark")).replacen("remark", "Notes", 1),
+        |it| each_line(it, |_, line| Vec::from_iter(line.rsplit(',')).join(",")),
+        |it| each_line(it, |index, line| format!("{index},{line}"))[1..].to_string(),
+    ];
+    let directory = empty_directory("accepted");
+    for (keys, table) in KINDS {
+        for table in variants.map(|variant| variant(table)) {
+            let report = report(&directory, keys, &table).expect(&table);
+            assert!(
+                report.contains(": 3 rows;") && report.contains("from 12.5 ms to 1.2005 s\n"),
+                "{table}{report}"
+            );
+        }
+    }
+}
+
+#[test]
+fn all_kinds_report_the_same_units_and_placeholders() {
+    let directory = empty_directory("reported");
+    for (keys, table) in KINDS {
+        for (old, new, expected) in [
+            ("(ms)", "(Seconds)", "as s, from 12.5 s"),
+            (" (ms)", "_secs", "as s, from 12.5 s"),
+            (" (ms)", ".s.", "as s, from 12.5 s"),
+            (" (ms)", "_usec", "as us, from 12.5 us"),
+            (" (ms)", "_US", "as us, from 12.5 us"),
+            ("(ms)", "(min)", "as min, from 12 min 30 s"),
+            ("250", "9999", "`9999` looks like a placeholder"),
+            ("250", "N/A", "is a missing value"),
+        ] {
+            let table = table.replace(old, new);
+            let report = report(&directory, keys, &table).expect(&table);
+            assert!(report.contains(expected), "{table}{report}");
+        }
+
+        // Only a curve can be negative.
+        let (Ok(message) | Err(message)) = report(&directory, keys, table.replace("250", "-1"));
+        assert!(message.contains("`-1`") && message.contains("a placeholder"), "{message}");
+    }
+}
+
+#[test]
+fn all_kinds_refuse_the_same_variants() {
+    let directory = empty_directory("refused");
+    for (keys, table) in KINDS {
+        for (content, expected) in [
+            (table.replace("(ms)", "(km)").as_bytes(), "t.csv:1: unknown unit"),
+            (table.replace("(ms)", "(jiffies)").as_bytes(), "t.csv:1: unknown unit"),
+            (format!("Measured in seconds\n{table}").as_bytes(), "t.csv:2: contradictory units"),
+            (table.replace("250", "\"1,250\"").as_bytes(), "can mean 1250 or 1.250"),
+            (table.replace("1200.5", "1200,5").as_bytes(), "more cells than the header"),
+            (table.replace("12.5", "about 12").as_bytes(), "t.csv:2: `about 12`"),
+            (b"[{\"time\": 1}]", "this is JSON"),
+            (b"<table></table>", "this is HTML"),
+            (b"PK\x03\x04\0", "xlsx"),
+            (b"\x1f\x8b\x08\0", "gzip"),
+        ] {
+            let error = report(&directory, keys, content).expect_err(expected);
+            assert!(error.contains(expected), "{table}{error}");
+        }
+    }
+}
+
+#[test]
+fn columns_and_units_are_found_as_published() {
+    let directory = empty_directory("published");
+    let list = "src_region,src_tier,dst_region,min_rtt,avg_rtt\nA,fast,B,1,2\nA,slow,B,3,4\n";
+    for (section, keys, table, expected) in [
+        (TOPOLOGY, "where.src_tier = 'slow'", list, "`src_region`, `dst_region`, `avg_rtt` as ms, from 4 ms"),
+        (TOPOLOGY, "columns = ['a', 'b', 'p99']\nunit = 's'", "a,b,p50,p99\nA,B,1,2\n", "from 2 s"),
+        (TOPOLOGY, "", "Region(s),A\nA,5\n", "from 5 ms"),
+        (TOPOLOGY, "", "us-east,A\nA,5\n", "from 5 ms"),
+        (TOPOLOGY, "", "Latency (US),A\nA,5\n", "from 5 ms"),
+        (TOPOLOGY, "", "from,to,rtt\n,,us\nA,B,5\n", "from 5 us"),
+        (TOPOLOGY, "", "from,to,one_way_ms\nA,B,5\n", "is read as a round trip"),
+        (TOPOLOGY, "", "r,A,B\nB,5\nC,6,7\n", "`C` matches no column"),
+        (REQUESTS, "", "at\nsoon\n2s\n", "`soon` is taken for the header"),
+        (OUTAGES, "", "node,start,duration\na,1s,2s\n", "from 1 s to 3 s"),
+    ] {
+        let report = report(&directory, &format!("{section}{keys}"), table).expect(table);
+        assert!(report.contains(expected), "{table}{report}");
+    }
+
+    for (section, keys, table, expected) in [
+        (TOPOLOGY, "", list, "`where` can select rows"),
+        (TOPOLOGY, "where.src_tier = 'quick'", list, "expected one of fast, slow"),
+        (TOPOLOGY, "", "from,to,min_rtt,max_rtt\nA,B,1,2\n", "set `columns`"),
+        (OUTAGES, "unit = 's'", "node,start_ms,end_ms\na,1,2\n", "`start_ms` says ms, but `unit` says s"),
+        (OUTAGES, "", "host,start,end\na,1s,2s\n", "no column \"node\""),
+    ] {
+        let error = report(&directory, &format!("{section}{keys}"), table).expect_err(table);
+        assert!(error.contains(expected), "{table}{error}");
+    }
+}
+
+#[test]
+fn files_of_outages_share_one_clock() {
+    let directory = empty_directory("clock");
+    let keys = format!("{OUTAGES}{}", OUTAGES.replace("t.csv", "early.csv"));
+    fs::write(directory.join("early.csv"), "start,end\n2026-03-01 10:00,2026-03-01 10:20\n").expect("a file");
+
+    let scenario = read(&directory, &keys, "start,end\n2026-03-01 10:30,2026-03-01 10:50\n").expect("valid");
+    assert!(scenario.tables[0].to_string().ends_with("from 30 min to 50 min"), "{:?}", scenario.tables);
+
+    let error = report(&directory, &keys, "start,end\n10:30:00,10:50:00\n").expect_err("two clocks");
+    assert!(error.contains("need their dates"), "{error}");
+}
+
+#[test]
+fn the_outages_of_a_service_hit_all_its_nodes() {
+    let directory = empty_directory("service");
+    let keys = format!("{OUTAGES}columns = ['began', 'duration']\nwhere.service = 'API'");
+    read(&directory, &keys, "service,began,duration\nWeb,0s,1s\nAPI,10ms,20ms\n").expect("valid");
+
+    let output = netsplit_line(&directory, "run s.toml --duration 100ms --trace t.jsonl");
+    output.assert_contains("note: t.csv: 1 row; `began`, `duration` as durations, from 10 ms to 30 ms\n");
+    let trace = fs::read_to_string(directory.join("t.jsonl")).expect("a trace");
+    assert_eq!(trace.lines().filter(|line| line.contains("\"crash\":")).count(), 3, "{trace}");
+}
+
+#[test]
+fn tables_inside_a_failure_file_open() {
+    let directory = empty_directory("stored");
+    let misspelt = "r,Oslo,Lima\nOslo,0,200\nLmia,100,0\n";
+    let open = |text: String| {
+        let matrix = |file: &str| Ok(Matrix { file: file.to_string(), text: misspelt.to_string() });
+        Scenario::parse(String::new(), String::new(), text, &[], matrix).expect("it opens")
+    };
+
+    // Releases accepted this table.
+    let problem = "t.csv:3: row `Lmia` matches no column, and column `Lima` no row";
+    assert!(report(&directory, TOPOLOGY, misspelt).expect_err(problem).contains(problem));
+    assert!(open(format!("{HEAD}{TOPOLOGY}")).tables[0].warnings().any(|it| it.contains(problem)));
+
+    let keys = format!("{REQUESTS}where.of = 'a'\n{OUTAGES}columns = ['time', 'duration']\nwhere.of = 'b'");
+    let scenario = read(&directory, &keys, "of,time,duration\na,1s,1s\na,2s,1s\nb,3s,4s\n").expect("valid");
+    let stored = open(scenario.text_with_requests(str::to_string));
+    assert_eq!(stored.requests, scenario.requests);
+    assert!(stored.tables[1].to_string().ends_with("from 3 s to 7 s"), "{:?}", stored.tables);
+}
