@@ -74,4 +74,4 @@ pub use tcp::{TcpListener, TcpStream};
 /// The version of the simulated kernel. Runs of programs have equal digests only under equal versions.
 ///
 /// Raise it whenever the digest of a run of programs changes. Failure files include it.
-pub const KERNEL: u32 = 5;
+pub const KERNEL: u32 = 6;

@@ -149,7 +149,13 @@ impl Kernel {
             Object::Pipe(end) => self.write_pipe(end.pipe, data)?,
             Object::Unix(_) => self.send_unix(id, outgoing)?,
             Object::Inet(socket) if is_stream => self.net.send_tcp(socket, data, outgoing.expects_more)?,
-            Object::Inet(socket) => self.net.send_udp(socket, data, outgoing.to_inet)?,
+            Object::Inet(socket) => {
+                if self.net.would_leak_multicast(socket, outgoing.to_inet) {
+                    let what = "Linux's delivery to other nodes of a multicast with a TTL of 0 from outside its group";
+                    self.note(Note::Unsupported(what.into()));
+                }
+                self.net.send_udp(socket, data, outgoing.to_inet)?
+            }
             Object::Netlink(ref mut socket) => {
                 socket.port = if socket.port == 0 { outgoing.pid as u32 } else { socket.port };
                 let (datagrams, unsupported) = netlink::answer(data, socket.port, address);

@@ -9,10 +9,13 @@ use crate::{Packet, Payload};
 use libc::{EPOLLERR, EPOLLHUP, EPOLLIN, EPOLLOUT, EPOLLRDHUP};
 use netsplit::process::sorted::Set;
 use std::collections::VecDeque;
-use std::net::{IpAddr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
 /// What a datagram takes of `SO_RCVBUF` in addition to its data.
 const OVERHEAD: usize = 768;
+
+/// The multicast group that each host is in without joining it (RFC 1112).
+const ALL_HOSTS: Ipv4Addr = Ipv4Addr::new(224, 0, 0, 1);
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Udp {
@@ -86,11 +89,29 @@ impl Network {
         if packet.is_for_many() && loops {
             self.loopback.push_back(packet.clone());
         }
-        if !(packet.is_for_many() && source.is_loopback()) {
+        let stays_here = packet.is_for_many() && (source.is_loopback() || self.has_zero_ttl(id, to.ip()));
+        if !stays_here {
             self.emit(packet);
         }
         self.changed.push((id, EPOLLOUT));
         Ok(data.len())
+    }
+
+    fn has_zero_ttl(&self, id: SocketId, to: IpAddr) -> bool {
+        to.is_multicast() && self.get(id).options.get((libc::IPPROTO_IP, libc::IP_MULTICAST_TTL)) == 0
+    }
+
+    /// Returns whether Linux would send a multicast to other hosts despite a TTL of 0. Contrary to RFC 1112, it does so if
+    /// this host is not in the group.
+    pub(crate) fn would_leak_multicast(&self, id: SocketId, to: Option<SocketAddr>) -> bool {
+        let Some(to) = to.or(self.get(id).remote) else { return false };
+        let group = to.ip().to_canonical();
+        self.has_zero_ttl(id, group) && !self.is_in_group(group)
+    }
+
+    fn is_in_group(&self, group: IpAddr) -> bool {
+        let mut kinds = self.sockets.values().map(|socket| &socket.kind);
+        group == ALL_HOSTS || kinds.any(|kind| matches!(kind, Kind::Udp(udp) if udp.groups.contains(&group)))
     }
 
     /// Returns whether there is a socket for the datagram.
@@ -100,10 +121,8 @@ impl Network {
             self.receive_query(from, data);
             return true;
         }
-        let is_member =
-            |socket: &super::Socket| matches!(&socket.kind, Kind::Udp(udp) if udp.groups.contains(&to));
         let receivers: Vec<SocketId> = match packet.is_for_many() {
-            true if to.is_multicast() && !self.sockets.values().any(is_member) => Vec::new(),
+            true if to.is_multicast() && !self.is_in_group(to) => Vec::new(),
             true => self.receivers_of(packet, false).collect(),
             false => self.receiver(packet, false).into_iter().collect(),
         };

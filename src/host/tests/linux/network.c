@@ -166,6 +166,31 @@ NETWORK_CASE(broadcast) {
     RECVFROM(fd);
 }
 
+NETWORK_CASE(multicast_to_all_hosts) {
+    int fd = bound(SOCK_DGRAM, any(PORT));
+    meet();
+    if (CLIENT) {
+        SHOW(send_to(fd, "not joined", ip("239.1.2.3", PORT)));
+        SHOW(send_to(fd, "all hosts", ip("224.0.0.1", PORT)));
+    }
+    RECVFROM(fd);
+}
+
+NETWORK_CASE(multicast_with_a_ttl_of_zero) {
+    int fd = bound(SOCK_DGRAM, any(PORT));
+    struct ip_mreq group = {.imr_multiaddr = {inet_addr("239.1.2.3")}};
+    MUST(setsockopt(fd, IPPROTO_IP, IP_ADD_MEMBERSHIP, &group, sizeof group));
+    meet();
+    if (CLIENT) {
+        MUST(set_option(fd, IPPROTO_IP, IP_MULTICAST_TTL, 0));
+        SHOW(send_to(fd, "group", ip("239.1.2.3", PORT)));
+        SHOW(send_to(fd, "all hosts", ip("224.0.0.1", PORT)));
+        SHOW(send_to(fd, "unicast", server(PORT)));
+        RECVFROM(fd);
+    }
+    RECVFROM(fd);
+}
+
 NETWORK_CASE(ipv6_listener_accepts_ipv4) {
     if (SERVER)
         listener = listening(ip("::", PORT));

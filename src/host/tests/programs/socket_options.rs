@@ -26,6 +26,25 @@ for flags in 0, MSG_MORE: udp.sendto(b'x', flags, ('127.0.0.1', 7000))";
 }
 
 #[test]
+fn a_multicast_that_linux_leaks_is_reported() {
+    need_python!();
+    for (group, is_reported) in [("239.1.2.3", true), ("224.0.0.1", false)] {
+        let script = format!(
+            "from socket import *
+udp = socket(type=SOCK_DGRAM)
+udp.setsockopt(SOL_IP, IP_MULTICAST_TTL, 0)
+udp.sendto(b'x', ('{group}', 7000))"
+        );
+        let mut sim = Simulation::<Packet>::new(1);
+        sim.add("node", python(&script));
+        sim.run_for(seconds(1));
+
+        let caveats = format!("{:?}", sim.caveats());
+        assert_eq!(caveats.contains("a TTL of 0"), is_reported, "{caveats}");
+    }
+}
+
+#[test]
 fn async_nodes_hold_back_no_data() {
     let mut sim = Simulation::new(1);
     sim.set_delay(milliseconds(1));
