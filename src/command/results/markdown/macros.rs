@@ -52,13 +52,15 @@ fn takes(rest: &mut Tokens, wanted: &str) -> bool {
 
 /// Takes the tokens before the first `end` outside of braces, and drops that.
 fn until(rest: &mut Tokens, end: &str) -> Option<Tokens> {
+    let end = tokens(end);
     let mut taken = Tokens::new();
     let mut depth = 0;
     loop {
-        let token = rest.pop_front()?;
-        if token == end && depth == 0 {
+        if depth == 0 && rest.iter().take(end.len()).eq(&end) {
+            rest.drain(..end.len());
             return Some(taken);
         }
+        let token = rest.pop_front()?;
         depth += i32::from(token == "{") - i32::from(token == "}");
         taken.push_back(token);
     }
@@ -74,9 +76,18 @@ fn argument(rest: &mut Tokens) -> Option<Tokens> {
     }
 }
 
-#[derive(Default)]
+/// Takes the text of a `\def` up to its next parameter or its body.
+fn delimiter(rest: &mut Tokens) -> String {
+    let length = rest.iter().take_while(|token| *token != "#" && *token != "{").count();
+    joined(&Vec::from_iter(rest.drain(..length)))
+}
+
+#[derive(Clone, Default)]
 struct Macro {
-    arguments: u8,
+    /// The text before the first argument: `(` in `\def\f(#1,#2)`.
+    opening: String,
+    /// The text after each argument. Most have none.
+    delimiters: Vec<String>,
     /// Makes the first argument optional.
     default: Option<Tokens>,
     body: Tokens,
@@ -84,13 +95,18 @@ struct Macro {
 
 impl Macro {
     /// Takes the part of a definition after the name: `[2]{…}` or `#1#2{…}`.
-    fn read(rest: &mut Tokens) -> Option<Macro> {
+    fn read(command: &str, rest: &mut Tokens) -> Option<Macro> {
         let mut it = Macro::default();
+        if command == r"\def" {
+            it.opening = delimiter(rest);
+        }
         while takes(rest, "#") {
-            it.arguments = rest.pop_front()?.parse().ok()?;
+            rest.pop_front()?;
+            it.delimiters.push(delimiter(rest));
         }
         if takes(rest, "[") {
-            it.arguments = String::from_iter(until(rest, "]")?).parse().ok()?;
+            let count: u8 = String::from_iter(until(rest, "]")?).parse().ok()?;
+            it.delimiters = vec![String::new(); count.into()];
         }
         if takes(rest, "[") {
             it.default = until(rest, "]");
@@ -104,12 +120,16 @@ impl Macro {
 
     /// Takes the arguments, and returns the body with them. Stops early if that is too long for a formula.
     fn apply(&self, rest: &mut Tokens) -> Option<Tokens> {
+        if !until(rest, &self.opening)?.is_empty() {
+            return None;
+        }
+
         let mut arguments = Vec::new();
         if let Some(default) = &self.default {
             arguments.push(if takes(rest, "[") { until(rest, "]")? } else { default.clone() });
         }
-        while arguments.len() < self.arguments.into() {
-            arguments.push(argument(rest)?);
+        for end in self.delimiters.iter().skip(arguments.len()) {
+            arguments.push(if end.is_empty() { argument(rest)? } else { until(rest, end)? });
         }
 
         let mut expansion = Tokens::new();
@@ -154,8 +174,8 @@ impl Macros {
             }
             match &*token {
                 "%" => return Err("% begins a comment in TeX; write \\%".to_string()),
-                r"\let" | r"\futurelet" => return Err(format!("{token} is not supported; use \\newcommand")),
-                r"\newcommand" | r"\renewcommand" | r"\providecommand" | r"\def" => {
+                r"\futurelet" => return Err(format!("{token} is not supported; use \\newcommand")),
+                r"\newcommand" | r"\renewcommand" | r"\providecommand" | r"\def" | r"\let" => {
                     self.define(&token, &mut rest).ok_or_else(|| {
                         format!("{token}: expected a definition such as \\newcommand{{\\E}}[1]{{E(#1)}}")
                     })?;
@@ -177,11 +197,19 @@ impl Macros {
     fn define(&mut self, command: &str, rest: &mut Tokens) -> Option<()> {
         takes(rest, "*");
         let name = argument(rest)?.pop_front().filter(|name| name.starts_with('\\'))?;
-        let definition = Macro::read(rest)?;
+        let definition = if command == r"\let" { self.alias(rest)? } else { Macro::read(command, rest)? };
         if command != r"\providecommand" || !self.0.contains_key(&name) {
             self.0.insert(name, definition);
         }
         Some(())
+    }
+
+    /// Takes the end of `\let\a=\b`, and returns the present meaning of `\b`.
+    fn alias(&self, rest: &mut Tokens) -> Option<Macro> {
+        takes(rest, "=");
+        let body = argument(rest)?;
+        let known = self.0.get(body.front()?).cloned();
+        Some(known.unwrap_or(Macro { body, ..Macro::default() }))
     }
 }
 

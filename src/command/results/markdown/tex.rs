@@ -150,6 +150,8 @@ mod tests {
             (r"\operatorname*{argmax}_x", "argmaxx"),
             (r"x^\E \twice{b\alpha}", "xEbαbα"),
             (r"\newcommand\f[2][a]{#2#1} \f b \f[c]{d}", "badc"),
+            (r"\def\f(#1,#2){#2#1} \f(ab,c)", "cab"),
+            (r"\let\a\alpha \let\F=\E \def\E{x} \a\F\E", "αEx"),
             (&format!("{}x{}", r"\sqrt{".repeat(40), "}".repeat(40)), "x"),
         ] {
             assert_eq!(shown(formula).as_deref(), Ok(expected), "{formula}");
