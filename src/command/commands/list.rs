@@ -186,7 +186,7 @@ fn say_scenario(models: &Models, listed @ Listed { name, scenario }: &Listed) {
         Err(error) => say(&format!("\n  {name}\n      error: {error:#}")),
     }
     for lesson in Lesson::all(models).filter(|lesson| lesson.uses(name)) {
-        say(&format!("      {}   netsplit lab {}: {}", lesson.kind(), lesson.name(), lesson.title()));
+        say(&format!("      {:<8} netsplit lab {}: {}", lesson.kind(), lesson.name(), lesson.title()));
     }
 }
 

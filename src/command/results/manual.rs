@@ -37,7 +37,6 @@ pub(crate) fn topic(models: &Models, typed: &str) -> Option<&'static str> {
 }
 
 /// Returns the SVG of the picture at a path such as `figures/loss.svg`.
-#[cfg(not(target_family = "wasm"))]
 pub(crate) fn picture(path: &str) -> Option<&'static str> {
     const PICTURES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/pictures.rs"));
     PICTURES.iter().find(|(name, _)| path == format!("figures/{name}.svg")).map(|(_, svg)| *svg)

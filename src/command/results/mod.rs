@@ -8,6 +8,7 @@ pub(crate) mod failure;
 pub(crate) mod gaps;
 pub(crate) mod junit;
 pub(crate) mod lessons;
+#[cfg(not(target_family = "wasm"))]
 pub(crate) mod manual;
 #[cfg(not(target_family = "wasm"))]
 pub(crate) mod markdown;

@@ -214,7 +214,7 @@ impl fmt::Display for Violation {
             writeln!(f, "  viewer  {}", page.display())?;
         }
         if small.is_some() && is_test() {
-            writeln!(f, "  keep    {KEEP}=1 saves it in `regressions/` beside the test, to be run first")?;
+            writeln!(f, "  keep    {KEEP}=1 saves it in `regressions/`, to be run first")?;
         }
         // `report` replays no case, but its search finds the same one.
         let line = match case {
