@@ -263,7 +263,10 @@ impl Model for Mm1 {
     fn outcome(&self, run: &Ended<'_>) -> Vec<String> {
         let metrics = run.metrics();
         let served = metrics.operations().iter().filter_map(Operation::latency).count();
-        let summary = format!("{served} of {} returned a result", counted(metrics.operations().len(), "job"));
+        let summary = match metrics.operations().len() {
+            0 => "no job was sent".to_string(),
+            jobs => format!("{served} of {} returned a result", counted(jobs, "job")),
+        };
         [summary].into_iter().chain(halted(run.world())).collect()
     }
 

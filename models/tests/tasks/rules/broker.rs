@@ -42,7 +42,10 @@ fn the_explanation_fits_all_solutions() {
             .iter()
             .map(|it| matches!(it.message.downcast_ref(), Some(Acknowledge(_) | Confirmed(_)))))
     };
-    check_explanation("queue_message", Rule { says: "The work was done, but an answer was lost", holds });
+    check_explanation(
+        "queue_message",
+        Rule { says: "The work was done, but an answer was lost or late", holds },
+    );
 }
 
 fn is_done(run: &Run, job: MessageId) -> bool {
