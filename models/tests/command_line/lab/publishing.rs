@@ -141,6 +141,7 @@ fn all_mistakes_are_reported_with_their_lines() {
         ("<object data='gone.svg'></object>", "cannot read course/gone.svg"),
         ("`$ netsplit lab ballot --seed 7`", "unexpected argument '--seed' found; write --set seed=N"),
         ("`netsplit lab ballot –set a=1`", "unexpected argument '–set' found; replace –"),
+        (r"<div>$\rho$</div>", r"\rho is shown as text"),
         ("![x](my figure.png)", "this image is shown as text"),
         ("netsplit lab ballot", "this command shows no run"),
         ("    `netsplit lab ballot`", "this command shows no run"),

@@ -169,6 +169,9 @@ fn with_addresses<'t>(text: &str, events: Events<'t>, addresses: &mut dyn Addres
                 let Some(true) = links.pop() else { continue };
             }
             Event::Html(html) | Event::InlineHtml(html) => {
+                if let Some(problem) = slips::command_in_html(html) {
+                    addresses.warn(line, &problem);
+                }
                 let mut address = |url: &str, lines: usize| {
                     of_file(addresses, url, Reference { line: line + lines, is_embedded: false })
                 };

@@ -48,6 +48,17 @@ pub(super) fn stray_command(text: &str, paragraph: &str) -> Option<String> {
     ))
 }
 
+/// Returns the problem of a block of HTML that has a formula.
+pub(super) fn command_in_html(html: &str) -> Option<String> {
+    if ["<!--", "<script", "<pre"].iter().any(|start| html.starts_with(start)) {
+        return None;
+    }
+    let (_, rest) = html.split_once('$')?;
+    let (formulas, _) = rest.rsplit_once('$')?;
+    let command = tokens(formulas).into_iter().find(|token| is_word(token))?;
+    Some(format!("{command} is shown as text; put an empty line between HTML and a formula"))
+}
+
 /// Returns the text that the page would not show, as lines with their problems.
 pub(super) fn swallowed(text: &str, events: &Events<'_>) -> Vec<(usize, String)> {
     let mut found = Vec::new();
