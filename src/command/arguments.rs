@@ -29,6 +29,10 @@ pub(crate) struct ScenarioArguments {
     #[command(flatten)]
     #[serde(skip)]
     pub(crate) consent: Consent,
+    /// Whether they come from a saved sweep, which must open even if a table is refused today.
+    #[arg(skip)]
+    #[serde(skip)]
+    pub(crate) is_saved: bool,
 }
 
 impl ScenarioArguments {
@@ -36,7 +40,11 @@ impl ScenarioArguments {
     pub(crate) fn read(&self, models: &Models, varied: &[(String, String)]) -> Result<Scenario> {
         let varied = varied.iter().map(|(key, value)| Setting::new("--vary", &format!("{key}={value}")));
         let settings: Vec<Setting> = Setting::all(&self.set.0).into_iter().chain(varied).collect();
-        let scenario = resolve::read(models, &self.scenario, &settings, &self.consent)?;
+        let scenario = resolve::read_unchecked(models, &self.scenario, &settings, &self.consent)?;
+        if !self.is_saved {
+            scenario.check_tables()?;
+        }
+        resolve::report_tables(&scenario);
 
         // Only the model tells whether a short key is another name of a long one.
         let is_own = |key: &str| {

@@ -67,6 +67,19 @@ pub(crate) fn read(
     settings: &[Setting],
     consent: &Consent,
 ) -> Result<Scenario> {
+    let scenario = read_unchecked(models, name, settings, consent)?;
+    scenario.check_tables()?;
+    report_tables(&scenario);
+    Ok(scenario)
+}
+
+/// Like [`read`], but neither refuses nor reports its tables.
+pub(crate) fn read_unchecked(
+    models: &Models,
+    name: &Path,
+    settings: &[Setting],
+    consent: &Consent,
+) -> Result<Scenario> {
     let typed = name.display().to_string();
     let (scenario, meaning) = match resolve(models, name)? {
         Named::Scenario(file) => {
@@ -91,12 +104,11 @@ pub(crate) fn read(
 
     let note = meaning.map(|meaning| format!("note: {typed} stands for {meaning}"));
     note.iter().filter(|note| is_new(note)).for_each(|note| say_aside(note));
-    report_tables(&scenario);
     Ok(scenario)
 }
 
 /// Says how the user's files were read. Tables inside a scenario or the command only get their warnings.
-fn report_tables(scenario: &Scenario) {
+pub(crate) fn report_tables(scenario: &Scenario) {
     for table in &scenario.tables {
         let note = format!("note: {table}");
         if !scenario.inputs.is_empty() && Path::new(&table.file).exists() && is_new(&note) {

@@ -23,7 +23,9 @@ const KINDS: [(&str, &str); 5] = [
 fn read(directory: &Path, keys: &str, table: impl AsRef<[u8]>) -> Result<Scenario, String> {
     fs::write(directory.join("s.toml"), format!("{HEAD}{keys}")).expect("a file");
     fs::write(directory.join("t.csv"), table).expect("a file");
-    Scenario::read(&directory.join("s.toml"), &[]).map_err(|error| format!("{error:#}"))
+    let scenario = Scenario::read(&directory.join("s.toml"), &[]).map_err(|error| format!("{error:#}"))?;
+    scenario.check_tables().map_err(|error| error.to_string())?;
+    Ok(scenario)
 }
 
 /// Returns the summary of the last table, and its warnings on the next line.
@@ -80,6 +82,7 @@ fn all_kinds_report_the_same_units_and_placeholders() {
     for (keys, table) in KINDS {
         for (old, new, expected) in [
             ("(ms)", "(Seconds)", "as s, from 12.5 s"),
+            ("(ms)", "(Sekunden)", "as s, from 12.5 s"),
             (" (ms)", "_secs", "as s, from 12.5 s"),
             (" (ms)", ".s.", "as s, from 12.5 s"),
             (" (ms)", "_usec", "as us, from 12.5 us"),
@@ -106,6 +109,7 @@ fn all_kinds_refuse_the_same_variants() {
         for (content, expected) in [
             (table.replace("(ms)", "(km)").as_bytes(), "t.csv:1: unknown unit"),
             (table.replace("(ms)", "(jiffies)").as_bytes(), "t.csv:1: unknown unit"),
+            (table.replace("(ms)", "(0.1 ms)").as_bytes(), "t.csv:1: unknown unit"),
             (format!("Measured in seconds\n{table}").as_bytes(), "t.csv:2: contradictory units"),
             (table.replace("250", "\"1,250\"").as_bytes(), "can mean 1250 or 1.250"),
             (table.replace("1200.5", "1200,5").as_bytes(), "more cells than the header"),
@@ -135,6 +139,14 @@ fn columns_and_units_are_found_as_published() {
         (TOPOLOGY, "", "from,to,one_way_ms\nA,B,5\n", "is read as a round trip"),
         (TOPOLOGY, "", "r,A,B\nB,5\nC,6,7\n", "`C` matches no column"),
         (REQUESTS, "", "at\nsoon\n2s\n", "`soon` is taken for the header"),
+        (TOPOLOGY, "", "from,to,value,unit\nA,B,0.08,s\n", "from 80 ms"),
+        (TOPOLOGY, "", ",rtt_s,rtt_s\nto,A,B\nA,0,0.08\nB,0.08,0\n", "to 80 ms"),
+        (TOPOLOGY, "", "from;to;rtt_us\nA;B;80.500\n", "is read with a decimal point"),
+        (TOPOLOGY, "", "from;to;rtt_us\nA;B;1.130.000\n", "from 1.13 s"),
+        (REQUESTS, "", "date,time\n2026-12-24,23:59:59\n2026-12-25,00:00:01\n", "to 2 s"),
+        (REQUESTS, "", "time (CET)\n2026-12-24 10:15\n", "names a time zone"),
+        (REQUESTS, "", "at,time\n2026-12-24 10:15,12ms\n", "`at` has dates"),
+        (REQUESTS, "", "time,count\n1s,50\n", "`count` is ignored"),
         (OUTAGES, "", "node,start,duration\na,1s,2s\n", "from 1 s to 3 s"),
     ] {
         let report = report(&directory, &format!("{section}{keys}"), table).expect(table);
@@ -176,6 +188,23 @@ fn the_outages_of_a_service_hit_all_its_nodes() {
     output.assert_contains("note: t.csv: 1 row; `began`, `duration` as durations, from 10 ms to 30 ms\n");
     let trace = fs::read_to_string(directory.join("t.jsonl")).expect("a trace");
     assert_eq!(trace.lines().filter(|line| line.contains("\"crash\":")).count(), 3, "{trace}");
+}
+
+#[test]
+fn an_earlier_sweep_opens_although_its_table_is_read_differently() {
+    let directory = empty_directory("saved");
+    read(&directory, OUTAGES, "start,end\n10ms,20ms\n").expect("valid");
+    netsplit_line(&directory, "plot s.toml --duration 100ms --seeds 1 --part 1/1 --out part").assert_code(0);
+
+    fs::write(directory.join("t.csv"), "Measured in s\nstart_ms,end_ms\n10,30\n").expect("a file");
+    netsplit_line(&directory, "run s.toml").assert_code(2).assert_contains("contradictory units");
+    netsplit_line(&directory, "merge part").assert_code(2).assert_contains("another sweep");
+
+    let path = directory.join("part/part.jsonl");
+    let saved = fs::read_to_string(&path).expect("a part");
+    fs::write(path, saved.replace(&format!("\"engine\":{}", netsplit::ENGINE), "\"engine\":8"))
+        .expect("a file");
+    netsplit_line(&directory, "merge part").assert_code(0).assert_contains("these are the saved results");
 }
 
 #[test]

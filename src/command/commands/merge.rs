@@ -155,11 +155,24 @@ fn restore(
     };
 
     let mut plan = saved.plan().with_consent(consent);
-    with_rows(plan.clone()).or_else(|error| {
-        // Up to version 0.1.3, the times of `mm1` did not follow its service time.
-        plan.input.set.0.push("times_follow={}".to_string());
-        with_rows(plan).map_err(|_| error)
-    })
+    plan.input.is_saved = true;
+    let error = match with_rows(plan.clone()) {
+        Ok(restored) => return Ok(restored),
+        Err(error) => error,
+    };
+
+    // Up to version 0.1.3, the times of `mm1` did not follow its service time.
+    let mut earlier = plan.clone();
+    earlier.input.set.0.push("times_follow={}".to_string());
+    if let Ok(restored) = with_rows(earlier) {
+        return Ok(restored);
+    }
+
+    let rows = plan.rows(models, Figures::Later, plots)?;
+    ensure!(saved.may_have_other_times(&rows), error);
+    let why = "the scenario has changed, or an earlier version read other times from its tables";
+    say_aside(&format!("warning: {}: {why}; these are the saved results", path.display()));
+    Ok((plan, rows))
 }
 
 /// Returns the files of parts among these files, and in these directories.

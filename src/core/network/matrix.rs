@@ -81,7 +81,7 @@ impl Matrix {
             Some(columns) => Shape::of_list(&table, columns)?,
             None => Shape::of_matrix(&table, reading)?,
         };
-        shape.units.extend(table.unit_of_titles());
+        shape.units.extend(table.common_units());
         let times = shape.times(&table, unit, reading)?;
         Ok(Matrix { regions: shape.regions, times })
     }

@@ -43,8 +43,14 @@ pub(super) fn axes_of(
     let with_band = header.windows(2).find(|pair| pair[1].contains("_low"));
     let own_columns = with_band.map(|pair| [pair[0].to_string(), pair[1].to_string()]);
 
-    let x = wanted("x", &chart.x, x_label, x_unit);
-    let y = wanted("y", &chart.y, y_label, y_unit);
+    let mut x = wanted("x", &chart.x, x_label, x_unit);
+    if chart.x.label == "time" {
+        x.words.push("t".to_string());
+    }
+    let mut y = wanted("y", &chart.y, y_label, y_unit);
+    if y.has_words(&words("response time")) {
+        y.words.push("latency".to_string());
+    }
     [x, Wanted { own_columns, ..y }]
 }
 
@@ -196,7 +202,7 @@ impl ReferenceTable {
         if axis.is_time() {
             // A title describes what was measured.
             if axis.letter == "y" {
-                stated.extend(self.table.unit_of_titles());
+                stated.extend(self.table.common_units());
             }
             let unit = self.table.agreed_unit(&stated, None, &mut self.reading);
             return match self.reading.refusals.pop() {

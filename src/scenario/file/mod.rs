@@ -482,7 +482,7 @@ impl Scenario {
         let text = composed(&matrix.text);
         let unit = entry.unit.map(tables::Unit::length);
         let parsed = Topology::from_table(&text, entry.columns.as_ref(), unit, &entry.r#where, &mut reading);
-        let mut topology = self.checked(parsed, &reading)?;
+        let mut topology = tables::located(parsed, &reading)?;
         self.tables.push(reading);
 
         let mut regions = entry.jitter_by_region.keys().chain(entry.place.values().flatten());

@@ -1,10 +1,10 @@
 //! The table of an entry of `[[failures]]`: which node was down from when to when.
 
 use super::failures::FailuresEntry;
-use super::tables::{Unit, in_quotes, line_end};
+use super::tables::{Unit, in_quotes, line_end, located};
 use super::{Matrix, ReadTable, Scenario, format_long};
 use crate::did_you_mean::unknown;
-use anyhow::{Result, anyhow};
+use anyhow::Result;
 use netsplit::fault::{Fault, FaultPlan};
 use netsplit::node::NodeId;
 use netsplit::table::times::{Clock, Times};
@@ -119,7 +119,7 @@ impl Scenario {
             let Matrix { file, text } = self.table(times, "failures", read)?;
 
             let mut reading = Reading::new(&file);
-            let (rows, times) = self.checked(entry.parse(&text, &mut reading), &reading)?;
+            let (rows, times) = located(entry.parse(&text, &mut reading), &reading)?;
             tables.push(Parsed { index, rows, times, reading });
         }
         Ok(tables)
@@ -127,7 +127,8 @@ impl Scenario {
 
     /// Keeps the outages of the machines that the entry has chosen.
     pub(super) fn add_failures(&mut self, mut table: Parsed, clock: &Clock) -> Result<()> {
-        let mut outages = self.checked(table.outages(clock), &table.reading)?;
+        let first_line = table.rows[0].0;
+        let mut outages = located(table.outages(clock), &table.reading)?;
 
         if let Some(chosen) = &self.content.failures[table.index].get_ref().recorded_nodes {
             let known = Vec::from_iter(BTreeSet::from_iter(outages.iter().flat_map(|outage| &outage.node)));
@@ -140,7 +141,8 @@ impl Scenario {
         }
         if !outages.iter().any(|outage| outage.is_within(self.content.duration)) {
             let end = format_long(self.content.duration);
-            return Err(anyhow!("{}: no failure is within the run, which ends at {end}", table.reading));
+            let problem = format!("no failure is within the run, which ends at {end} ({})", table.reading);
+            table.reading.refusals.push((first_line, problem));
         }
 
         self.recorded_failures.insert(table.index, outages);
@@ -213,7 +215,7 @@ impl Scenario {
     pub(super) fn tables_of_failures(&self) -> impl Iterator<Item = (Range<usize>, String)> {
         self.recorded_failures.iter().filter_map(|(index, outages)| {
             let entry = self.content.failures[*index].get_ref();
-            let columns = entry.column_names(outages[0].node.is_some());
+            let columns = entry.column_names(outages.first()?.node.is_some());
             let has_durations = names::is_duration(columns.last()?);
 
             let mut table = Vec::from_iter(columns.into_iter().map(in_quotes)).join(",");

@@ -1,7 +1,7 @@
 //! The section `requests` of a scenario: recorded times at which clients send requests.
 
 use super::keys::section;
-use super::tables::{Conditions, Unit, in_quotes, line_end};
+use super::tables::{Conditions, Unit, in_quotes, line_end, located};
 use super::{Matrix, ReadTable, Scenario};
 use anyhow::{Result, bail};
 use netsplit::fingerprint::fingerprint;
@@ -90,13 +90,13 @@ impl Scenario {
         let Matrix { file, text } = self.table(&entry.times, "requests", read)?;
 
         let mut reading = Reading::new(&file);
-        let times = self.checked(entry.parse(&text, &mut reading), &reading)?;
+        let times = located(entry.parse(&text, &mut reading), &reading)?;
         Ok(Some((times, reading)))
     }
 
     /// Keeps the requests that are within the run.
     pub(super) fn add_requests(&mut self, times: &Times, clock: &Clock, mut reading: Reading) -> Result<()> {
-        let mut requests = self.checked(times.sorted(clock, &mut reading), &reading)?;
+        let mut requests = located(times.sorted(clock, &mut reading), &reading)?;
 
         let file = &reading.file;
         let end = self.content.duration;

@@ -1,7 +1,7 @@
 //! What the tables of a scenario share: their keys, their clock, and the reports on them.
 
 use super::{Matrix, ReadTable, Scenario};
-use anyhow::{Context, Result, anyhow};
+use anyhow::{Context, Result, anyhow, bail};
 use netsplit::table::times::Clock;
 use netsplit::table::{Flaw, Reading};
 use netsplit::time::{Duration, seconds};
@@ -64,15 +64,22 @@ impl Scenario {
         failures.into_iter().try_for_each(|table| self.add_failures(table, &clock))
     }
 
-    /// Gives the error of a table its place. A refusal comes first, because it can be the cause.
-    pub(super) fn checked<T>(&self, result: Result<T, Flaw>, reading: &Reading) -> Result<T> {
-        if let Some(refusal) = reading.refusals.first()
-            && !self.is_stored
-        {
-            return Err(anyhow!(reading.locate(refusal)));
+    /// Fails if a table is refused. Stored results are exempt, because releases accepted such tables.
+    pub fn check_tables(&self) -> Result<()> {
+        for table in &self.tables {
+            if let Some(refusal) = table.refusals.first()
+                && !self.is_stored
+            {
+                bail!(table.locate(refusal));
+            }
         }
-        result.map_err(|flaw| anyhow!(reading.locate(&flaw)))
+        Ok(())
     }
+}
+
+/// Gives the error of a table its place. A refusal comes first, because it can be the cause.
+pub(super) fn located<T>(result: Result<T, Flaw>, reading: &Reading) -> Result<T> {
+    result.map_err(|flaw| anyhow!(reading.locate(reading.refusals.first().unwrap_or(&flaw))))
 }
 
 /// Returns a cell of a CSV file.

@@ -150,6 +150,7 @@ impl Scenario {
         }
 
         let scenario = self.subject.read(&settings)?;
+        scenario.check_tables()?;
         for warning in scenario.tables.iter().flat_map(|table| table.warnings()) {
             eprintln!("warning: {warning}");
         }

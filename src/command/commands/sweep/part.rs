@@ -154,6 +154,13 @@ impl Progress {
         }
     }
 
+    /// Returns whether the fingerprint has recorded times as releases before engine 9 read them, each file with its own clock.
+    pub(crate) fn may_have_other_times(&self, rows: &[Row]) -> bool {
+        let mut scenarios = rows.iter().map(|row| &row.runner.scenario);
+        self.sweep.engine < 9
+            && scenarios.any(|it| !it.requests.is_empty() || it.count_recorded_failures() != [0; 3])
+    }
+
     /// Checks that both are parts of the same sweep. The names of its files do not matter, only their contents. An earlier version
     /// may have begun it.
     pub(crate) fn check_same(&self, path: &Path, other: &Progress, of: &str) -> Result<()> {

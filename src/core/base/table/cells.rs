@@ -39,7 +39,7 @@ fn parts(cell: &str) -> (&str, &str, &str) {
 }
 
 /// Returns whether `mark` can separate the thousands of a whole number, as in `1.234`.
-fn is_grouped(digits: &str, mark: char) -> bool {
+pub(super) fn is_grouped(digits: &str, mark: char) -> bool {
     let Some((first, rest)) = digits.split_once(mark) else { return false };
     (1..=3).contains(&first.len())
         && first != "0"
@@ -57,7 +57,8 @@ pub(super) fn has_decimal_comma(cell: &str) -> bool {
 /// Returns a cell with a decimal point and without separators of thousands. Fails if its only mark can be either.
 pub(crate) fn normalize(cell: &str, decimal_mark: char) -> Result<Cow<'_, str>, String> {
     let (sign, digits, rest) = parts(cell);
-    if decimal_mark == '.' && !digits.contains(',') && !digits.contains(SPACES) {
+    let has_groups = digits.contains(SPACES) || digits.find('.') != digits.rfind('.');
+    if decimal_mark == '.' && !digits.contains(',') && !has_groups {
         return Ok(cell.into());
     }
 

@@ -1,7 +1,7 @@
 //! Divides the rows of a file into titles, header, units, data and remarks.
 
-use super::cells::{duration, has_decimal_comma, is_date, is_missing, is_text, is_value};
-use super::names::{self, Unit, is_unit, symbol, unit_of_name, unit_of_title};
+use super::cells::{duration, has_decimal_comma, is_date, is_grouped, is_missing, is_text, is_value};
+use super::names::{self, Unit, is_unit, symbol, unit_of_name, unit_of_title, unit_of_word};
 use super::reading::{Flaw, Reading};
 use super::split::{Row, SAMPLE, rows_and_separator};
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,7 +17,7 @@ pub struct Table {
     pub header: Row,
     /// The data.
     pub rows: Vec<Row>,
-    titles: Vec<Row>,
+    pub(super) titles: Vec<Row>,
     /// A row of units below the header.
     units: Option<Row>,
     separator: u8,
@@ -68,7 +68,22 @@ impl Table {
         if table.rows.is_empty() {
             return Err((table.header.line, "no rows of values below the header".to_string()));
         }
+        table.report_doubtful_points(reading);
         Ok(table)
+    }
+
+    /// Where spreadsheets separate cells by semicolons, `80.500` usually means 80500.
+    fn report_doubtful_points(&self, reading: &mut Reading) {
+        if self.separator != b';' {
+            return;
+        }
+        let cells = self.rows.iter().flat_map(|row| row.cells.iter().map(|cell| (row.line, cell.as_str())));
+        let decimals =
+            Vec::from_iter(cells.filter(|(_, cell)| cell.contains('.') && cell.parse::<f64>().is_ok()));
+        if decimals.iter().all(|(_, cell)| is_grouped(cell, '.')) {
+            reading
+                .warn_of(&decimals, "is read with a decimal point; if that separates thousands, remove it");
+        }
     }
 
     fn take_units(&mut self) {
@@ -203,9 +218,17 @@ impl Table {
         Some((cell.to_string(), unit_of_name(&format!("({cell})"))?))
     }
 
-    pub(crate) fn unit_of_titles(&self) -> Option<(String, Unit)> {
+    /// Returns the units that belong to no single column: that of a title, and those in a column `unit`.
+    pub(crate) fn common_units(&self) -> Vec<(String, Unit)> {
         let mut titles = self.titles.iter().map(|row| row.cells.join(" "));
-        titles.find_map(|title| unit_of_title(&title).map(|unit| (title, unit)))
+        let mut units =
+            Vec::from_iter(titles.find_map(|title| unit_of_title(&title).map(|unit| (title, unit))));
+        if let Ok(column) = self.column("unit").or(self.column("units")) {
+            for cell in BTreeSet::from_iter(self.cells(column)) {
+                units.extend(unit_of_word(cell).map(|unit| (cell.to_string(), unit)));
+            }
+        }
+        units
     }
 
     /// Returns the nanoseconds in the unit of time on which the `stated` units and the scenario's `key` agree.
@@ -229,9 +252,11 @@ impl Table {
                     agreed = Some((text, *unit));
                     continue;
                 }
-                // The key explains a name such as `Zeit (Sekunden)`.
+                // The key explains a name such as `tempo (secondi)`.
                 (Unit::Unknown(_), _) if key.is_some() => continue,
-                _ => format!("unknown unit of time in `{text}`: expected d, h, min, s, ms, us or ns"),
+                _ => format!(
+                    "unknown unit of time in `{text}`: expected d, h, min, s, ms, us or ns there, or in the key `unit` unless this is a curve"
+                ),
             };
             reading.refusals.push((self.header.line, problem));
         }

@@ -61,13 +61,23 @@ pub fn find(header: &[String], name: &str) -> Option<usize> {
 /// Returns whether a column has the lengths of intervals, and not their ends.
 pub fn is_duration(name: &str) -> bool {
     let stem = stem(name).concat();
-    ["duration", "downtime", "length"].iter().any(|word| stem.ends_with(word)) && !has_word(name, &["end"])
+    ["duration", "downtime", "length", "ttr"].iter().any(|word| stem.ends_with(word))
+        && !has_word(name, &["end"])
+}
+
+/// Returns whether a name or a title mentions a common time zone other than UTC.
+pub(super) fn has_zone(text: &str) -> bool {
+    const ZONES: &str = "local cet cest eet eest bst ist jst aest est edt cst cdt mst mdt pst pdt";
+    let has_offset = ["UTC+", "UTC-", "GMT+", "GMT-"].iter().any(|offset| text.contains(offset));
+    has_offset || has_word(text, &Vec::from_iter(ZONES.split(' ')))
 }
 
 /// Returns the nanoseconds in a unit, in any case.
 pub(super) fn time_unit(word: &str) -> Option<u64> {
     nanoseconds_in(match word.to_lowercase().as_str() {
         "hrs" => "h",
+        "sekunden" | "secondes" | "segundos" => "s",
+        "millisekunden" | "millisecondes" | "milisegundos" => "ms",
         "msecs" | "millis" | "millisec" => "ms",
         "usec" | "usecs" | "µsec" | "μsec" | "micros" | "microsec" => "us",
         "nsec" | "nsecs" | "nanos" | "nanosec" => "ns",
@@ -81,7 +91,7 @@ pub(crate) fn symbol(unit: u64) -> &'static str {
     symbols.find(|symbol| nanoseconds_in(symbol) == Some(unit)).unwrap_or_default()
 }
 
-fn unit_of_word(word: &str) -> Option<Unit> {
+pub(super) fn unit_of_word(word: &str) -> Option<Unit> {
     if FOREIGN.contains(&word) {
         return Some(Unit::Unknown(word.to_string()));
     }
@@ -99,6 +109,14 @@ fn is_qualifier(word: &str) -> bool {
 /// Returns the unit in the name of a column of numbers: `RTT (Seconds)`, `rtt_usec`, or R's `Latency.s.`.
 pub(crate) fn unit_of_name(name: &str) -> Option<Unit> {
     let (outside, inside) = split_brackets(name);
+    // A multiple such as `0.1 ms` must not pass for its unit.
+    if let Some((factor, rest)) = inside.split_once(' ')
+        && factor.parse::<f64>().is_ok()
+        && time_unit(rest.trim_end_matches([')', ']'])).is_some()
+    {
+        return Some(Unit::Unknown(inside.to_string()));
+    }
+
     let mut bracketed = words(inside);
     bracketed.retain(|word| !is_qualifier(word));
 
@@ -172,6 +190,13 @@ pub(super) fn unit_of_title(title: &str) -> Option<Unit> {
         if (is_bracketed || has_word(previous, &["in", "unit", "units"]))
             && word != "US"
             && let Some(unit) = unit_of_word(word)
+        {
+            return Some(unit);
+        }
+        // A pivot table of pandas has the name of its values above the header.
+        if word.contains('_')
+            && has_word(word, &LATENCY)
+            && let Some(unit) = unit_without_brackets(word)
         {
             return Some(unit);
         }

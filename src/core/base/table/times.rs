@@ -3,9 +3,9 @@
 //! A trace can have millions of rows, and the crate that reads scenarios is built without optimization.
 
 use super::calendar::{self, DAY, Order, SECOND};
-use super::cells::{self, Placeholders, is_missing, normalize, not_a_time};
+use super::cells::{self, Placeholders, is_date, is_missing, normalize, not_a_time};
 use super::layout::Table;
-use super::names::{is_duration, symbol};
+use super::names::{has_zone, is_duration, symbol};
 use super::reading::{Flaw, Range, Reading, Values};
 use crate::base::time::{Duration, LONGEST, format_span, nanoseconds_of};
 use std::borrow::Cow;
@@ -55,15 +55,19 @@ impl Times {
             // A unit only applies to bare numbers, so `Start (CET)` above dates is no error.
             let mut stated = Vec::new();
             if table.cells(column).any(|cell| cells::is_bare(cell, decimal_mark)) {
-                stated.extend(table.units_of(column).into_iter().chain(table.unit_of_titles()));
+                stated.extend(table.units_of(column).into_iter().chain(table.common_units()));
             }
             let unit = table.agreed_unit(&stated, unit.map(nanoseconds_of), reading);
             let is_duration = !formats.is_empty() && is_duration(table.header.cell(column));
+            if !is_duration {
+                add_dates(table, column);
+            }
             formats.push(Format { column, unit, decimal_mark, is_duration });
         }
 
         let times = Times::in_either_order(table, &formats)?;
         times.report_placeholders(table, columns, reading);
+        times.report_ignored(table, columns[0], reading);
         Ok(times)
     }
 
@@ -148,6 +152,27 @@ impl Times {
         reading.warn_of(&missing, "is a missing value, so the outage lasts to the end of the run");
     }
 
+    /// Warns of the parts of a table that could give the times in a column another meaning.
+    fn report_ignored(&self, table: &Table, column: usize, reading: &mut Reading) {
+        let header = &table.header;
+        if self.origin == Origin::Epoch {
+            let mut texts = vec![(header.line, header.cell(column))];
+            texts.extend(table.titles.iter().map(|title| (title.line, title.cell(0))));
+            texts.retain(|(_, text)| has_zone(text));
+            reading
+                .warn_of(&texts, "names a time zone, but a date is in UTC unless its cell ends like +01:00");
+        } else if let Some(dates) = table.rows[0].cells.iter().position(|cell| is_date(cell)) {
+            let problem = format!("has dates, but the times are read from {}", table.label(column));
+            reading.warn_of(&[(header.line, header.cell(dates))], &problem);
+        }
+
+        if let Ok(counts) = table.column("count").or(table.column("requests"))
+            && counts != column
+        {
+            reading.warn_of(&[(header.line, header.cell(counts))], "is ignored: each row counts once");
+        }
+    }
+
     fn known(&self) -> impl Iterator<Item = i128> {
         self.nanoseconds.iter().flatten().copied()
     }
@@ -183,6 +208,20 @@ impl Times {
         let mut times = Vec::from_iter(self.in_run(clock, reading)?.into_iter().flatten());
         times.sort_unstable();
         Ok(times)
+    }
+}
+
+/// Puts dates before the times of day in a column, if another column has them. The nearest on the left comes first.
+fn add_dates(table: &mut Table, column: usize) {
+    let Some(first) = table.rows.iter().find(|row| !is_missing(row.cell(column))) else { return };
+    let mut others = (0..column).rev().chain(column + 1..first.cells.len());
+    let dates = others.find(|at| {
+        is_date(first.cell(*at)) && is_date(&format!("{} {}", first.cell(*at), first.cell(column)))
+    });
+    let Some(dates) = dates else { return };
+
+    for row in table.rows.iter_mut().filter(|row| !is_missing(row.cell(column))) {
+        row.cells[column] = format!("{} {}", row.cell(dates), row.cell(column));
     }
 }
 
