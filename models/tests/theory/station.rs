@@ -65,7 +65,8 @@ pub fn shortest_first(sampler: &mut Sampler) -> Case {
 pub fn shortest_remaining(sampler: &mut Sampler) -> Case {
     const STEP: f64 = 0.001;
     let load = sampler.real(0.5, 0.7);
-    let (mut waiting, mut residence) = (0.0, 0.0);
+    let mut waiting = 0.0;
+    let mut residence = 0.0;
     for step in 0..25_000 {
         let size = (f64::from(step) + 0.5) * STEP;
         let shorter = load * (1.0 - (-size).exp() * (1.0 + size));

@@ -1,4 +1,4 @@
-//! What the tables of a scenario share: their keys, their clock, and the reports on them.
+//! The keys, the clock and the errors that all tables of a scenario share.
 
 use super::{Matrix, ReadTable, Scenario};
 use anyhow::{Context, Result, anyhow, bail};

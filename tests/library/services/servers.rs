@@ -120,7 +120,8 @@ fn two_workers_serve_the_shortest_remaining_requests() {
 
     // With a worker for each request, latencies are the service times.
     let mut arrivals = ends(60).into_iter();
-    let (mut remaining, mut expected) = (Vec::new(), Vec::new());
+    let mut remaining = Vec::new();
+    let mut expected = Vec::new();
     for now in 0..2_000 {
         if now % GAP == 0 {
             remaining.extend(arrivals.next().map(|end| end - now));

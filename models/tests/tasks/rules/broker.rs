@@ -62,7 +62,8 @@ fn confirmations_follow_the_work(run: &Run) -> Option<bool> {
 }
 
 fn silence_repeats_a_delivery(run: &Run) -> Option<bool> {
-    let (sent, received) = (run.sent(), run.received::<Message>());
+    let sent = run.sent();
+    let received = run.received::<Message>();
     all(sent.iter().filter_map(|delivery| {
         let Deliver { id: job, tag, .. } = delivery.message else { return None };
         let due = delivery.at + VISIBILITY_TIMEOUT;

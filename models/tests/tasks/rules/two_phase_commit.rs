@@ -145,7 +145,8 @@ fn a_commit_has_all_votes(run: &Run) -> Option<bool> {
 }
 
 fn a_missing_vote_aborts(run: &Run) -> Option<bool> {
-    let (sent, received) = (run.sent(), run.received::<Message>());
+    let sent = run.sent();
+    let received = run.received::<Message>();
     all(sent.iter().filter_map(|prepare| {
         let Prepare(id) = prepare.message else { return None };
         let due = prepare.at + VOTE_TIMEOUT;
@@ -169,7 +170,8 @@ fn nobody_decides_alone(run: &Run) -> Option<bool> {
 }
 
 fn the_informed_answer(run: &Run) -> Option<bool> {
-    let (sent, received) = (run.sent(), run.received());
+    let sent = run.sent();
+    let received = run.received();
     all(received.iter().filter_map(|inquiry| {
         let Inquire(id) = inquiry.message else { return None };
         let node = inquiry.address.to;
@@ -185,7 +187,8 @@ fn the_informed_answer(run: &Run) -> Option<bool> {
 }
 
 fn an_inquiry_before_the_vote_aborts(run: &Run) -> Option<bool> {
-    let (sent, received) = (run.sent::<Message>(), run.received());
+    let sent = run.sent::<Message>();
+    let received = run.received();
     all(received.iter().filter_map(|inquiry| {
         let Inquire(id) = inquiry.message else { return None };
         let node = inquiry.address.to;

@@ -1,4 +1,4 @@
-//! What the reader has understood of a table, and what it doubts.
+//! The summary and the warnings for one table.
 
 use crate::base::time::Duration;
 use crate::base::units::in_words;

@@ -15,7 +15,7 @@ const AMBIGUOUS: &str = "the dates can be month/day or day/month: write them lik
 /// Numbers in this range count from 1970. It lasts from 2001 to the year 10000.
 const UNIX_TIMES: std::ops::Range<i128> = 1_000_000_000 * SECOND..253_402_300_800 * SECOND;
 
-/// What a time counts from.
+/// The zero of a time.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 enum Origin {
     Epoch,
