@@ -36,8 +36,9 @@ fn draw(directory: &Path, line: &str) -> Output {
 fn succeeds(directory: &Path, line: &str) -> String {
     let output = draw(directory, line);
     // On a slow machine, a sweep logs its progress. A merge into a sweep's directory has a note on the page there.
-    // Two variants of two-phase commit commit alike.
-    let notes = ["index.html keeps its figures", "presumed nothing is hidden behind presumed abort"];
+    // Two variants of two-phase commit commit alike. Each table gets a summary.
+    let notes =
+        ["index.html keeps its figures", "presumed nothing is hidden behind presumed abort", " rows; "];
     let is_expected =
         |said: &str| said.starts_with("netsplit: ") || notes.iter().any(|note| said.contains(note));
     let is_quiet = output.stderr.lines().all(is_expected);
