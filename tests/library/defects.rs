@@ -201,6 +201,7 @@ const DEFECTS: [Defect; 14] = [
 ];
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_defect_that_has_struck_fails_the_check_that_covers_it() {
     let covered = System::with_defects(&DEFECTS).into_iter().filter(|system| system.is_covered());
     let systems = sample(150, covered);
@@ -220,6 +221,7 @@ fn a_defect_that_has_struck_fails_the_check_that_covers_it() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn the_same_systems_pass_without_the_defect_also_if_they_are_slow() {
     for system in sample(40, System::with_defects(&[Defect::None])) {
         let report = system.sweep(Struck::default()).report();
@@ -231,6 +233,7 @@ proptest! {
     #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(24) })]
 
     #[test]
+    #[ignore = "takes seconds; `.ci/run slow` runs it"]
     fn the_verdict_of_a_seed_depends_on_that_seed_alone(
         system in prop::sample::select(System::with_defects(&DEFECTS)),
         first in 0..3_u64,

@@ -105,6 +105,7 @@ fn refute(runner: &Runner, seed: u64, during: &str) -> (usize, Vec<String>) {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn without_the_blamed_fault_an_operation_fares_better() {
     let mut all = Vec::new();
     for (name, settings) in [
