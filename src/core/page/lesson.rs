@@ -68,8 +68,6 @@ pub struct Task {
     pub hints: Vec<String>,
     /// Changes that solve it: settings such as `replicas=5`, and lines of a [`Case`](crate::shrink::Case).
     pub solution: Vec<String>,
-    /// Why a solution works, or an empty text.
-    pub explanation: String,
     /// The largest number of changes that solves it, if there is one.
     pub most_changes: Option<usize>,
     /// Whether this run has the property.
@@ -131,7 +129,7 @@ pub(super) fn write_moments(json: &mut Json, moments: &[(NodeId, Time)]) {
 }
 
 impl Task {
-    pub(super) fn write(json: &mut Json, task: &Task, controls: Option<&TaskControls>) {
+    pub(super) fn write(json: &mut Json, task: &Task, controls: Option<&TaskControls>, explanation: &str) {
         let faultable = controls.map_or(&[][..], |controls| &controls.faultable);
         json.object(&[
             ("text", &|json| json.text(&task.text)),
@@ -142,7 +140,7 @@ impl Task {
             ("faultable", &|json| json.list(faultable, Json::plain)),
             ("hints", &|json| json.list(&task.hints, |json, hint| json.text(hint))),
             ("solution", &|json| json.list(&task.solution, |json, change| json.text(change))),
-            ("explanation", &|json| json.text(&task.explanation)),
+            ("explanation", &|json| json.text(explanation)),
             ("most", &|json| match task.most_changes {
                 Some(most) => json.plain(most),
                 None => json.plain("null"),

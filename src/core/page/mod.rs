@@ -228,7 +228,9 @@ impl Run {
             ("prices", &|json| json.list(&self.prices, Price::write)),
             ("tasks", &|json| {
                 json.list(self.tasks.iter().enumerate(), |json, (index, task)| {
-                    Task::write(json, task, self.recording.task_controls.get(index).and_then(Option::as_ref));
+                    let controls = self.recording.task_controls.get(index).and_then(Option::as_ref);
+                    let explanation = self.recording.task_explanations.get(index).map_or("", String::as_str);
+                    Task::write(json, task, controls, explanation);
                 });
             }),
             ("recording", &|json| self.recording.write(json)),

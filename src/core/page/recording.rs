@@ -36,6 +36,7 @@ pub struct Recording {
     pub(super) stop: Option<Stop>,
     pub(super) schedule: Arc<Schedule>,
     pub(super) task_controls: Vec<Option<TaskControls>>,
+    pub(super) task_explanations: Vec<String>,
     pub(super) account: Vec<Entry>,
     pub(crate) cause: Option<Cause>,
     pub(super) outcome: Vec<String>,
@@ -105,6 +106,12 @@ impl Recording {
     #[doc(hidden)]
     pub fn set_task_controls(&mut self, controls: Vec<Option<TaskControls>>) {
         self.task_controls = controls;
+    }
+
+    /// Sets, for each task, why its solutions work. An empty text is not shown.
+    #[doc(hidden)]
+    pub fn set_task_explanations(&mut self, explanations: Vec<String>) {
+        self.task_explanations = explanations;
     }
 
     /// Sets for each check why the run has not exercised it.

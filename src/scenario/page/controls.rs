@@ -35,7 +35,7 @@ pub(super) fn check(runner: &Runner, finished: &Finished) -> Result<()> {
     Ok(())
 }
 
-/// Adds the controls of each task to a recording, so that its page can mark the others.
+/// Adds the controls of each task to a recording, so that its page can mark the others, and the explanation of the task.
 pub fn add_task_controls(scenario: &Scenario, recording: &mut Recording) {
     let nodes = recording.names();
     let of_tasks = scenario.content.tasks.iter().map(|task| {
@@ -44,6 +44,9 @@ pub fn add_task_controls(scenario: &Scenario, recording: &mut Recording) {
         Some(TaskControls { names, faultable })
     });
     recording.set_task_controls(of_tasks.collect());
+
+    let explanations = scenario.content.tasks.iter().map(|task| task.explanation.trim().replace('\n', " "));
+    recording.set_task_explanations(explanations.collect());
 }
 
 /// Returns the tasks of a run that a reader has changed with `settings` and with the seed or the case of `trial`.

@@ -197,7 +197,6 @@ pub fn tasks(scenario: &Scenario, finished: &Finished) -> Result<Vec<Task>> {
             text: entry.text.trim().replace('\n', " "),
             hints: entry.hints.clone(),
             solution: entry.solution.clone(),
-            explanation: entry.explanation.trim().replace('\n', " "),
             most_changes: entry.max_changes,
             reached,
             now: now.join(", "),
