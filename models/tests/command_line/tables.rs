@@ -148,6 +148,7 @@ fn columns_and_units_are_found_as_published() {
         (REQUESTS, "", "at,time\n2026-12-24 10:15,12ms\n", "`at` has dates"),
         (REQUESTS, "", "time,count\n1s,50\n", "`count` is ignored"),
         (OUTAGES, "", "node,start,duration\na,1s,2s\n", "from 1 s to 3 s"),
+        (OUTAGES, "columns = ['Beginn', 'Dauer']", "Beginn,Dauer\n1s,2s\n", "`Dauer` is read as the end"),
     ] {
         let report = report(&directory, &format!("{section}{keys}"), table).expect(table);
         assert!(report.contains(expected), "{table}{report}");

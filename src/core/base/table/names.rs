@@ -65,6 +65,14 @@ pub fn is_duration(name: &str) -> bool {
         && !has_word(name, &["end"])
 }
 
+/// Returns whether a column is clearly named for the ends of intervals.
+pub(super) fn is_end(name: &str) -> bool {
+    const STEMS: [&str; 8] =
+        ["end", "stop", "finish", "until", "resolved", "recovered", "restored", "repaired"];
+    let has_stem = words(name).iter().any(|word| STEMS.iter().any(|stem| word.starts_with(stem)));
+    has_stem || stem(name) == ["to"] || stem(name) == ["up"] || has_word(name, &["at"])
+}
+
 /// Returns whether a name or a title mentions a common time zone other than UTC.
 pub(super) fn has_zone(text: &str) -> bool {
     const ZONES: &str = "local cet cest eet eest bst ist jst aest est edt cst cdt mst mdt pst pdt";

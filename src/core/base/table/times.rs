@@ -5,7 +5,7 @@
 use super::calendar::{self, DAY, Order, SECOND};
 use super::cells::{self, Placeholders, is_date, is_missing, normalize, not_a_time};
 use super::layout::Table;
-use super::names::{has_zone, is_duration, symbol};
+use super::names::{has_zone, is_duration, is_end, symbol};
 use super::reading::{Flaw, Range, Reading, Values};
 use crate::base::time::{Duration, LONGEST, format_span, nanoseconds_of};
 use std::borrow::Cow;
@@ -68,6 +68,9 @@ impl Times {
         let times = Times::in_either_order(table, &formats)?;
         times.report_placeholders(table, columns, reading);
         times.report_ignored(table, columns[0], reading);
+        if let Some(ends) = formats.get(1).filter(|format| !format.is_duration) {
+            times.report_doubtful_ends(table, ends.column, reading);
+        }
         Ok(times)
     }
 
@@ -170,6 +173,16 @@ impl Times {
             && counts != column
         {
             reading.warn_of(&[(header.line, header.cell(counts))], "is ignored: each row counts once");
+        }
+    }
+
+    /// Without dates, only its name tells a column of ends from one of durations.
+    fn report_doubtful_ends(&self, table: &Table, column: usize, reading: &mut Reading) {
+        let name = table.header.cell(column);
+        if self.origin != Origin::Epoch && !is_end(name) {
+            let problem =
+                "is read as the end of an outage, and not as its length: name it `end` or `duration`";
+            reading.warn_of(&[(table.header.line, name)], problem);
         }
     }
 
