@@ -13,7 +13,7 @@ use netsplit::time::{Duration, Time, format_span};
 use netsplit_scenario::file::overrides::Setting;
 use netsplit_scenario::file::{Content, Matrix, Scenario};
 use netsplit_scenario::models::{AnyModel, Models};
-use netsplit_scenario::page::{add_task_controls, changed_tasks, page as page_of, run, rust_test, whole};
+use netsplit_scenario::page::{add_task_details, changed_tasks, page as page_of, run, rust_test, whole};
 use netsplit_scenario::runner::{Finished, Observe, Runner};
 use serde::Deserialize;
 
@@ -93,7 +93,7 @@ impl Change {
         let test = failure.and_then(|failure| rust_test::test(runner, case, &failure));
         let trial = if self.case.is_some() { Trial::case(case) } else { Trial::of(case.seed) };
         let tasks = changed_tasks(runner, &finished, &self.settings, &trial)?;
-        add_task_controls(&runner.scenario, &mut finished.recording);
+        add_task_details(&runner.scenario, &mut finished.recording);
         let mut run = Run { test: test.unwrap_or_default(), tasks, ..run("", case, &finished) };
         finished.violated().inspect(|check| runner.explain(&trial, &check.name, false, &mut run.recording));
         if self.sketch {

@@ -76,6 +76,15 @@ pub struct Task {
     pub now: String,
 }
 
+/// Further fields of a [`Task`], which cannot grow without breaking its users.
+#[derive(Clone, Debug, Default)]
+pub struct TaskDetails {
+    /// `None` allows all controls.
+    pub controls: Option<TaskControls>,
+    /// Why its solutions work. An empty text is not shown.
+    pub explanation: String,
+}
+
 /// The changes that may solve a task.
 #[derive(Clone, Debug)]
 pub struct TaskControls {
@@ -129,8 +138,9 @@ pub(super) fn write_moments(json: &mut Json, moments: &[(NodeId, Time)]) {
 }
 
 impl Task {
-    pub(super) fn write(json: &mut Json, task: &Task, controls: Option<&TaskControls>, explanation: &str) {
-        let faultable = controls.map_or(&[][..], |controls| &controls.faultable);
+    pub(super) fn write(json: &mut Json, task: &Task, details: &TaskDetails) {
+        let TaskDetails { controls, explanation } = details;
+        let faultable = controls.as_ref().map_or(&[][..], |controls| &controls.faultable);
         json.object(&[
             ("text", &|json| json.text(&task.text)),
             ("controls", &|json| match controls {

@@ -100,7 +100,7 @@ pub use export::Format;
 pub(crate) use export::sequence;
 use json::Json;
 #[doc(hidden)]
-pub use lesson::{Caption, Moment, Point, Price, Task, TaskControls};
+pub use lesson::{Caption, Moment, Point, Price, Task, TaskControls, TaskDetails};
 pub use recording::Recording;
 #[doc(hidden)]
 pub use slider::{Reading, Stop};
@@ -228,9 +228,8 @@ impl Run {
             ("prices", &|json| json.list(&self.prices, Price::write)),
             ("tasks", &|json| {
                 json.list(self.tasks.iter().enumerate(), |json, (index, task)| {
-                    let controls = self.recording.task_controls.get(index).and_then(Option::as_ref);
-                    let explanation = self.recording.task_explanations.get(index).map_or("", String::as_str);
-                    Task::write(json, task, controls, explanation);
+                    let details = self.recording.task_details.get(index);
+                    Task::write(json, task, details.unwrap_or(&TaskDetails::default()));
                 });
             }),
             ("recording", &|json| self.recording.write(json)),

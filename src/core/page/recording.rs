@@ -1,7 +1,7 @@
 //! The trace of a run, with all else that its page shows.
 
 use super::account::Entry;
-use super::lesson::{Caption, TaskControls};
+use super::lesson::{Caption, TaskDetails};
 use super::slider::Stop;
 use super::station::Schedule;
 use crate::base::node::NodeId;
@@ -35,8 +35,7 @@ pub struct Recording {
     pub(crate) sketch: Option<String>,
     pub(super) stop: Option<Stop>,
     pub(super) schedule: Arc<Schedule>,
-    pub(super) task_controls: Vec<Option<TaskControls>>,
-    pub(super) task_explanations: Vec<String>,
+    pub(super) task_details: Vec<TaskDetails>,
     pub(super) account: Vec<Entry>,
     pub(crate) cause: Option<Cause>,
     pub(super) outcome: Vec<String>,
@@ -102,16 +101,10 @@ impl Recording {
         self.outcome = outcome;
     }
 
-    /// Sets the controls of each task of the run. `None` allows all.
+    /// Sets the details of each task of the run.
     #[doc(hidden)]
-    pub fn set_task_controls(&mut self, controls: Vec<Option<TaskControls>>) {
-        self.task_controls = controls;
-    }
-
-    /// Sets, for each task, why its solutions work. An empty text is not shown.
-    #[doc(hidden)]
-    pub fn set_task_explanations(&mut self, explanations: Vec<String>) {
-        self.task_explanations = explanations;
+    pub fn set_task_details(&mut self, details: Vec<TaskDetails>) {
+        self.task_details = details;
     }
 
     /// Sets for each check why the run has not exercised it.

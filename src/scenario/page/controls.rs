@@ -9,7 +9,7 @@ use netsplit::check::shrink::{Case, Spell};
 use netsplit::fault::Fault;
 use netsplit::node::NodeId;
 use netsplit::node::role_of;
-use netsplit::page::{Recording, Task, TaskControls};
+use netsplit::page::{Recording, Task, TaskControls, TaskDetails};
 use std::cmp::Ordering;
 use std::collections::BTreeSet;
 
@@ -36,17 +36,18 @@ pub(super) fn check(runner: &Runner, finished: &Finished) -> Result<()> {
 }
 
 /// Adds the controls of each task to a recording, so that its page can mark the others, and the explanation of the task.
-pub fn add_task_controls(scenario: &Scenario, recording: &mut Recording) {
+pub fn add_task_details(scenario: &Scenario, recording: &mut Recording) {
     let nodes = recording.names();
-    let of_tasks = scenario.content.tasks.iter().map(|task| {
-        let names = Vec::from_iter(task.controls.as_ref()?.iter().map(|name| name.get_ref().clone()));
-        let faultable = (0..nodes.len()).filter(|node| names.contains(&faults_of(nodes[*node]))).collect();
-        Some(TaskControls { names, faultable })
+    let details = scenario.content.tasks.iter().map(|task| {
+        let controls = task.controls.as_ref().map(|controls| {
+            let names = Vec::from_iter(controls.iter().map(|name| name.get_ref().clone()));
+            let faultable =
+                (0..nodes.len()).filter(|node| names.contains(&faults_of(nodes[*node]))).collect();
+            TaskControls { names, faultable }
+        });
+        TaskDetails { controls, explanation: task.explanation.trim().replace('\n', " ") }
     });
-    recording.set_task_controls(of_tasks.collect());
-
-    let explanations = scenario.content.tasks.iter().map(|task| task.explanation.trim().replace('\n', " "));
-    recording.set_task_explanations(explanations.collect());
+    recording.set_task_details(details.collect());
 }
 
 /// Returns the tasks of a run that a reader has changed with `settings` and with the seed or the case of `trial`.
