@@ -22,6 +22,8 @@ fn is_changed(change: &str) -> bool {
     std::env::var("CHANGE").is_ok_and(|it| it == change)
 }
 
+const LINE_IN_COUNTER_ADDS: u32 = line!() + 4;
+
 #[inline(never)]
 fn counter_adds(request: u64) {
     println!("ADDS {request}");
@@ -332,10 +334,13 @@ fn gdb_stops_just_before_the_handler_of_an_event() {
     let (report, variables) = report("subject");
     let adds = Vec::from_iter(rows(&report).into_iter().filter(|row| row.contains("counter gets Add(")));
 
+    // With only line tables, gdb does not know the name. Without debug information, it knows no lines.
+    let breakpoints = format!("-ex 'rbreak counter_adds' -ex 'break replays.rs:{LINE_IN_COUNTER_ADDS}'");
+    let commands = format!("-ex run -ex 'echo STOPPED\\n' {breakpoints} -ex continue -ex 'bt 1'");
+
     // A smaller number steps back.
     for (handled, row) in adds.iter().enumerate().rev() {
         let number = row.trim_start().split(' ').next().unwrap().trim_start_matches('#');
-        let commands = "-ex run -ex 'echo STOPPED\\n' -ex 'rbreak counter_adds' -ex continue -ex 'bt 1'";
         let test = "\"$TEST\" --exact replays::subject --ignored --nocapture";
         let (_, output) =
             shell(&format!("{variables} NETSPLIT_BREAK={number} gdb -nx -batch {commands} --args {test}"));
