@@ -38,6 +38,7 @@ mod replays;
 mod rules;
 mod scene;
 mod search;
+mod serialization;
 mod services;
 mod slow_links;
 mod specifications;

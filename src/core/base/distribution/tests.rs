@@ -1,4 +1,4 @@
-//! Tests of distributions: distribution functions, means, pinned samples and serialization.
+//! Tests of distributions: distribution functions, means and pinned samples.
 
 use super::*;
 use crate::base::random::{Domain, Random};
@@ -148,65 +148,6 @@ fn a_part_of_a_mixture_gets_a_random_number_of_full_range() {
     assert_eq!(mixture.sample(quarter), seconds(2));
     assert_eq!(mixture.sample(quarter / 2 * 5), milliseconds(2500));
     assert!(mixture.sample(u64::MAX) >= seconds(3) - microseconds(1));
-}
-
-#[derive(Debug, PartialEq, serde::Serialize, serde::Deserialize)]
-struct Data {
-    delay: Distribution,
-}
-
-#[test]
-fn distributions_are_serialized_and_displayed() {
-    let parts = [(0.9, constant(milliseconds(1))), (0.1, exponential(milliseconds(5)))];
-    for (text, distribution, displayed) in [
-        (
-            "{ log_normal = { median = '5ms', sigma = 0.5 } }",
-            log_normal(milliseconds(5), 0.5),
-            "log-normal with median 5ms and sigma 0.5",
-        ),
-        (
-            "{ pareto = { minimum = '1ms', alpha = 2 } }",
-            pareto(milliseconds(1), 2.0),
-            "Pareto from 1ms with alpha 2",
-        ),
-        (
-            "{ mixture = [{ weight = 0.9, of = '1ms' }, { weight = 0.1, of = { exponential = '5ms' } }] }",
-            mixture(parts),
-            "0.9 of (1ms) and 0.1 of (exponential with mean 5ms)",
-        ),
-        (
-            "{ measured = ['2ms', '1ms', '2ms'] }",
-            measured([1, 2, 2].map(milliseconds)),
-            "3 measured durations from 1ms to 2ms",
-        ),
-    ] {
-        let data: Data = toml::from_str(&format!("delay = {text}")).expect("a distribution");
-        assert_eq!(data, Data { delay: distribution });
-        assert_eq!(data.delay.to_string(), displayed);
-        let again: Data = toml::from_str(&toml::to_string(&data).expect("a distribution can be serialized"))
-            .expect("a distribution");
-        assert_eq!(again, data);
-    }
-}
-
-#[test]
-fn invalid_distributions_are_refused_with_an_explanation() {
-    for (text, expected) in [
-        ("{ pareto = { minimum = '1ms', alpha = 0 } }", "pareto: alpha is 0: expected a positive number"),
-        ("{ log_normal = { median = '5ms', sigma = -1 } }", "-1: expected a number from 0"),
-        ("{ log_normal = { median = '5ms', mean = '1ms' } }", "unknown field `mean`"),
-        ("{ log_normal = { median = '5ms' } }", "missing field `sigma`"),
-        ("{ mixture = [] }", "expected at least one part with a weight above 0"),
-        ("{ mixture = [{ weight = 0, of = '1ms' }] }", "expected at least one part with a weight above 0"),
-        ("{ mixture = [{ weight = 1, of = '1' }] }", "`1` is not a duration"),
-        ("{ measured = [] }", "expected at least one duration"),
-        ("{ measured = ['1ms', 'x'] }", "`x` is not a duration"),
-        ("{ gamma = '1ms' }", "unknown field `gamma`, expected one of `uniform`"),
-        ("7", "or log_normal, pareto, mixture or measured"),
-    ] {
-        let error = toml::from_str::<Data>(&format!("delay = {text}")).expect_err(text).to_string();
-        assert!(error.contains(expected), "{text}: {error}");
-    }
 }
 
 #[test]
