@@ -40,11 +40,7 @@ impl ScenarioArguments {
     pub(crate) fn read(&self, models: &Models, varied: &[(String, String)]) -> Result<Scenario> {
         let varied = varied.iter().map(|(key, value)| Setting::new("--vary", &format!("{key}={value}")));
         let settings: Vec<Setting> = Setting::all(&self.set.0).into_iter().chain(varied).collect();
-        let scenario = resolve::read_unchecked(models, &self.scenario, &settings, &self.consent)?;
-        if !self.is_saved {
-            scenario.check_tables()?;
-        }
-        resolve::report_tables(&scenario);
+        let scenario = resolve::read(models, &self.scenario, &settings, &self.consent, self.is_saved)?;
 
         // Only the model tells whether a short key is another name of a long one.
         let is_own = |key: &str| {

@@ -61,27 +61,20 @@ fn unknown_name(models: &Models, name: &str) -> anyhow::Error {
 }
 
 /// Reads the scenario that a name stands for, and says which one that is unless it has this name.
+///
+/// Releases accepted some tables that are refused today. For a failure file or a sweep that `is_saved`, those only get warnings.
 pub(crate) fn read(
     models: &Models,
     name: &Path,
     settings: &[Setting],
     consent: &Consent,
+    is_saved: bool,
 ) -> Result<Scenario> {
-    let scenario = read_unchecked(models, name, settings, consent)?;
-    scenario.check_tables()?;
-    report_tables(&scenario);
-    Ok(scenario)
-}
+    let named = resolve(models, name)?;
+    let is_saved = is_saved || matches!(named, Named::Failure(_));
 
-/// Like [`read`], but neither refuses nor reports its tables.
-pub(crate) fn read_unchecked(
-    models: &Models,
-    name: &Path,
-    settings: &[Setting],
-    consent: &Consent,
-) -> Result<Scenario> {
     let typed = name.display().to_string();
-    let (scenario, meaning) = match resolve(models, name)? {
+    let (scenario, meaning) = match named {
         Named::Scenario(file) => {
             let scenario = with_short_keys(models, settings, &|settings| read_file(&file, settings))?;
             let meaning = format!("the scenario {}", scenario.name);
@@ -104,11 +97,16 @@ pub(crate) fn read_unchecked(
 
     let note = meaning.map(|meaning| format!("note: {typed} stands for {meaning}"));
     note.iter().filter(|note| is_new(note)).for_each(|note| say_aside(note));
+
+    if !is_saved {
+        scenario.check_tables()?;
+    }
+    report_tables(&scenario);
     Ok(scenario)
 }
 
 /// Says how the user's files were read. Tables inside a scenario or the command only get their warnings.
-pub(crate) fn report_tables(scenario: &Scenario) {
+fn report_tables(scenario: &Scenario) {
     for table in &scenario.tables {
         let note = format!("note: {table}");
         if !scenario.inputs.is_empty() && Path::new(&table.file).exists() && is_new(&note) {

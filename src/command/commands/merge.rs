@@ -148,28 +148,30 @@ fn restore(
     consent: &Consent,
     plots: &PlotOptions,
 ) -> Result<(Plan, Vec<Row>)> {
-    let with_rows = |plan: Plan| -> Result<_> {
-        let rows = plan.rows(models, Figures::Later, plots)?;
-        saved.check_same(path, &Progress::new(&plan, &rows, saved.part())?, "the scenario as it is now")?;
-        Ok((plan, rows))
+    let check_same = |plan: &Plan, rows: &[Row]| {
+        saved.check_same(path, &Progress::new(plan, rows, saved.part())?, "the scenario as it is now")
     };
 
     let mut plan = saved.plan().with_consent(consent);
     plan.input.is_saved = true;
-    let error = match with_rows(plan.clone()) {
-        Ok(restored) => return Ok(restored),
-        Err(error) => error,
-    };
+    let rows = plan.rows(models, Figures::Later, plots);
+    if rows.as_ref().is_ok_and(|rows| check_same(&plan, rows).is_ok()) {
+        return Ok((plan, rows?));
+    }
 
     // Up to version 0.1.3, the times of `mm1` did not follow its service time.
     let mut earlier = plan.clone();
     earlier.input.set.0.push("times_follow={}".to_string());
-    if let Ok(restored) = with_rows(earlier) {
-        return Ok(restored);
+    if let Ok(rows) = earlier.rows(models, Figures::Later, plots)
+        && check_same(&earlier, &rows).is_ok()
+    {
+        return Ok((earlier, rows));
     }
 
-    let rows = plan.rows(models, Figures::Later, plots)?;
-    ensure!(saved.may_have_other_times(&rows), error);
+    let rows = rows?;
+    if !saved.may_have_other_times(&rows) {
+        check_same(&plan, &rows)?;
+    }
     let why = "the scenario has changed, or an earlier version read other times from its tables";
     say_aside(&format!("warning: {}: {why}; these are the saved results", path.display()));
     Ok((plan, rows))

@@ -129,7 +129,7 @@ pub(crate) fn soak(models: &Models, options: &Options) -> Result<Exit> {
 
 /// Returns the runner of a scenario, with only the checks that must hold at every moment.
 fn runner(models: &Models, file: &Path, settings: &[String], consent: &Consent) -> Result<Runner> {
-    let scenario = resolve::read(models, file, &Setting::all(settings), consent)?;
+    let scenario = resolve::read(models, file, &Setting::all(settings), consent, false)?;
     let mut runner = Runner::new(models, scenario)?;
     runner.experiment.properties.retain(|property| property.when == When::Always);
     runner.experiment.promises.retain(Promise::holds_before);

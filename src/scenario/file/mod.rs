@@ -95,8 +95,6 @@ pub struct Scenario {
     failures_of_others: usize,
     /// How its tables were read, except for reference curves.
     pub tables: Vec<Reading>,
-    /// Whether it was given as text, as in a failure file. Then the refusals of its tables are only warnings.
-    is_stored: bool,
     /// The files that it was read from. Empty if it was given as text, as in a failure file.
     pub inputs: Vec<PathBuf>,
     /// The ids that its images had when a failure was saved, by their names.
@@ -120,6 +118,9 @@ pub struct Matrix {
 
 /// Reads a file that a scenario names. The second argument describes its content in errors.
 type ReadTable<'r> = &'r dyn Fn(&str, &str) -> Result<Matrix>;
+
+/// Reads the file of `topology.round_trip_times`. With a generic closure, each caller would compile the whole parser again.
+type ReadMatrix<'r> = Box<dyn FnOnce(&str) -> Result<Matrix> + 'r>;
 
 impl Scenario {
     /// Reads a scenario file and applies `settings`.
@@ -161,7 +162,8 @@ impl Scenario {
             Ok(Matrix { file: path.display().to_string(), text })
         };
         let matrix = |named: &str| read(named, "the round-trip times");
-        let mut scenario = Scenario::parse_with_tables(file, name, text, matrix, &read, Some(directory))?;
+        let mut scenario =
+            Scenario::parse_with_tables(file, name, text, Box::new(matrix), &read, Some(directory))?;
         #[cfg(feature = "plot")]
         scenario.plots.read_files(&|named| Ok(read(named, "the reference curve")?.text))?;
         #[cfg(feature = "plot")]
@@ -196,7 +198,7 @@ impl Scenario {
             bail!("cannot read {named} here; `times` can also contain the lines of the file")
         };
         let text = Scenario::text_with(&file, text, settings)?;
-        Scenario::parse_with_tables(file, name, text, matrix, &tables, None)
+        Scenario::parse_with_tables(file, name, text, Box::new(matrix), &tables, None)
     }
 
     /// Like [`Scenario::parse`], where `tables` reads the files of recorded times. Only with a `directory`, the files
@@ -205,7 +207,7 @@ impl Scenario {
         file: String,
         name: String,
         mut text: Text,
-        matrix: impl FnOnce(&str) -> Result<Matrix>,
+        matrix: ReadMatrix<'_>,
         tables: ReadTable<'_>,
         directory: Option<&Path>,
     ) -> Result<Scenario> {
@@ -243,7 +245,6 @@ impl Scenario {
             recorded_failures: Default::default(),
             failures_of_others: 0,
             tables: Vec::new(),
-            is_stored: directory.is_none(),
             inputs: Vec::new(),
             saved_images: Default::default(),
             boundary: None,

@@ -64,12 +64,10 @@ impl Scenario {
         failures.into_iter().try_for_each(|table| self.add_failures(table, &clock))
     }
 
-    /// Fails if a table is refused. Stored results are exempt, because releases accepted such tables.
+    /// Fails if a table is refused. Reading does not, because stored results with such a table must open.
     pub fn check_tables(&self) -> Result<()> {
         for table in &self.tables {
-            if let Some(refusal) = table.refusals.first()
-                && !self.is_stored
-            {
+            if let Some(refusal) = table.refusals.first() {
                 bail!(table.locate(refusal));
             }
         }

@@ -150,7 +150,10 @@ impl Scenario {
         }
 
         let scenario = self.subject.read(&settings)?;
-        scenario.check_tables()?;
+        // A test that was printed from a failure has no files, and must run even if a table is refused today.
+        if !scenario.inputs.is_empty() {
+            scenario.check_tables()?;
+        }
         for warning in scenario.tables.iter().flat_map(|table| table.warnings()) {
             eprintln!("warning: {warning}");
         }

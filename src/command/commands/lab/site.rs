@@ -94,12 +94,8 @@ impl Lab<'_> {
     /// Reads the scenario of a run with the settings of a reader.
     pub(super) fn scenario(&self, run: &Run, changed: &[String]) -> Result<Scenario> {
         let read = |name: &Path, own: &[String]| {
-            resolve::read(
-                self.models,
-                name,
-                &Setting::all(&[own, self.settings, changed].concat()),
-                self.consent,
-            )
+            let settings = Setting::all(&[own, self.settings, changed].concat());
+            resolve::read(self.models, name, &settings, self.consent, false)
         };
         match run {
             Run::Named(name) => read(name, &[]),
