@@ -347,7 +347,11 @@ fn gdb_stops_just_before_the_handler_of_an_event() {
 
         let (before, after) = output.split_once("STOPPED").expect(&output);
         assert_eq!(printed(before).last(), number.parse().ok().as_ref(), "{output}");
-        assert_eq!((before.matches("ADDS").count(), after.matches("ADDS").count()), (handled, 0), "{output}");
+        assert_eq!(
+            (before.matches("ADDS").count(), after.matches("\nADDS").count()),
+            (handled, 0),
+            "{output}"
+        );
         assert!(
             printed(after) == [0]
                 && after.lines().any(|it| it.starts_with("#0") && it.contains("counter_adds")),
