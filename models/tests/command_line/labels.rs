@@ -45,6 +45,24 @@ fn figures_draw_the_strings_of_rust_as_typed() {
     }
 }
 
+#[test]
+fn versions_and_inch_marks_are_drawn_as_typed() {
+    let directory = empty_directory("versions");
+    let scenario = r#"
+        model = "mm1"
+        duration = "200ms"
+        variables.version = { "1.9" = { servers = 1 }, "1.10" = { servers = 2 } }
+        plots = ['name=it,x=version,y=mean,title=3.5" disks,x_label=2.5" disks']
+    "#;
+    fs::write(directory.join("it.toml"), scenario).expect("a file");
+    netsplit_line(&directory, "plot it.toml --vary version --seeds 1 --out out").assert_code(0);
+
+    let svg = fs::read_to_string(directory.join("out/it.svg")).expect("a figure");
+    for label in ["1.9", "1.10", "3.5\" disks", "2.5\" disks"] {
+        assert_draws(&svg, label);
+    }
+}
+
 /// Sweeps over two sets with these names, and gives its figures generated labels.
 fn check_outputs(names: [&str; 2], seed: u64) {
     let mut random = ChaCha8Rng::seed_from_u64(seed);

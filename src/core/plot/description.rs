@@ -185,8 +185,12 @@ impl FromStr for Plot {
 /// Splits a text at the commas outside of brackets and double quotes.
 fn split(text: &str) -> Result<Vec<&str>, PlotError> {
     let (mut depth, mut is_quoted) = (0, false);
+    let mut previous = ' ';
     let parts = text.split(|character| {
-        is_quoted ^= character == '"';
+        let is_inch_mark = !is_quoted && previous.is_ascii_digit();
+        is_quoted ^= character == '"' && !is_inch_mark;
+        previous = character;
+
         if !is_quoted {
             depth += i32::from("[(".contains(character)) - i32::from(")]".contains(character));
         }

@@ -284,6 +284,11 @@ impl SweepData<'_> {
         if self.given_name(key, &key.values[0]).is_some() && !key.has_quantities() {
             return self.categories(key);
         }
+        // An axis of numbers would draw the version `1.10` as 1.1.
+        let mut names = key.values.iter().filter_map(|value| self.given_name(key, value));
+        if names.any(|name| name.parse::<f64>().is_ok_and(|number| number.to_string() != name)) {
+            return self.categories(key);
+        }
         if self.unlimited(key, "0").is_none() || !numbers.contains(&0.0) {
             return (axis, numbers);
         }
