@@ -88,6 +88,21 @@ fn saved_sweeps_of_built_in_scenarios_keep_their_times_and_deadlines() {
     }
 }
 
+/// That release started each file at zero. On one clock, the second outage is after the run, which is refused.
+#[test]
+fn a_saved_sweep_opens_although_its_tables_are_read_differently() {
+    let directory = copy("outages").join("2f4886f/outages");
+    netsplit_line(&directory, "run outages.toml")
+        .assert_code(2)
+        .assert_contains("no failure is within the run");
+
+    let merged = netsplit_line(&directory, "merge . --plot availability --out redrawn");
+    merged.assert_code(0).assert_contains("these are the saved results");
+    let [then, now] = ["availability.csv", "redrawn/availability.csv"]
+        .map(|it| fs::read_to_string(directory.join(it)).expect(it));
+    assert_eq!(then, now);
+}
+
 /// Digests and the positions of stalls depend on the machine's `/bin/sh`, so these files are not replayed.
 #[test]
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]

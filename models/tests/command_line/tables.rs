@@ -146,6 +146,11 @@ fn columns_and_units_are_found_as_published() {
         (REQUESTS, "", "date,time\n2026-12-24,23:59:59\n2026-12-25,00:00:01\n", "to 2 s"),
         (REQUESTS, "", "time (CET)\n2026-12-24 10:15\n", "names a time zone"),
         (REQUESTS, "", "at,time\n2026-12-24 10:15,12ms\n", "`at` has dates"),
+        (REQUESTS, "", "Date,time\nJan 14,10:00:00\nJan 15,10:00:01\n", "all times are on one day"),
+        (REQUESTS, "", "time,utc_offset\n2026-12-24 10:15,+01:00\n", "`utc_offset` is ignored"),
+        (REQUESTS, "", "interarrival_ms\n100\n90\n", "not since the previous row"),
+        (TOPOLOGY, "", "from,to,loss\nA,B,0.5\n", "`loss` is read as round-trip times"),
+        (OUTAGES, "columns = ['at', 'resolved in']", "at,resolved in\n1s,2s\n", "is read as the end"),
         (REQUESTS, "", "time,count\n1s,50\n", "`count` is ignored"),
         (OUTAGES, "", "node,start,duration\na,1s,2s\n", "from 1 s to 3 s"),
         (OUTAGES, "columns = ['Beginn', 'Dauer']", "Beginn,Dauer\n1s,2s\n", "`Dauer` is read as the end"),
@@ -159,6 +164,9 @@ fn columns_and_units_are_found_as_published() {
         (TOPOLOGY, "where.src_tier = 'quick'", list, "expected one of fast, slow"),
         (TOPOLOGY, "", "from,to,min_rtt,max_rtt\nA,B,1,2\n", "set `columns`"),
         (OUTAGES, "unit = 's'", "node,start_ms,end_ms\na,1,2\n", "`start_ms` says ms, but `unit` says s"),
+        (OUTAGES, "", "start,end\n2026-12-24 10:15,5min\n", "needs the name `duration`"),
+        (OUTAGES, "", "start,duration\n1s,PT5M\n", "expected a length"),
+        (TOPOLOGY, "place.replica = ['a', 'b']", "r,A,B\na,0,5\nb,5,0\n", "row `a` matches no column"),
         (OUTAGES, "", "host,start,end\na,1s,2s\n", "no column \"node\""),
     ] {
         let error = report(&directory, &format!("{section}{keys}"), table).expect_err(table);
@@ -192,20 +200,13 @@ fn the_outages_of_a_service_hit_all_its_nodes() {
 }
 
 #[test]
-fn an_earlier_sweep_opens_although_its_table_is_read_differently() {
+fn a_saved_sweep_notices_an_edit_of_its_table() {
     let directory = empty_directory("saved");
     read(&directory, OUTAGES, "start,end\n10ms,20ms\n").expect("valid");
     netsplit_line(&directory, "plot s.toml --duration 100ms --seeds 1 --part 1/1 --out part").assert_code(0);
 
-    fs::write(directory.join("t.csv"), "Measured in s\nstart_ms,end_ms\n10,30\n").expect("a file");
-    netsplit_line(&directory, "run s.toml").assert_code(2).assert_contains("contradictory units");
+    fs::write(directory.join("t.csv"), "start,end\n10ms,30ms\n").expect("a file");
     netsplit_line(&directory, "merge part").assert_code(2).assert_contains("another sweep");
-
-    let path = directory.join("part/part.jsonl");
-    let saved = fs::read_to_string(&path).expect("a part");
-    fs::write(path, saved.replace(&format!("\"engine\":{}", netsplit::ENGINE), "\"engine\":8"))
-        .expect("a file");
-    netsplit_line(&directory, "merge part").assert_code(0).assert_contains("these are the saved results");
 }
 
 #[test]

@@ -14,6 +14,10 @@ const LONGEST: f64 = 1e15;
 /// Milliseconds, in nanoseconds.
 const DEFAULT_UNIT: u64 = 1_000_000;
 
+/// Words for other measures of a link.
+const NO_ROUND_TRIPS: [&str; 8] =
+    ["jitter", "timestamp", "count", "loss", "bandwidth", "throughput", "distance", "cost"];
+
 const UNIQUE: &str = "expected a name that is not empty and not repeated";
 
 /// The round-trip times between regions.
@@ -77,6 +81,13 @@ impl Matrix {
             );
         }
 
+        if list.is_some() && columns.is_none() && has_word(name, &NO_ROUND_TRIPS) {
+            reading.warn_of(
+                &[(table.header.line, name)],
+                "is read as round-trip times, since no other column has any",
+            );
+        }
+
         let mut shape = match list {
             Some(columns) => Shape::of_list(&table, columns)?,
             None => Shape::of_matrix(&table, reading)?,
@@ -137,7 +148,7 @@ fn prefer(columns: &mut Vec<usize>, test: impl Fn(&usize) -> bool) {
 }
 
 fn can_name_round_trips(name: &str) -> bool {
-    if has_word(name, &["jitter", "timestamp", "count", "loss"]) {
+    if has_word(name, &NO_ROUND_TRIPS) {
         return false;
     }
     has_word(name, &LATENCY)

@@ -494,6 +494,8 @@ impl Scenario {
             entry.place.values().flatten().map(|region| composed(region.get_ref())).collect();
         let is_needed = |(a, b): &(&str, &str)| placed.contains(*a) && placed.contains(*b);
         if let Some((a, b)) = topology.unknown_pairs().find(is_needed) {
+            // A misspelt row can be the cause.
+            self.check_tables()?;
             let problem = format!("no round-trip time between {a} and {b} in {}", matrix.file);
             return Err(self.error(entry.round_trip_times.span(), problem));
         }

@@ -243,7 +243,7 @@ impl Table {
             let problem = match (unit, agreed) {
                 (Unit::Time(unit), Some((source, other))) if *unit != other => {
                     format!(
-                        "contradictory units: `{text}` says {}, but `{source}` says {}",
+                        "contradictory units: `{text}` says {}, but `{source}` says {}; a column has one unit, unless its cells are like 5ms",
                         symbol(*unit),
                         symbol(other)
                     )

@@ -8,6 +8,7 @@
 
 mod calendar;
 pub(crate) mod cells;
+mod doubts;
 mod layout;
 pub mod names;
 mod reading;

@@ -67,10 +67,15 @@ pub fn is_duration(name: &str) -> bool {
 
 /// Returns whether a column is clearly named for the ends of intervals.
 pub(super) fn is_end(name: &str) -> bool {
-    const STEMS: [&str; 8] =
-        ["end", "stop", "finish", "until", "resolved", "recovered", "restored", "repaired"];
-    let has_stem = words(name).iter().any(|word| STEMS.iter().any(|stem| word.starts_with(stem)));
-    has_stem || stem(name) == ["to"] || stem(name) == ["up"] || has_word(name, &["at"])
+    const ENDS: &str =
+        "end ends ended endtime stop stopped finish finished to until up resolved recovered restored";
+    let mut words = stem(name);
+    words.retain(|word| !["time", "timestamp", "t", "outage", "incident"].contains(&word.as_str()));
+    match &words[..] {
+        [word] => ENDS.split(' ').any(|end| end == word),
+        // `resolved at` is an end, and `resolved after` is not.
+        words => words.last().is_some_and(|last| last == "at"),
+    }
 }
 
 /// Returns whether a name or a title mentions a common time zone other than UTC.

@@ -4,12 +4,15 @@
 
 use super::calendar::{self, DAY, Order, SECOND};
 use super::cells::{self, Placeholders, is_date, is_missing, normalize, not_a_time};
+use super::doubts;
 use super::layout::Table;
-use super::names::{has_zone, is_duration, is_end, symbol};
+use super::names::{is_duration, symbol};
 use super::reading::{Flaw, Range, Reading, Values};
 use crate::base::time::{Duration, LONGEST, format_span, nanoseconds_of};
 use std::borrow::Cow;
 
+const EXPECTED: &str = "a date and a time such as 2026-12-24T10:15:00.5Z, a time of day with seconds, the time since \
+                        1970, or the time since the start with a unit, such as 1.5s";
 const AMBIGUOUS: &str = "the dates can be month/day or day/month: write them like 2026-12-24";
 
 /// Numbers in this range count from 1970. It lasts from 2001 to the year 10000.
@@ -17,7 +20,7 @@ const UNIX_TIMES: std::ops::Range<i128> = 1_000_000_000 * SECOND..253_402_300_80
 
 /// The zero of a time.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-enum Origin {
+pub(super) enum Origin {
     Epoch,
     Midnight,
     #[default]
@@ -67,10 +70,7 @@ impl Times {
 
         let times = Times::in_either_order(table, &formats)?;
         times.report_placeholders(table, columns, reading);
-        times.report_ignored(table, columns[0], reading);
-        if let Some(ends) = formats.get(1).filter(|format| !format.is_duration) {
-            times.report_doubtful_ends(table, ends.column, reading);
-        }
+        doubts::report(table, columns, times.origin, reading);
         Ok(times)
     }
 
@@ -131,8 +131,10 @@ impl Times {
             self.origin = origin;
         }
         if (self.origin == Origin::Epoch) != (origin == Origin::Epoch) {
+            let is_end = self.nanoseconds.len() % self.labels.len() == 1;
+            let advice = if is_end { "; a column of lengths needs the name `duration`" } else { "" };
             return Err(format!(
-                "some times have a date and others do not: `{cell}` differs from those before it"
+                "some times have a date and others do not: `{cell}` differs from those before it{advice}"
             ));
         }
         self.nanoseconds.push(Some(time));
@@ -153,37 +155,6 @@ impl Times {
         }
         placeholders.report(reading);
         reading.warn_of(&missing, "is a missing value, so the outage lasts to the end of the run");
-    }
-
-    /// Warns of the parts of a table that could give the times in a column another meaning.
-    fn report_ignored(&self, table: &Table, column: usize, reading: &mut Reading) {
-        let header = &table.header;
-        if self.origin == Origin::Epoch {
-            let mut texts = vec![(header.line, header.cell(column))];
-            texts.extend(table.titles.iter().map(|title| (title.line, title.cell(0))));
-            texts.retain(|(_, text)| has_zone(text));
-            reading
-                .warn_of(&texts, "names a time zone, but a date is in UTC unless its cell ends like +01:00");
-        } else if let Some(dates) = table.rows[0].cells.iter().position(|cell| is_date(cell)) {
-            let problem = format!("has dates, but the times are read from {}", table.label(column));
-            reading.warn_of(&[(header.line, header.cell(dates))], &problem);
-        }
-
-        if let Ok(counts) = table.column("count").or(table.column("requests"))
-            && counts != column
-        {
-            reading.warn_of(&[(header.line, header.cell(counts))], "is ignored: each row counts once");
-        }
-    }
-
-    /// Without dates, only its name tells a column of ends from one of durations.
-    fn report_doubtful_ends(&self, table: &Table, column: usize, reading: &mut Reading) {
-        let name = table.header.cell(column);
-        if self.origin != Origin::Epoch && !is_end(name) {
-            let problem =
-                "is read as the end of an outage, and not as its length: name it `end` or `duration`";
-            reading.warn_of(&[(table.header.line, name)], problem);
-        }
     }
 
     fn known(&self) -> impl Iterator<Item = i128> {
@@ -301,8 +272,7 @@ impl Format {
         let (whole, fraction) = text.split_once('.').unwrap_or((&text, ""));
         let fits = whole.len() <= 19 && whole.len() + fraction.len() > 0;
         if !fits || !whole.bytes().chain(fraction.bytes()).all(|byte| byte.is_ascii_digit()) {
-            let expected = "a date and a time such as 2026-12-24T10:15:00.5Z, the time since 1970, or the time since \
-                            the start with a unit, such as 1.5s";
+            let expected = if self.is_duration { "a length such as 90s or 0:01:30" } else { EXPECTED };
             let offset = cells::duration(&text).ok_or_else(|| not_a_time(cell, expected))?;
             return Ok((Origin::Start, offset, "durations"));
         }
