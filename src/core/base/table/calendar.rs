@@ -10,6 +10,15 @@ const MONTHS: [&str; 12] =
     ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
 const WEEKDAYS: [&str; 7] = ["Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun"];
 
+/// The zero of a time.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum Origin {
+    Epoch,
+    Midnight,
+    #[default]
+    Start,
+}
+
 /// The meaning of `03/04/2026`.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Order {

@@ -1,10 +1,10 @@
 //! Warnings about the parts of a table that could give its times another meaning.
 
+use super::calendar::Origin;
 use super::cells::is_date;
 use super::layout::Table;
 use super::names::{has_word, has_zone, is_duration, is_end, words};
 use super::reading::Reading;
-use super::times::Origin;
 
 /// Checks a table whose times, or starts and ends, are read from `columns`.
 pub(super) fn report(table: &Table, columns: &[usize], origin: Origin, reading: &mut Reading) {

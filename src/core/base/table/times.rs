@@ -2,7 +2,7 @@
 //!
 //! A trace can have millions of rows, and the crate that reads scenarios is built without optimization.
 
-use super::calendar::{self, DAY, Order, SECOND};
+use super::calendar::{self, DAY, Order, Origin, SECOND};
 use super::cells::{self, Placeholders, is_date, is_missing, normalize, not_a_time};
 use super::doubts;
 use super::layout::Table;
@@ -17,15 +17,6 @@ const AMBIGUOUS: &str = "the dates can be month/day or day/month: write them lik
 
 /// Numbers in this range count from 1970. It lasts from 2001 to the year 10000.
 const UNIX_TIMES: std::ops::Range<i128> = 1_000_000_000 * SECOND..253_402_300_800 * SECOND;
-
-/// The zero of a time.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) enum Origin {
-    Epoch,
-    Midnight,
-    #[default]
-    Start,
-}
 
 /// The times of one column, or the starts and ends of intervals.
 #[derive(Debug, Default)]
