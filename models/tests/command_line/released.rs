@@ -88,7 +88,7 @@ fn saved_sweeps_of_built_in_scenarios_keep_their_times_and_deadlines() {
     }
 }
 
-/// That release started each file at zero. On one clock, the second outage is after the run, which is refused.
+/// Commit 2f4886f started each file at zero. On one clock, the second outage is after the run, which is refused.
 #[test]
 fn a_saved_sweep_opens_although_its_tables_are_read_differently() {
     let directory = copy("outages").join("2f4886f/outages");

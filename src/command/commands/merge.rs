@@ -154,10 +154,14 @@ fn restore(
 
     let mut plan = saved.plan().with_consent(consent);
     plan.input.is_saved = true;
-    let rows = plan.rows(models, Figures::Later, plots);
-    if rows.as_ref().is_ok_and(|rows| check_same(&plan, rows).is_ok()) {
-        return Ok((plan, rows?));
-    }
+    let changed = match plan.rows(models, Figures::Later, plots) {
+        Ok(rows) => match check_same(&plan, &rows) {
+            Ok(()) => return Ok((plan, rows)),
+            Err(_) if saved.may_have_other_times(&rows) => Ok(rows),
+            Err(error) => Err(error),
+        },
+        Err(error) => Err(error),
+    };
 
     // Up to version 0.1.3, the times of `mm1` did not follow its service time.
     let mut earlier = plan.clone();
@@ -168,10 +172,7 @@ fn restore(
         return Ok((earlier, rows));
     }
 
-    let rows = rows?;
-    if !saved.may_have_other_times(&rows) {
-        check_same(&plan, &rows)?;
-    }
+    let rows = changed?;
     let why = "the scenario has changed, or an earlier version read other times from its tables";
     say_aside(&format!("warning: {}: {why}; these are the saved results", path.display()));
     Ok((plan, rows))

@@ -78,6 +78,7 @@ pub struct Task {
 
 /// Further fields of a [`Task`], which cannot grow without breaking its users.
 #[derive(Clone, Debug, Default)]
+#[non_exhaustive]
 pub struct TaskDetails {
     /// `None` allows all controls.
     pub controls: Option<TaskControls>,

@@ -39,13 +39,15 @@ pub(super) fn check(runner: &Runner, finished: &Finished) -> Result<()> {
 pub fn add_task_details(scenario: &Scenario, recording: &mut Recording) {
     let nodes = recording.names();
     let details = scenario.content.tasks.iter().map(|task| {
-        let controls = task.controls.as_ref().map(|controls| {
+        let mut details = TaskDetails::default();
+        details.explanation = task.explanation.trim().replace('\n', " ");
+        details.controls = task.controls.as_ref().map(|controls| {
             let names = Vec::from_iter(controls.iter().map(|name| name.get_ref().clone()));
             let faultable =
                 (0..nodes.len()).filter(|node| names.contains(&faults_of(nodes[*node]))).collect();
             TaskControls { names, faultable }
         });
-        TaskDetails { controls, explanation: task.explanation.trim().replace('\n', " ") }
+        details
     });
     recording.set_task_details(details.collect());
 }

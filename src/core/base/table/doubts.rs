@@ -19,10 +19,12 @@ pub(super) fn report(table: &Table, columns: &[usize], origin: Origin, reading: 
         reading.warn_of(&[(header.line, header.cell(dates))], &problem);
     }
 
+    let counts = ["count", "requests"].map(|name| table.column(name).ok());
     for (column, name) in header.cells.iter().enumerate() {
         let doubt = match columns.iter().position(|read| *read == column) {
             Some(0) => about_starts(name, origin),
             Some(_) => about_ends(name, origin),
+            None if counts.contains(&Some(column)) => Some("is ignored: each row counts once"),
             None => about_ignored(table, column, origin),
         };
         if let Some(doubt) = doubt {
@@ -49,10 +51,6 @@ fn about_ends(name: &str, origin: Origin) -> Option<&'static str> {
 }
 
 fn about_ignored(table: &Table, column: usize, origin: Origin) -> Option<&'static str> {
-    if ["count", "requests"].iter().any(|name| table.column(name) == Ok(column)) {
-        return Some("is ignored: each row counts once");
-    }
-
     let name = table.header.cell(column);
     let is_zone = ["timezone", "tz", "tzoffset", "utcoffset"].contains(&words(name).concat().as_str());
     if is_zone && origin != Origin::Start && table.cells(column).any(|cell| cell != "UTC") {

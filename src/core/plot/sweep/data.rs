@@ -269,6 +269,15 @@ impl SweepData<'_> {
         (Quantity { key: key.variable().to_string(), ..axis }, positions)
     }
 
+    /// Returns whether an axis of numbers would change the names of the values: `R = 2` to 2, or the version `1.10` to 1.1.
+    fn has_names(&self, key: &Key) -> bool {
+        if !key.has_quantities() {
+            return self.given_name(key, &key.values[0]).is_some();
+        }
+        let mut names = key.values.iter().filter_map(|value| self.given_name(key, value));
+        names.any(|name| name.parse::<f64>().is_ok_and(|number| number.to_string() != name))
+    }
+
     /// Returns the axis of a key along a line, and the position of each value.
     pub(super) fn positions(&self, key: &Key, plot: &Plot) -> (Quantity, Vec<f64>) {
         let Some((axis, numbers)) = key.numbers() else { return self.categories(key) };
@@ -280,13 +289,7 @@ impl SweepData<'_> {
         {
             return (axis, numbers);
         }
-        // A name can end in a number: `R = 2`.
-        if self.given_name(key, &key.values[0]).is_some() && !key.has_quantities() {
-            return self.categories(key);
-        }
-        // An axis of numbers would draw the version `1.10` as 1.1.
-        let mut names = key.values.iter().filter_map(|value| self.given_name(key, value));
-        if names.any(|name| name.parse::<f64>().is_ok_and(|number| number.to_string() != name)) {
+        if self.has_names(key) {
             return self.categories(key);
         }
         if self.unlimited(key, "0").is_none() || !numbers.contains(&0.0) {
