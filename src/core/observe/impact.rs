@@ -170,6 +170,11 @@ impl Observer for Impact {
     }
 
     fn observe_fact(&mut self, _: Time, node: NodeId, fact: &dyn AnyValue) {
+        // Each operation can have a fact, and many runs have no faults.
+        if self.applied.is_empty() {
+            return;
+        }
+
         if let Some(&stall @ ThreadFault::Stall(_)) = fact.downcast_ref() {
             for Applied { fault, touched, .. } in &mut self.applied {
                 let Fault::Threads { node: hit, fault } = *fault else { continue };

@@ -42,8 +42,10 @@ impl Order {
     }
 
     /// Returns the place of a key, or where to insert it. `compare` compares the key of an entry to it.
+    ///
+    /// It is inlined so that the common case calls `compare` directly.
+    #[inline]
     pub(super) fn find(&self, compare: &dyn Fn(usize) -> Ordering) -> Result<Place, Place> {
-        let is_before = |block: &Vec<u32>| block.last().is_none_or(|last| compare(*last as usize).is_lt());
         let Some((last, others)) = self.blocks.split_last() else { return Err(self.end()) };
 
         // Most keys that are sought are new, or among the highest.
@@ -54,8 +56,13 @@ impl Order {
                 Ordering::Greater => {}
             }
         }
+        if last.is_empty() { Err(self.end()) } else { self.bisect(compare) }
+    }
 
-        let block = others.partition_point(is_before);
+    #[inline(never)]
+    fn bisect(&self, compare: &dyn Fn(usize) -> Ordering) -> Result<Place, Place> {
+        let is_before = |block: &Vec<u32>| block.last().is_none_or(|last| compare(*last as usize).is_lt());
+        let block = self.blocks[..self.blocks.len() - 1].partition_point(is_before);
         let offset = self.blocks[block].binary_search_by(|index| compare(*index as usize));
         offset.map(|offset| Place(block, offset)).map_err(|offset| Place(block, offset))
     }
