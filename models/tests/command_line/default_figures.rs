@@ -53,8 +53,10 @@ fn each_numeric_parameter_of_the_four_subjects_gets_figures_against_it() {
     }
 
     for (subject, varied) in sample(2, cases) {
-        let (output, out) = sweep("against", &format!("{subject} --vary {varied}"));
         let key = varied.split('=').next().expect("a key");
+        // Without keys there are no locks, and the command refuses a timeout for them.
+        let needed = if key == "lock_timeout" { " --set keys=1" } else { "" };
+        let (output, out) = sweep("against", &format!("{subject} --vary {varied}{needed}"));
         for measure in ["latency", "availability"] {
             let name = format!("{measure}-against-{}", key.replace(['_', '.'], "-"));
             assert!(output.stdout.contains(&name), "{subject} {varied}: {output:?}");
