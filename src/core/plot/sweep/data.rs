@@ -271,8 +271,8 @@ impl SweepData<'_> {
 
     /// Returns whether an axis of numbers would change the names of the values: `R = 2` to 2, or the version `1.10` to 1.1.
     fn has_names(&self, key: &Key) -> bool {
-        if !key.has_quantities() {
-            return self.given_name(key, &key.values[0]).is_some();
+        if !key.has_quantities() && self.given_name(key, &key.values[0]).is_some() {
+            return true;
         }
         let mut names = key.values.iter().filter_map(|value| self.given_name(key, value));
         names.any(|name| name.parse::<f64>().is_ok_and(|number| number.to_string() != name))
