@@ -1,4 +1,4 @@
-//! The order of the entries of a large map, as their indices. It is not generic, so it is compiled once.
+//! The order of the entries of a large map, as their indices. It is not generic, so most of it is compiled only once.
 
 use std::cmp::Ordering;
 
