@@ -109,7 +109,8 @@ fn explain(formula: &str, error: &ParserError) -> String {
         return format!("{command} is not supported");
     }
 
-    let text = error.to_string();
+    // The library misspells this word.
+    let text = error.to_string().replacen("unkown ", "unknown ", 1);
     let problem = text.lines().next().unwrap_or_default().trim_start_matches("parsing error: ");
     let quote = text.lines().nth(3).unwrap_or_default().trim_start_matches(['│', '…', ' ']);
     let Some(start) = formula.find(quote) else { return problem.to_string() };
