@@ -9,6 +9,8 @@ use std::path::Path;
 const HEAD: &str = "model = 'abd'\nduration = '1h'\n";
 const TOPOLOGY: &str = "[topology]\nround_trip_times = 't.csv'\n";
 const REQUESTS: &str = "[requests]\ntimes = 't.csv'\n";
+const CURVE: &str = "plots = ['x=time,y=mean,reference=t.csv']\n";
+const RATES: &str = "plots = ['x=time,y=throughput,reference=t.csv']\n";
 const OUTAGES: &str = "[[failures]]\ncrash = 'replica'\ntimes = 't.csv'\n";
 
 /// Each kind with a table that has the same times.
@@ -17,7 +19,7 @@ const KINDS: [(&str, &str); 5] = [
     (TOPOLOGY, "from,to,rtt (ms)\nA,B,12.5\nA,C,250\nB,C,1200.5\n"),
     (REQUESTS, "path,time (ms)\n/a,12.5\n/b,250\n/c,1200.5\n"),
     (OUTAGES, "node,start (ms),end (ms)\na,12.5,300\nb,12.5,250\nc,300,1200.5\n"),
-    ("plots = ['x=time,y=mean,reference=t.csv']", "x,latency (ms)\n1,12.5\n2,250\n3,1200.5\n"),
+    (CURVE, "x,latency (ms)\n1,12.5\n2,250\n3,1200.5\n"),
 ];
 
 fn read(directory: &Path, keys: &str, table: impl AsRef<[u8]>) -> Result<Scenario, String> {
@@ -110,12 +112,15 @@ fn all_kinds_refuse_the_same_variants() {
             (table.replace("(ms)", "(km)").as_bytes(), "t.csv:1: unknown unit"),
             (table.replace("(ms)", "(jiffies)").as_bytes(), "t.csv:1: unknown unit"),
             (table.replace("(ms)", "(0.1 ms)").as_bytes(), "t.csv:1: unknown unit"),
+            (table.replace("(ms)", "(10^-3 s)").as_bytes(), "t.csv:1: unknown unit"),
+            (format!("In tenths of ms\n{table}").as_bytes(), "t.csv:2: unknown unit"),
             (format!("Measured in seconds\n{table}").as_bytes(), "t.csv:2: contradictory units"),
             (table.replace("250", "\"1,250\"").as_bytes(), "can mean 1250 or 1.250"),
             (table.replace("1200.5", "1200,5").as_bytes(), "more cells than the header"),
             (table.replace("12.5", "about 12").as_bytes(), "t.csv:2: `about 12`"),
             (b"[{\"time\": 1}]", "this is JSON"),
             (b"<table></table>", "this is HTML"),
+            (b"#Version: 1.0\n#Fields: date time\n2026-12-24 10:15:00\n", "this is a log"),
             (b"PK\x03\x04\0", "xlsx"),
             (b"\x1f\x8b\x08\0", "gzip"),
         ] {
@@ -152,6 +157,26 @@ fn columns_and_units_are_found_as_published() {
         (TOPOLOGY, "", "from,to,loss\nA,B,0.5\n", "`loss` is read as round-trip times"),
         (OUTAGES, "columns = ['at', 'resolved in']", "at,resolved in\n1s,2s\n", "is read as the end"),
         (REQUESTS, "", "time,count\n1s,50\n", "`count` is ignored"),
+        (REQUESTS, "", "time,RequestCount\n1s,50\n", "`RequestCount` is ignored"),
+        (REQUESTS, "column = 'date'", "date,time\n2026-12-24,10:15\n", "`time` is ignored, although"),
+        (REQUESTS, "", "date,time,half\n12/24/2026,01:00:01,PM\n", "`half` is ignored, although"),
+        (OUTAGES, "unit = 'min'", "start,duration\n1798106400,5\n1798106520,1\n", "from 0 ms to 5 min\n"),
+        (TOPOLOGY, "", "from,to,rtt,rtt_unit\nA,B,0.08,s\n", "`s` mentions a unit"),
+        (TOPOLOGY, "", "from,to,metric,value\nA,B,rtt_seconds,0.08\n", "`rtt_seconds` mentions a unit"),
+        (TOPOLOGY, "", "from,to,rtt\nA,B,800\n# All in microseconds\n", "microseconds` mentions a unit"),
+        (CURVE, "", "x,y\n1,800\n2,900\n# All in microseconds\n", "microseconds` mentions a unit"),
+        (RATES, "", "Requests per minute\nx,y\n0,3000\n3,4200\n", "mentions a rate"),
+        (CURVE, "", "ours,t\n20,1\n30,2\n", "x is `t`"),
+        (RATES, "", "time,rpm\n0,3000\n3,4200\n", "the unit of `rpm` is ignored"),
+        (TOPOLOGY, "", "One-way delay\n,A,B\nA,0,4\nB,4,0\n", "is read as a round trip"),
+        (TOPOLOGY, "", "ms A B\nA  0 8\nB    2\n", "`B` begins a short row"),
+        (
+            TOPOLOGY,
+            "",
+            "src_cloud,src_region,dst_cloud,dst_region,rtt\nx,A,y,B,8\n",
+            "`src_region`, `dst_region`",
+        ),
+        (TOPOLOGY, "", "r,A,B\nA,0,8\nB,8,0\nGrand Total,4,4\n", "`Grand Total` is taken for a remark"),
         (OUTAGES, "", "node,start,duration\na,1s,2s\n", "from 1 s to 3 s"),
         (OUTAGES, "columns = ['Beginn', 'Dauer']", "Beginn,Dauer\n1s,2s\n", "`Dauer` is read as the end"),
     ] {
@@ -171,6 +196,40 @@ fn columns_and_units_are_found_as_published() {
     ] {
         let error = report(&directory, &format!("{section}{keys}"), table).expect_err(table);
         assert!(error.contains(expected), "{table}{error}");
+    }
+}
+
+#[test]
+fn harmless_text_gets_no_warning() {
+    let directory = empty_directory("harmless");
+    for (keys, table) in [
+        (TOPOLOGY, "Pings of 30 days\nr,us,East US\nus,0,8\nEast US,8,0\n"),
+        (TOPOLOGY, "from,to,rtt,rtt_unit,place\nA,B,8,ms,us-east-1\n"),
+        (REQUESTS, "time,request,retry_count,zone\n2026-12-24 10:15,GET,200,UTC\n"),
+        (OUTAGES, "node,date,start,end\na,2026-12-24,10:15,10:20\n"),
+        (RATES, "Requests per second\nx,y\n0,50\n3,70\n"),
+    ] {
+        let report = report(&directory, keys, table).expect(table);
+        assert!(report.ends_with('\n'), "{table}{report}");
+    }
+}
+
+#[test]
+fn the_dates_of_a_curve_are_on_the_clock_of_the_run() {
+    let directory = empty_directory("dated");
+    let keys = format!("{CURVE}{}", REQUESTS.replace("t.csv", "requests.csv"));
+    fs::write(directory.join("requests.csv"), "time\n2026-12-24 10:00\n").expect("a file");
+
+    for curve in [
+        "time,mean\n2026-12-24T10:05:00Z,20\n2026-12-24T11:20:00+01:00,30\n",
+        "date,time,mean\n24.12.2026,10:05:00,20\n24.12.2026,10:20:00,30\n",
+        "timestamp,ms\n1798106700,20\n1798107600,30\n",
+    ] {
+        let summary = report(&directory, &keys, curve).expect(curve);
+        assert!(summary.contains("from 5 min to 20 min; y") && summary.ends_with('\n'), "{curve}{summary}");
+
+        let error = report(&directory, CURVE, curve).expect_err(curve);
+        assert!(error.contains("gives the run a date"), "{curve}{error}");
     }
 }
 

@@ -4,7 +4,7 @@ use crate::base::table::cells::{self, Placeholders, is_missing, is_text, is_valu
 use crate::base::table::names::{
     self, LATENCY, TYPICAL, Unit, has_word, symbol, unit_of_corner, unit_of_name,
 };
-use crate::base::table::{Flaw, Range, Reading, Row, Table, Values};
+use crate::base::table::{Flaw, Range, Reading, Row, Table, Values, doubts};
 use crate::base::time::nanoseconds_of;
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -74,12 +74,10 @@ impl Matrix {
         reading.rows = table.rows.len();
 
         let name = table.header.cell(list.map_or(0, |[.., time]| time));
-        if names::words(name).concat().contains("oneway") {
-            reading.warn_of(
-                &[(table.header.line, name)],
-                "is read as a round trip, so each direction takes half",
-            );
-        }
+        let mut one_way = Vec::from_iter(table.titles.iter().map(|title| (title.line, title.cell(0))));
+        one_way.push((table.header.line, name));
+        one_way.retain(|(_, text)| names::words(text).concat().contains("oneway"));
+        reading.warn_of(&one_way, "is read as a round trip, so each direction takes half");
 
         if list.is_some() && columns.is_none() && has_word(name, &NO_ROUND_TRIPS) {
             reading.warn_of(
@@ -100,11 +98,17 @@ impl Matrix {
 
 /// Returns the columns of a list that are named like `src_region` and `dst_region`.
 fn named_ends(header: &[String]) -> Option<[usize; 2]> {
-    let from = header.iter().position(|name| has_word(name, &["from", "source", "src", "origin"]))?;
-    let to =
-        header.iter().position(|name| has_word(name, &["to", "destination", "dest", "dst", "target"]))?;
+    let from = named_end(header, &["from", "source", "src", "origin"])?;
+    let to = named_end(header, &["to", "destination", "dest", "dst", "target"])?;
     // `from/to` is the corner of a matrix.
     if from == to { None } else { Some([from, to]) }
+}
+
+/// Returns the first column with one of these words. `src_region` comes before `src_cloud`.
+fn named_end(header: &[String], words: &[&str]) -> Option<usize> {
+    let mut columns = Vec::from_iter((0..header.len()).filter(|column| has_word(&header[*column], words)));
+    prefer(&mut columns, |column| has_word(&header[*column], &["region"]));
+    columns.first().copied()
 }
 
 /// Returns the columns of both regions and of the time, if the table is a list.
@@ -238,7 +242,11 @@ impl<'t> Shape<'t> {
         let decimal_mark = table.decimal_mark(&self.columns);
         let has_bare = self.cells.iter().any(|cell| cells::is_bare(cell.text, decimal_mark));
         let stated = if has_bare { &self.units[..] } else { &[] };
-        let unit = table.agreed_unit(stated, key.map(nanoseconds_of), reading).unwrap_or(DEFAULT_UNIT);
+        let agreed = table.agreed_unit(stated, key.map(nanoseconds_of), reading);
+        if has_bare && agreed.is_none() {
+            doubts::report_stray_units(table, &self.columns, DEFAULT_UNIT, reading);
+        }
+        let unit = agreed.unwrap_or(DEFAULT_UNIT);
 
         let mut times = vec![vec![None; self.regions.len()]; self.regions.len()];
         let mut placeholders = Placeholders::default();

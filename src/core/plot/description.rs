@@ -6,6 +6,7 @@ use super::measure::Measure;
 use super::reference::{Reference, Source};
 use super::values::{Kind, Names, Parse, Scale, Size, Unit};
 use crate::base::formula::{Amount, FormulaError, evaluate};
+use crate::base::table::times::Clock;
 use std::str::FromStr;
 
 /// Declares each key once: as a field, a method that sets it, and a name to read it by.
@@ -146,14 +147,21 @@ impl Plot {
     ///
     /// # Errors
     /// If `read` fails, or a file is no table of points.
-    pub fn read_files(
+    pub fn read_files(&mut self, read: impl FnMut(&str) -> Result<String, String>) -> Result<(), PlotError> {
+        self.read_files_with_clock(Clock::default(), read)
+    }
+
+    /// Like [`read_files`](Self::read_files), for a scenario whose tables can have dates.
+    #[doc(hidden)]
+    pub fn read_files_with_clock(
         &mut self,
+        clock: Clock,
         mut read: impl FnMut(&str) -> Result<String, String>,
     ) -> Result<(), PlotError> {
         self.reference
             .iter_mut()
             .flatten()
-            .try_for_each(|curve| curve.read(&mut read).map_err(PlotError::Invalid))
+            .try_for_each(|curve| curve.read(clock, &mut read).map_err(PlotError::Invalid))
     }
 }
 

@@ -3,6 +3,7 @@
 use super::reference_table::ReferenceTable;
 use super::values::Parse;
 use crate::base::formula::{Amount, evaluate};
+use crate::base::table::times::Clock;
 
 /// These tell a file from a formula. The reader names the formats that it does not support.
 const EXTENSIONS: [&str; 12] =
@@ -38,10 +39,11 @@ impl Reference {
     /// Reads its file, if it has one.
     pub(super) fn read(
         &mut self,
+        clock: Clock,
         read: &mut dyn FnMut(&str) -> Result<String, String>,
     ) -> Result<(), String> {
         let Source::File(file) = &self.source else { return Ok(()) };
-        self.source = Source::Table(Box::new(ReferenceTable::parse(file, &read(file)?)?));
+        self.source = Source::Table(Box::new(ReferenceTable::parse(file, &read(file)?, clock)?));
         Ok(())
     }
 }

@@ -1,18 +1,21 @@
 //! The CSV file of a reference curve. The axes of the figure choose its columns by their names.
 
-use super::chart::{Chart, Point, Quantity};
+use super::chart::{Chart, Form, Point, Quantity};
 use super::values::Unit;
 use crate::base::number::percentage;
 use crate::base::sort::ColdSort;
-use crate::base::table::cells::{self, Placeholders, is_text, is_value, normalize};
+use crate::base::table::cells::{self, Placeholders, is_date, is_text, is_value, normalize};
 use crate::base::table::names::{self, stem, symbol, unit_of_name, words};
-use crate::base::table::{Flaw, Range, Reading, Table, Values};
+use crate::base::table::times::{Clock, Times};
+use crate::base::table::{Flaw, Range, Reading, Table, Values, doubts};
 use std::time::Duration;
 
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct ReferenceTable {
     table: Table,
     reading: Reading,
+    /// Gives its dates their place in the run.
+    clock: Clock,
 }
 
 /// What a column must have to belong to an axis.
@@ -24,6 +27,8 @@ pub(super) struct Wanted {
     /// The names of its column and of the low end of its band, in the CSV file of the figure.
     own_columns: Option<[String; 2]>,
     usual_unit: Unit,
+    /// Whether it shows the time since the start of the run.
+    is_timeline: bool,
     /// The size of its unit in the values of the chart.
     unit: f64,
 }
@@ -37,14 +42,22 @@ pub(super) fn axes_of(
     let wanted = |letter, quantity: &Quantity, label: &Option<String>, unit| {
         let labels =
             format!("{letter} {} {} {}", quantity.key, quantity.name(), label.as_deref().unwrap_or_default());
-        Wanted { letter, words: words(&labels), own_columns: None, usual_unit: quantity.unit, unit }
+        let is_timeline = quantity.form == Form::Time;
+        Wanted {
+            letter,
+            words: words(&labels),
+            own_columns: None,
+            usual_unit: quantity.unit,
+            is_timeline,
+            unit,
+        }
     };
     let header = Vec::from_iter(chart.csv.lines().next().unwrap_or_default().split(','));
     let with_band = header.windows(2).find(|pair| pair[1].contains("_low"));
     let own_columns = with_band.map(|pair| [pair[0].to_string(), pair[1].to_string()]);
 
     let mut x = wanted("x", &chart.x, x_label, x_unit);
-    if chart.x.label == "time" {
+    if x.is_timeline {
         x.words.push("t".to_string());
     }
     let mut y = wanted("y", &chart.y, y_label, y_unit);
@@ -81,16 +94,26 @@ impl Wanted {
             _ => None,
         }
     }
+
+    /// Returns the range of some values. `unit` is the one in which numbers are shown.
+    fn range(&self, values: &[f64], unit: f64) -> Range {
+        let min = values.iter().copied().fold(f64::INFINITY, f64::min);
+        let max = values.iter().copied().fold(f64::NEG_INFINITY, f64::max);
+        match [min, max].map(Duration::try_from_secs_f64) {
+            [Ok(min), Ok(max)] if self.is_time() => Range::Durations(min, max),
+            _ => Range::Numbers(min / unit, max / unit),
+        }
+    }
 }
 
 impl ReferenceTable {
     /// Parses the text of a file. It must have two columns of numbers.
-    pub(super) fn parse(file: &str, text: &str) -> Result<ReferenceTable, String> {
+    pub(super) fn parse(file: &str, text: &str, clock: Clock) -> Result<ReferenceTable, String> {
         let mut reading = Reading::new(file);
         let is_header = |row: &[String]| ["x", "y"].iter().all(|name| names::find(row, name).is_some());
         let table = Table::parse(text, &is_header, &mut reading).map_err(|flaw| reading.locate(&flaw))?;
 
-        let mut reference = ReferenceTable { table, reading };
+        let mut reference = ReferenceTable { table, reading, clock };
         reference.check().map_err(|flaw| reference.reading.locate(&flaw))?;
         Ok(reference)
     }
@@ -113,7 +136,9 @@ impl ReferenceTable {
             let mut copy = self.clone();
             for column in self.table.columns(2) {
                 copy.table.require(column, &mut copy.reading)?;
-                copy.numbers(column, 1.0)?;
+                if !is_date(copy.table.rows[0].cell(column)) {
+                    copy.numbers(column, 1.0)?;
+                }
             }
         }
         Ok(())
@@ -168,9 +193,33 @@ impl ReferenceTable {
         let names = &self.table.header.cells;
         let is_own =
             axes[1].own_columns.as_ref().is_some_and(|own| own.iter().all(|name| names.contains(name)));
-        let x = self.values(x_column, &axes[0], is_own)?;
+        let x = match self.dates(x_column, &axes[0])? {
+            Some(times) => times,
+            None => self.values(x_column, &axes[0], is_own)?,
+        };
         let y = self.values(y_column, &axes[1], is_own)?;
         Ok(x.into_iter().zip(y).collect())
+    }
+
+    /// Returns the seconds since the start of the run, if a column for a timeline has dates or times of day.
+    fn dates(&mut self, column: usize, axis: &Wanted) -> Result<Option<Vec<f64>>, Flaw> {
+        if !axis.is_timeline {
+            return Ok(None);
+        }
+
+        // Numbers and durations follow the rules of curves, so the attempt must leave no trace.
+        let mut copy = self.clone();
+        let times = match Times::parse(&mut copy.table, &[column], None, &mut copy.reading) {
+            Ok(times) if times.needs_clock() => times,
+            Err(flaw) if is_date(self.table.rows[0].cell(column)) => return Err(flaw),
+            _ => return Ok(None),
+        };
+        self.reading = copy.reading;
+
+        let seconds = times.on_curve(&self.clock)?;
+        let columns = vec![format!("x is {}", self.table.label(column))];
+        self.reading.values.push(Values { columns, units: times.units, range: axis.range(&seconds, 1.0) });
+        Ok(Some(seconds))
     }
 
     fn warn(&mut self, problem: String) {
@@ -205,13 +254,22 @@ impl ReferenceTable {
                 stated.extend(self.table.common_units());
             }
             let unit = self.table.agreed_unit(&stated, None, &mut self.reading);
+            if axis.letter == "y" && unit.is_none() {
+                let default = (axis.unit * 1e9).round() as u64;
+                doubts::report_stray_units(&self.table, &[column], default, &mut self.reading);
+            }
             return match self.reading.refusals.pop() {
                 Some(refusal) => Err(refusal),
                 None => Ok(unit.map(|nanoseconds| nanoseconds as f64 / 1e9)),
             };
         }
 
-        let Some((text, unit)) = stated.pop() else { return Ok(None) };
+        let Some((text, unit)) = stated.pop() else {
+            if axis.letter == "y" {
+                doubts::report_stray_rates(&self.table, &mut self.reading);
+            }
+            return Ok(None);
+        };
         match unit {
             names::Unit::Percent => return Ok(Some(0.01)),
             // The axis has the same unit, as for a variable `jobs_per_hour`.
@@ -237,21 +295,16 @@ impl ReferenceTable {
         let values = self.numbers(column, unit)?;
 
         let label = self.table.label(column);
-        let min = values.iter().copied().fold(f64::INFINITY, f64::min);
-        let max = values.iter().copied().fold(f64::NEG_INFINITY, f64::max);
-        if is_percent && unit == 0.01 && has_bare && stated.is_none() && max <= unit {
+        let are_small = values.iter().all(|value| *value <= unit);
+        if is_percent && unit == 0.01 && has_bare && stated.is_none() && are_small {
             let advice = format!("if it has fractions, set {}_unit=fraction", axis.letter);
             self.warn(format!("{label} is read as percent, like its axis; {advice}"));
         }
 
-        let range = match [min, max].map(Duration::try_from_secs_f64) {
-            [Ok(min), Ok(max)] if axis.is_time() => Range::Durations(min, max),
-            _ => Range::Numbers(min / unit, max / unit),
-        };
         self.reading.values.push(Values {
             columns: vec![format!("{} is {label}", axis.letter)],
             units: Vec::from_iter(axis.symbol(unit)),
-            range,
+            range: axis.range(&values, unit),
         });
         Ok(values)
     }
@@ -260,7 +313,6 @@ impl ReferenceTable {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::plot::chart::Form;
     use crate::plot::measure::Measure;
 
     /// Returns the points in a figure of the mean latency against the replicas, in milliseconds, and the warnings.
@@ -270,7 +322,7 @@ mod tests {
         let chart = Chart::new(x, Quantity::latency(&[Measure::Mean], "latency"), Vec::new(), csv);
 
         let axes = axes_of(&chart, [&None; 2], (1.0, 0.001));
-        let (points, reading) = ReferenceTable::parse("a.csv", text)?.points(&axes)?;
+        let (points, reading) = ReferenceTable::parse("a.csv", text, Clock::default())?.points(&axes)?;
         let points = points.iter().map(|point| (point.x.middle, (point.y.middle * 1e6).round() / 1e3));
         Ok((points.collect(), reading.warnings().collect()))
     }

@@ -7,6 +7,7 @@ use netsplit::metrics::Metrics;
 use netsplit::plot::sweep::Key;
 use netsplit::plot::sweep::default_window;
 use netsplit::plot::{Drawing, Plot, PlotError};
+use netsplit::table::times::Clock;
 use std::path::Path;
 use std::time::Duration;
 
@@ -24,6 +25,8 @@ pub struct Plots {
     pub is_chosen: bool,
     /// The numbers and durations of the scenario.
     variables: Vec<String>,
+    /// The start of the run, for the dates in reference curves.
+    pub(super) clock: Clock,
 }
 
 impl Plots {
@@ -42,8 +45,11 @@ impl Plots {
     /// Reads the files of the reference curves that are not read yet.
     pub fn read_files(&mut self, read: &dyn Fn(&str) -> Result<String>) -> Result<()> {
         let read = |named: &str| read(named).map_err(|error| format!("{error:#}"));
-        self.style.read_files(read)?;
-        self.listed.iter_mut().try_for_each(|(place, plot)| plot.read_files(read).context(place.clone()))
+        self.style.read_files_with_clock(self.clock, read)?;
+        for (place, plot) in &mut self.listed {
+            plot.read_files_with_clock(self.clock, read).context(place.clone())?;
+        }
+        Ok(())
     }
 
     /// Makes the paths of fonts relative to the `directory` of the scenario.

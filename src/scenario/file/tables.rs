@@ -57,6 +57,10 @@ impl Scenario {
 
         let outages = Vec::from_iter(failures.iter().map(|table| &table.times));
         let clock = Clock::new(requests.as_ref().map(|(times, _)| times), &outages, self.content.duration);
+        #[cfg(feature = "plot")]
+        {
+            self.plots.clock = clock;
+        }
 
         if let Some((times, reading)) = requests {
             self.add_requests(&times, &clock, reading)?;

@@ -26,7 +26,7 @@ pub(crate) fn is_text(cell: &str) -> bool {
     !is_value(cell) && !is_missing(cell)
 }
 
-pub(super) fn is_date(cell: &str) -> bool {
+pub(crate) fn is_date(cell: &str) -> bool {
     calendar::since_1970(cell, Order::MonthFirst).is_some()
 }
 

@@ -8,6 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// The max number of values that an error lists.
 const MAX_LISTED: usize = 12;
+/// The names of rows that sum up the others.
+const TOTALS: [&str; 5] = ["total", "grand total", "sum", "average", "mean"];
 
 /// A table with at least one row of data.
 #[derive(Clone, Debug, PartialEq)]
@@ -17,7 +19,9 @@ pub struct Table {
     pub header: Row,
     /// The data.
     pub rows: Vec<Row>,
-    pub(super) titles: Vec<Row>,
+    pub(crate) titles: Vec<Row>,
+    /// The comments and notes below the header.
+    pub(super) remarks: Vec<Row>,
     /// A row of units below the header.
     units: Option<Row>,
     separator: u8,
@@ -33,13 +37,15 @@ impl Table {
         if let Some(format) = other_format(text) {
             return Err((1, format!("this is {format}: expected a table in CSV")));
         }
-        let (mut rows, separator) = rows_and_separator(text);
+        let (mut rows, mut separator) = rows_and_separator(text);
         rows.retain(|row| !row.cells[0].starts_with("```") && !row.cells[0].starts_with("sep="));
         if rows.is_empty() {
             return Err((1, "the table is empty".to_string()));
         }
-        if !rows.iter().take(SAMPLE).any(|row| is_header(&row.cells)) {
+        let has_header = rows.iter().take(SAMPLE).any(|row| is_header(&row.cells));
+        if !has_header && has_spaced_cells(&rows) {
             split_at_spaces(&mut rows);
+            separator = b' ';
         }
 
         let sample = &rows[..rows.len().min(SAMPLE)];
@@ -62,14 +68,28 @@ impl Table {
             );
         }
 
-        let mut table = Table { header, rows, titles, units: None, separator };
+        let mut table = Table { header, rows, titles, remarks: Vec::new(), units: None, separator };
         table.take_units();
         table.remove_remarks(reading);
         if table.rows.is_empty() {
             return Err((table.header.line, "no rows of values below the header".to_string()));
         }
         table.report_doubtful_points(reading);
+        table.report_hidden_gaps(reading);
         Ok(table)
+    }
+
+    /// Between spaces, an empty cell cannot be seen, so the cells after it move to the left.
+    fn report_hidden_gaps(&self, reading: &mut Reading) {
+        if self.separator != b' ' {
+            return;
+        }
+        let width = self.width();
+        let short = self.rows.iter().filter(|row| row.cells.len() < width);
+        reading.warn_of(
+            &Vec::from_iter(short.map(|row| (row.line, row.cell(0)))),
+            "begins a short row, whose last cells are taken to be empty; between spaces, write `-` for an empty cell",
+        );
     }
 
     /// Where spreadsheets separate cells by semicolons, `80.500` usually means 80500.
@@ -99,12 +119,13 @@ impl Table {
 
     /// Removes comments, and the totals and notes below the data.
     fn remove_remarks(&mut self, reading: &mut Reading) {
-        self.rows.retain(|row| !is_comment(row));
+        self.remarks.extend(self.rows.extract_if(.., |row| is_comment(row)));
 
         let last = self.rows.iter().rposition(|row| !is_footer(row) || self.is_named_like_column(row));
         let footer = self.rows.split_off(last.map_or(0, |last| last + 1));
         let cells = Vec::from_iter(footer.iter().map(|row| (row.line, row.cell(0))));
         reading.warn_of(&cells, "is taken for a remark, so its row is left out");
+        self.remarks.extend(footer);
     }
 
     /// Joins the cells below a single name, where a comma separates nothing: `10:15:00,500`.
@@ -277,19 +298,20 @@ fn other_format(text: &str) -> Option<&'static str> {
         '[' if is_array => Some("JSON"),
         '<' if text.contains("</") => Some("HTML or XML"),
         '|' => Some("Markdown"),
+        '#' if text.contains("\n#Fields: ") => Some("a log in the W3C's extended format"),
         _ => None,
     }
 }
 
-/// NumPy and gnuplot separate cells by spaces, and begin a header with `#`.
-fn split_at_spaces(rows: &mut [Row]) {
+fn has_spaced_cells(rows: &[Row]) -> bool {
     let sample = &rows[..rows.len().min(SAMPLE)];
     let mut data = sample.iter().filter(|row| !is_comment(row));
     let has_cells = data.clone().next_back().is_some_and(|last| is_spaced(last.cell(0)));
-    if !has_cells || data.any(|row| row.cells.len() > 1 || row.cell(0).parse::<f64>().is_ok()) {
-        return;
-    }
+    has_cells && !data.any(|row| row.cells.len() > 1 || row.cell(0).parse::<f64>().is_ok())
+}
 
+/// NumPy and gnuplot separate cells by spaces, and begin a header with `#`.
+fn split_at_spaces(rows: &mut [Row]) {
     let mut is_below_header = false;
     for row in rows {
         let line = row.cells.join(",");
@@ -314,7 +336,7 @@ fn is_comment(row: &Row) -> bool {
 
 fn is_footer(row: &Row) -> bool {
     let first = row.cell(0);
-    let is_total = ["total", "sum", "average", "mean"].iter().any(|word| first.eq_ignore_ascii_case(word));
+    let is_total = TOTALS.iter().any(|word| first.eq_ignore_ascii_case(word));
     is_total || (row.cells.len() == 1 && is_text(first))
 }
 

@@ -8,12 +8,12 @@
 
 mod calendar;
 pub(crate) mod cells;
-mod doubts;
+pub(crate) mod doubts;
 mod layout;
 pub mod names;
 mod reading;
 mod split;
-#[cfg(feature = "data")]
+#[cfg(any(feature = "data", feature = "plot"))]
 pub mod times;
 
 pub use layout::Table;

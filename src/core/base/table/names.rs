@@ -9,8 +9,7 @@ pub(crate) const TYPICAL: [&str; 5] = ["avg", "average", "mean", "median", "p50"
 /// Other words that can stand where a unit would.
 const QUALIFIERS: [&str; 8] = ["max", "measured", "utc", "gmt", "local", "unix", "epoch", "rtt"];
 /// Unsupported units that are recognized even without brackets.
-const FOREIGN: [&str; 13] =
-    ["km", "miles", "hops", "bytes", "kb", "mb", "kbps", "mbps", "gbps", "ticks", "cycles", "ps", "weeks"];
+const FOREIGN: &str = "km miles hops bytes kb mb kbps mbps gbps rpm ticks cycles ps tenths hundredths weeks";
 
 /// The unit in a name.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -105,7 +104,7 @@ pub(crate) fn symbol(unit: u64) -> &'static str {
 }
 
 pub(super) fn unit_of_word(word: &str) -> Option<Unit> {
-    if FOREIGN.contains(&word) {
+    if FOREIGN.split(' ').any(|foreign| foreign == word) {
         return Some(Unit::Unknown(word.to_string()));
     }
     time_unit(word).map(Unit::Time)
@@ -122,9 +121,9 @@ fn is_qualifier(word: &str) -> bool {
 /// Returns the unit in the name of a column of numbers: `RTT (Seconds)`, `rtt_usec`, or R's `Latency.s.`.
 pub(crate) fn unit_of_name(name: &str) -> Option<Unit> {
     let (outside, inside) = split_brackets(name);
-    // A multiple such as `0.1 ms` must not pass for its unit.
+    // A multiple such as `0.1 ms` or `10^-3 s` must not pass for its unit.
     if let Some((factor, rest)) = inside.split_once(' ')
-        && factor.parse::<f64>().is_ok()
+        && (factor.parse::<f64>().is_ok() || factor.contains(['^', '×']))
         && time_unit(rest.trim_end_matches([')', ']'])).is_some()
     {
         return Some(Unit::Unknown(inside.to_string()));

@@ -29,7 +29,7 @@ pub struct Times {
     /// The line of the first row.
     line: usize,
     labels: Vec<String>,
-    units: Vec<&'static str>,
+    pub(crate) units: Vec<&'static str>,
 }
 
 impl Times {
@@ -161,11 +161,7 @@ impl Times {
         if self.is_ambiguous && clock.tables_with_dates > 1 {
             return Err((self.line, AMBIGUOUS.to_string()));
         }
-        let start = match self.origin {
-            Origin::Epoch => clock.date,
-            Origin::Midnight => clock.time_of_day,
-            Origin::Start => 0,
-        };
+        let start = clock.start(self.origin);
         if self.origin == Origin::Midnight && start > 0 && clock.tables_with_dates > 0 {
             let problem = "these times of day need their dates, because another table has dates";
             reading.refusals.push((self.line, problem.to_string()));
@@ -184,6 +180,22 @@ impl Times {
         times.sort_unstable();
         Ok(times)
     }
+
+    /// Returns whether these are dates or times of day, and not durations.
+    pub(crate) fn needs_clock(&self) -> bool {
+        self.origin != Origin::Start
+    }
+
+    /// Returns the seconds since the start of the run, which are negative before it. A curve does not set the clock.
+    pub(crate) fn on_curve(&self, clock: &Clock) -> Result<Vec<f64>, Flaw> {
+        if self.origin == Origin::Epoch && clock.tables_with_dates == 0 {
+            let problem = "the curve has dates, but no table of requests or outages gives the run a date: \
+                           write the times since its start";
+            return Err((self.line, problem.to_string()));
+        }
+        let start = clock.start(self.origin);
+        Ok(self.known().map(|time| (time - start) as f64 / SECOND as f64).collect())
+    }
 }
 
 /// Puts dates before the times of day in a column, if another column has them. The nearest on the left comes first.
@@ -201,7 +213,7 @@ fn add_dates(table: &mut Table, column: usize) {
 }
 
 /// The start of a run, for all tables of its scenario.
-#[derive(Debug)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Clock {
     date: i128,
     time_of_day: i128,
@@ -222,6 +234,14 @@ impl Clock {
         let tables_with_dates =
             requests.iter().chain(outages).filter(|it| it.origin == Origin::Epoch).count();
         Clock { date: start(Origin::Epoch), time_of_day, tables_with_dates }
+    }
+
+    fn start(&self, origin: Origin) -> i128 {
+        match origin {
+            Origin::Epoch => self.date,
+            Origin::Midnight => self.time_of_day,
+            Origin::Start => 0,
+        }
     }
 }
 
@@ -269,9 +289,10 @@ impl Format {
         }
 
         let unit = match (self.unit, whole.len()) {
+            (Some(unit), _) if i128::from(unit) <= SECOND => unit,
+            // From 2001 to 2286, the number of digits gives the unit. Minutes can only be meant for a column of durations.
+            (_, digits @ (10 | 13 | 16 | 19)) => 10u64.pow(19 - digits as u32),
             (Some(unit), _) => unit,
-            // From 2001 to 2286, the number of digits gives the unit.
-            (None, digits @ (10 | 13 | 16 | 19)) => 10u64.pow(19 - digits as u32),
             (None, _) => {
                 return Err(format!("`{cell}` has no unit: set `unit` to d, h, min, s, ms, us or ns"));
             }
