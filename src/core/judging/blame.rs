@@ -16,7 +16,7 @@ pub(crate) fn record_blame<T>(name: &str, run: impl FnOnce() -> T) -> (T, Option
 }
 
 /// Notes that the property called `name` does not hold because of `node`.
-pub(super) fn blame(name: &str, node: NodeId) {
+pub(crate) fn blame(name: &str, node: NodeId) {
     RECORDED.with_borrow_mut(|recorded| {
         if let Some((_, blamed)) = recorded.as_mut().filter(|(recorded, _)| recorded == name) {
             *blamed = Some(node);

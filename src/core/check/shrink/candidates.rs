@@ -4,7 +4,7 @@ use super::{Case, Spell};
 use crate::base::node::NodeId;
 use crate::base::sort::ColdSort;
 use crate::base::sorted::{Map, Set};
-use crate::base::time::{Time, nanoseconds_of};
+use crate::base::time::{Time, milliseconds, nanoseconds_of, seconds};
 use crate::faults::fault::{Change, Edit, Fault};
 use crate::network::links::Links;
 use std::ops::Range;
@@ -44,8 +44,38 @@ pub(super) fn round(span: u64) -> Vec<u64> {
     rounder
 }
 
+/// Rounds all times to the nearest second. Returns `None` if that changes nothing, or if different times become equal.
+pub(super) fn in_whole_seconds(case: &Case) -> Option<Case> {
+    let mut rounded = case.clone();
+    let mut originals = Map::new();
+    for time in times_of(&mut rounded) {
+        let original = *time;
+        *time = Time::ZERO + seconds((original + milliseconds(500)).since(Time::ZERO).as_secs());
+        if originals.insert(*time, original).is_some_and(|other| other != original) {
+            return None;
+        }
+    }
+    (rounded != *case).then_some(rounded)
+}
+
+/// Moves a case so that it begins at each of these milliseconds, where that is earlier.
+pub(super) fn shifted(case: &Case, starts: &[u64]) -> Vec<Case> {
+    let mut candidates = Vec::new();
+    for start in starts {
+        let (mut case, start) = (case.clone(), Time::ZERO + milliseconds(*start));
+        let mut times = times_of(&mut case);
+        let Some(first) = times.iter().map(|time| **time).min() else { break };
+        if start < first {
+            let by = first.since(start);
+            times.iter_mut().for_each(|time| **time = Time::ZERO + time.since(Time::ZERO + by));
+            candidates.push(case);
+        }
+    }
+    candidates
+}
+
 /// Returns all times of a case.
-pub(super) fn times_of(case: &mut Case) -> Vec<&mut Time> {
+fn times_of(case: &mut Case) -> Vec<&mut Time> {
     let mut times = Vec::new();
     for spell in &mut case.faults {
         times.push(&mut spell.at);

@@ -4,8 +4,8 @@
 //! so the result does not depend on the number of threads. Only an interrupt depends on time.
 
 use super::candidates::{
-    median_delay, merged, round, set_links, smaller_links, subset_count, subsets, times_of, with_items,
-    without, without_node, without_operations, without_operations_and_messages,
+    in_whole_seconds, median_delay, merged, round, set_links, shifted, smaller_links, subset_count, subsets,
+    with_items, without, without_node, without_operations, without_operations_and_messages,
 };
 use super::retime::retimed;
 use super::{Base, Case, Failure, Heard, Mode, Options, Ran, Shrunk, Size, Spell, Subject};
@@ -13,6 +13,7 @@ use crate::base::node::NodeId;
 use crate::base::sorted::{LargeSet, Map, Set};
 use crate::base::time::{Time, nanoseconds_of};
 use crate::faults::fault::{Change, Edit};
+use crate::judging::blame::record_blame;
 use crate::judging::property::Phase;
 use crate::network::Address;
 use std::ops::Range;
@@ -42,6 +43,15 @@ struct Minimizer<'a> {
 enum RemovalOrder {
     Back,
     Front,
+}
+
+impl RemovalOrder {
+    fn reversed(self) -> RemovalOrder {
+        match self {
+            RemovalOrder::Back => RemovalOrder::Front,
+            RemovalOrder::Front => RemovalOrder::Back,
+        }
+    }
 }
 
 /// Shrinks `case`. Returns `None` if it does not fail.
@@ -331,18 +341,23 @@ impl Minimizer<'_> {
     }
 
     /// Removes as much as possible from a list: first large pieces, then single items.
-    fn reduce(&mut self, count: fn(&Case) -> usize, without: fn(&Case, Range<usize>) -> Case) {
+    fn reduce(
+        &mut self,
+        order: RemovalOrder,
+        count: fn(&Case) -> usize,
+        without: fn(&Case, Range<usize>) -> Case,
+    ) {
         let mut length = count(&self.best);
         while length > 0 {
             let mut left = 0..count(&self.best);
             while !left.is_empty() && !self.stopped {
                 let (mut pieces, mut rest) = (Vec::new(), left.clone());
                 while !rest.is_empty() && pieces.len() < self.options.threads.max(1) {
-                    let piece = match self.order {
+                    let piece = match order {
                         RemovalOrder::Back => rest.end.saturating_sub(length).max(rest.start)..rest.end,
                         RemovalOrder::Front => rest.start..(rest.start + length).min(rest.end),
                     };
-                    rest = match self.order {
+                    rest = match order {
                         RemovalOrder::Back => rest.start..piece.start,
                         RemovalOrder::Front => piece.end..rest.end,
                     };
@@ -352,7 +367,7 @@ impl Minimizer<'_> {
                     }
                 }
                 let cases: Vec<&Case> = pieces.iter().map(|(_, case)| case).collect();
-                left = match (self.try_batch(&cases).map(|place| pieces[place].0.clone()), self.order) {
+                left = match (self.try_batch(&cases).map(|place| pieces[place].0.clone()), order) {
                     (None, _) => rest,
                     (Some(piece), RemovalOrder::Back) => left.start..piece.start,
                     // The items after the piece have moved to its place.
@@ -406,7 +421,10 @@ impl Minimizer<'_> {
     }
 
     fn remove_faults(&mut self) {
+        // The last faults are the likeliest causes, so beginning with the others takes fewer runs. Models keep their released results.
+        let order = if self.subject.is_costly() { self.order.reversed() } else { self.order };
         self.reduce(
+            order,
             |case| case.faults.len(),
             |case, range| Case { faults: without(&case.faults, range), ..case.clone() },
         );
@@ -415,14 +433,15 @@ impl Minimizer<'_> {
     fn remove_items(&mut self) {
         self.remove_faults();
         self.reduce(
+            self.order,
             |case| case.edits.len(),
             |case, range| Case { edits: without(&case.edits, range), ..case.clone() },
         );
         let count = |case: &Case| case.operations.values().map(Vec::len).sum();
-        self.reduce(count, without_operations);
+        self.reduce(self.order, count, without_operations);
         // Fewer operations send fewer messages, which changes the numbers of later messages and thus of their edits.
         if !self.best.edits.is_empty() {
-            self.reduce(count, without_operations_and_messages);
+            self.reduce(self.order, count, without_operations_and_messages);
         }
     }
 
@@ -432,8 +451,15 @@ impl Minimizer<'_> {
         if self.subject.is_eventual {
             return;
         }
+
+        // The program that violates the property must stay. The run that names it comes from the memo.
+        let mut culprit = None;
+        if self.subject.is_costly() && !self.is_stopped() {
+            (_, culprit) = record_blame(&self.target.property, || self.listen(&self.best.clone()));
+        }
+
         for &node in heard.clients.iter().chain(&heard.nodes) {
-            if !self.best.absent.contains(&node) {
+            if !self.best.absent.contains(&node) && culprit != Some(node) {
                 let candidate = without_node(&self.best, node);
                 self.first(&[candidate]);
             }
@@ -469,20 +495,15 @@ impl Minimizer<'_> {
     /// Moves everything to earlier times, and renumbers operations from one.
     fn shift_earlier(&mut self) {
         // Fractions of a second mostly hit programs while they start, or are rounded away again.
-        let is_worth = |start: &Duration| self.subject.expect.is_none() || start.subsec_nanos() == 0;
-        let mut candidates = Vec::new();
-        for start in [0, 100, 200, 500, 1_000, 2_000].map(Duration::from_millis).into_iter().filter(is_worth)
-        {
-            let (mut case, start) = (self.best.clone(), Time::ZERO + start);
-            let mut times = times_of(&mut case);
-            let Some(first) = times.iter().map(|time| **time).min() else { return };
-            if start < first {
-                let by = first.since(start);
-                times.iter_mut().for_each(|time| **time = Time::ZERO + time.since(Time::ZERO + by));
-                candidates.push(case);
-            }
+        let starts: &[u64] =
+            if self.subject.is_costly() { &[0, 1_000, 2_000] } else { &[0, 100, 200, 500, 1_000, 2_000] };
+
+        // If this succeeds, it saves a run for each time.
+        if let Some(rounded) = in_whole_seconds(&self.best).filter(|_| self.subject.is_costly()) {
+            self.first(&[shifted(&rounded, starts), vec![rounded]].concat());
         }
-        self.first(&candidates);
+        self.first(&shifted(&self.best, starts));
+
         for client in self.best.operations.keys().copied().collect::<Vec<_>>() {
             let mut case = self.best.clone();
             case.operations.entry(client).and_modify(|list| {

@@ -80,6 +80,10 @@ impl Subject<'_> {
         ran
     }
 
+    pub(super) fn is_costly(&self) -> bool {
+        self.expect.is_some()
+    }
+
     pub(super) fn expect(&self, failure: &Failure) {
         self.expect.inspect(|expect| expect(failure.time));
     }

@@ -202,6 +202,36 @@ fn times_become_round() {
 }
 
 #[test]
+fn costly_runs_are_saved() {
+    let text = "seed 1\ndelay of all 5ms\npause n0 at 1.1s until 1.4s\npause n0 at 2.4s until 3.1s\ncrash n0 at 4.6s until 7.8s";
+    let [server, client] = [0, 1].map(NodeId::new);
+    let tried = std::sync::Mutex::new(Set::new());
+    let run = |case: &Case, _| {
+        tried.lock().expect("no run panics").insert(case.to_string());
+        let restarts = |spell: &Spell| {
+            spell.fault == Fault::Crash(server) && spell.at >= at(seconds(1)) && spell.until.is_some()
+        };
+        let heard = Heard { clients: vec![client], nodes: vec![server], ..Heard::default() };
+        if !case.faults.iter().any(restarts) || !case.absent.is_empty() {
+            return Ran { heard, ..Ran::default() };
+        }
+        crate::judging::blame::blame("p", client);
+        let failure = Failure { property: "p".to_string(), how: String::new(), time: at(seconds(9)) };
+        Ran { failure: Some(failure), heard, events: 0 }
+    };
+
+    let budget = Budget::new(u64::MAX);
+    let subject = Subject { expect: Some(&|_| {}), ..subject(&run, &budget) };
+    let options = Options { threads: 1, runs: 100 };
+    let shrunk = shrink(&subject, &text.parse().expect("a case"), options, &|| false).expect("it fails");
+    assert_eq!(Ok(shrunk.case), "seed 1\ndelay of all 5ms\ncrash n0 at 1s until 4s".parse());
+
+    // The whole case, three with fewer faults, two at whole seconds, one without the restart, and one without the server.
+    let tried = tried.lock().expect("no run panics");
+    assert_eq!(tried.len(), 8, "{tried:#?}");
+}
+
+#[test]
 fn a_search_ends_with_its_budget_or_an_interrupt_and_keeps_the_best_so_far() {
     let subject = Needs { given: crashes(40), faults: vec![3], edits: vec![], earliest: Time::ZERO };
     let options = |runs| Options { runs, threads: 2 };
