@@ -37,6 +37,16 @@ fn shrinking_moves_no_fault_into_the_start_up() {
 }
 
 #[test]
+fn shrinking_keeps_the_error_with_which_a_program_ends() {
+    let Some(place) = Place::new("shrinks-to-same-error") else { return };
+    let script = "[ -e lock ] && echo stale lock >&2 && exit 1; : > lock; sleep 6; echo no work >&2; exit 1";
+    let fault = "at = '5s'\nfor = '500ms'\nkill = 'app'";
+    let node = format!("command = ['sh', '-c', '{script}']");
+    place.write("s.toml", &format!("duration = '9s'\n[nodes.app]\n{node}\n[[faults]]\n{fault}"));
+    expect(place.netsplit("run s.toml"), 1, "shrunk to 1 fault");
+}
+
+#[test]
 fn a_program_that_does_not_repeat_is_shrunk_with_a_warning() {
     let Some(place) = Place::new("shrinks-unrepeatable") else { return };
     let warns = |bytes: &str| {

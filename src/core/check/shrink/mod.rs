@@ -152,11 +152,18 @@ impl Failure {
 }
 
 fn are_similar(one: &str, other: &str) -> bool {
-    let reasons = [one, other].map(|reason| reason.replace(NAMES_LIMIT, ""));
+    let reasons = [one, other].map(without_common_words);
     let [one, other] = reasons.each_ref().map(|reason| {
         reason.split(|c: char| !c.is_alphabetic()).filter(|word| word.len() > 2).collect::<Set<&str>>()
     });
     3 * one.iter().filter(|word| other.contains(*word)).count() >= one.len().min(other.len())
+}
+
+/// Removes the advice from a reason, and the sentence with which any program fails.
+fn without_common_words(reason: &str) -> String {
+    let reason = reason.split_once(" ended with status ").map_or(reason, |(_, cause)| cause);
+    let reason = reason.split_once(" (if that is intended").map_or(reason, |(cause, _)| cause);
+    reason.replace(NAMES_LIMIT, "")
 }
 
 /// Returns the source location, such as `src/a.rs:7:9`, at the end of a panic message.

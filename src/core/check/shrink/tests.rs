@@ -98,6 +98,11 @@ fn two_violations_of_a_property_differ_if_their_reasons_do() {
     let first = failure("140 operations passed in the second before 3.2s");
     assert!(first.is_like(&failure("101 operations passed in the second before 1s")));
     assert!(!first.is_like(&failure("the clients have made no requests at all")));
+
+    let ended =
+        |cause| failure(&format!("client ended with status 1: {cause} (if that is intended, call it)"));
+    assert!(ended("lost 3 writes").is_like(&ended("lost 1 write")));
+    assert!(!ended("lost 3 writes").is_like(&ended("server unreachable")));
 }
 
 /// A stand-in for a scenario that fails if a case contains certain faults and edits.
