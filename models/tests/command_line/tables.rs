@@ -177,6 +177,10 @@ fn columns_and_units_are_found_as_published() {
             "`src_region`, `dst_region`",
         ),
         (TOPOLOGY, "", "r,A,B\nA,0,8\nB,8,0\nGrand Total,4,4\n", "`Grand Total` is taken for a remark"),
+        (TOPOLOGY, "", "r,A,Grand Total\nA,0,8\nGrand Total,8,4\n", "`Grand Total` is read as a region"),
+        (TOPOLOGY, "", "r,All,A,B\nA,8,0,8\nB,8,8,0\n", "`All` is read as a region"),
+        (TOPOLOGY, "", "to \\ from (ms),A,B\nA,0,8\nB,9,0\n", "transpose the table"),
+        (CURVE, "", "t,ms\n-2s,20\n12s,30\n", "from -2 s to 12 s"),
         (OUTAGES, "", "node,start,duration\na,1s,2s\n", "from 1 s to 3 s"),
         (OUTAGES, "columns = ['Beginn', 'Dauer']", "Beginn,Dauer\n1s,2s\n", "`Dauer` is read as the end"),
     ] {
@@ -204,6 +208,7 @@ fn harmless_text_gets_no_warning() {
     let directory = empty_directory("harmless");
     for (keys, table) in [
         (TOPOLOGY, "Pings of 30 days\nr,us,East US\nus,0,8\nEast US,8,0\n"),
+        (TOPOLOGY, "from \\ to,A,B\nA,0,8\nB,9,0\n"),
         (TOPOLOGY, "from,to,rtt,rtt_unit,place\nA,B,8,ms,us-east-1\n"),
         (REQUESTS, "time,request,retry_count,zone\n2026-12-24 10:15,GET,200,UTC\n"),
         (OUTAGES, "node,date,start,end\na,2026-12-24,10:15,10:20\n"),

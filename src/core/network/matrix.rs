@@ -18,6 +18,10 @@ const DEFAULT_UNIT: u64 = 1_000_000;
 const NO_ROUND_TRIPS: [&str; 8] =
     ["jitter", "timestamp", "count", "loss", "bandwidth", "throughput", "distance", "cost"];
 
+/// Words for the ends of a link.
+const SOURCES: [&str; 4] = ["from", "source", "src", "origin"];
+const DESTINATIONS: [&str; 5] = ["to", "destination", "dest", "dst", "target"];
+
 const UNIQUE: &str = "expected a name that is not empty and not repeated";
 
 /// The round-trip times between regions.
@@ -74,7 +78,7 @@ impl Matrix {
         reading.rows = table.rows.len();
 
         let name = table.header.cell(list.map_or(0, |[.., time]| time));
-        let mut one_way = Vec::from_iter(table.titles.iter().map(|title| (title.line, title.cell(0))));
+        let mut one_way = table.title_texts();
         one_way.push((table.header.line, name));
         one_way.retain(|(_, text)| names::words(text).concat().contains("oneway"));
         reading.warn_of(&one_way, "is read as a round trip, so each direction takes half");
@@ -98,8 +102,8 @@ impl Matrix {
 
 /// Returns the columns of a list that are named like `src_region` and `dst_region`.
 fn named_ends(header: &[String]) -> Option<[usize; 2]> {
-    let from = named_end(header, &["from", "source", "src", "origin"])?;
-    let to = named_end(header, &["to", "destination", "dest", "dst", "target"])?;
+    let from = named_end(header, &SOURCES)?;
+    let to = named_end(header, &DESTINATIONS)?;
     // `from/to` is the corner of a matrix.
     if from == to { None } else { Some([from, to]) }
 }
@@ -189,6 +193,11 @@ impl<'t> Shape<'t> {
             table.cells(*column).any(|cell| is_text(cell) && header.cells.contains(&cell.to_string()))
         };
         let corner = (0..table.width()).find(names_regions).unwrap_or(0);
+        if is_transposed(header.cell(corner)) {
+            let problem =
+                "puts the destinations in the rows, which are read as the sources: transpose the table";
+            reading.warn_of(&[(header.line, header.cell(corner))], problem);
+        }
 
         let mut shape = Shape::default();
         shape
@@ -202,6 +211,10 @@ impl<'t> Shape<'t> {
             }
             if name.is_empty() || shape.region(name) < shape.columns.len() {
                 return Err((header.line, format!("region `{name}`: {UNIQUE}")));
+            }
+            // pandas names its margins `All`.
+            if names::is_total(name) || name == "All" {
+                reading.warn_of(&[(header.line, name)], "is read as a region: remove totals from the table");
             }
             shape.columns.push(column);
             shape.units.extend(table.unit_below(column));
@@ -280,6 +293,13 @@ impl<'t> Shape<'t> {
         });
         Ok(times)
     }
+}
+
+/// Recognizes a corner such as `to \ from`.
+fn is_transposed(corner: &str) -> bool {
+    let words = names::words(corner);
+    let mut from_destination = words.iter().skip_while(|word| !DESTINATIONS.contains(&word.as_str()));
+    from_destination.any(|word| SOURCES.contains(&word.as_str()))
 }
 
 /// Refuses a row that matches no column, if the matrix is meant to be square. Other shapes only get a warning.

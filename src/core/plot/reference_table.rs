@@ -99,9 +99,12 @@ impl Wanted {
     fn range(&self, values: &[f64], unit: f64) -> Range {
         let min = values.iter().copied().fold(f64::INFINITY, f64::min);
         let max = values.iter().copied().fold(f64::NEG_INFINITY, f64::max);
+        if !self.is_time() {
+            return Range::Numbers(min / unit, max / unit);
+        }
         match [min, max].map(Duration::try_from_secs_f64) {
-            [Ok(min), Ok(max)] if self.is_time() => Range::Durations(min, max),
-            _ => Range::Numbers(min / unit, max / unit),
+            [Ok(min), Ok(max)] => Range::Durations(min, max),
+            _ => Range::Seconds(min, max),
         }
     }
 }
@@ -128,10 +131,8 @@ impl ReferenceTable {
             }
         }
         self.table.check_width()?;
+        self.check_size()?;
 
-        if self.table.rows.len() < 2 || width < 2 {
-            return Err((self.table.header.line, "expected at least two rows of x and y".to_string()));
-        }
         if self.table.columns(2).len() == 2 {
             let mut copy = self.clone();
             for column in self.table.columns(2) {
@@ -144,17 +145,26 @@ impl ReferenceTable {
         Ok(())
     }
 
+    fn check_size(&self) -> Result<(), Flaw> {
+        if self.table.rows.len() < 2 || self.table.width() < 2 {
+            return Err((self.table.header.line, "expected at least two rows of x and y".to_string()));
+        }
+        Ok(())
+    }
+
     /// Returns the values of a column. `unit` is that of a bare number, and `10%` and `5ms` have their own.
     fn numbers(&mut self, column: usize, unit: f64) -> Result<Vec<f64>, Flaw> {
         let decimal_mark = self.table.decimal_mark(&[column]);
         let mut placeholders = Placeholders::default();
+        let seconds = |text: &str| cells::duration(text).map(|nanoseconds| nanoseconds as f64 / 1e9);
         let mut numbers = Vec::new();
         for row in &self.table.rows {
             let cell = row.cell(column);
             let text = normalize(cell, decimal_mark).map_err(|problem| (row.line, problem))?;
             let number = (text.parse::<f64>().ok().map(|number| number * unit))
                 .or_else(|| percentage(&text))
-                .or_else(|| cells::duration(&text).map(|nanoseconds| nanoseconds as f64 / 1e9));
+                .or_else(|| seconds(&text))
+                .or_else(|| Some(-seconds(text.strip_prefix('-')?)?));
             let Some(number) = number.filter(|number| number.is_finite()) else {
                 return Err((row.line, format!("`{cell}` in {} is not a number", self.table.label(column))));
             };
@@ -187,7 +197,7 @@ impl ReferenceTable {
         let [x_column, y_column] = self.columns(axes);
         self.table.require(x_column, &mut self.reading)?;
         self.table.require(y_column, &mut self.reading)?;
-        self.check()?;
+        self.check_size()?;
         self.reading.rows = self.table.rows.len();
 
         let names = &self.table.header.cells;

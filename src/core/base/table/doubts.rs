@@ -34,7 +34,7 @@ pub(crate) fn report_stray_units(table: &Table, columns: &[usize], default: u64,
 
 /// Checks a curve that states no unit. The rate in a title can be that of its values, or that of the load.
 pub(crate) fn report_stray_rates(table: &Table, reading: &mut Reading) {
-    let mut titles = Vec::from_iter(table.titles.iter().map(|title| (title.line, title.cell(0))));
+    let mut titles = table.title_texts();
     titles.retain(|(_, text)| mentions_other_rate(text));
     reading.warn_of(
         &titles,
@@ -62,7 +62,7 @@ pub(super) fn report(table: &Table, columns: &[usize], origin: Origin, reading: 
     let header = &table.header;
     if origin == Origin::Epoch {
         let mut texts = vec![(header.line, header.cell(columns[0]))];
-        texts.extend(table.titles.iter().map(|title| (title.line, title.cell(0))));
+        texts.extend(table.title_texts());
         texts.retain(|(_, text)| has_zone(text));
         reading.warn_of(&texts, "names a time zone, but a date is in UTC unless its cell ends like +01:00");
     } else if let Some(dates) = table.rows[0].cells.iter().position(|cell| is_date(cell)) {

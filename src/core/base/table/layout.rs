@@ -1,15 +1,13 @@
 //! Divides the rows of a file into titles, header, units, data and remarks.
 
 use super::cells::{duration, has_decimal_comma, is_date, is_grouped, is_missing, is_text, is_value};
-use super::names::{self, Unit, is_unit, symbol, unit_of_name, unit_of_title, unit_of_word};
+use super::names::{self, Unit, is_total, is_unit, symbol, unit_of_name, unit_of_title, unit_of_word};
 use super::reading::{Flaw, Reading};
 use super::split::{Row, SAMPLE, rows_and_separator};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The max number of values that an error lists.
 const MAX_LISTED: usize = 12;
-/// The names of rows that sum up the others.
-const TOTALS: [&str; 5] = ["total", "grand total", "sum", "average", "mean"];
 
 /// A table with at least one row of data.
 #[derive(Clone, Debug, PartialEq)]
@@ -19,7 +17,7 @@ pub struct Table {
     pub header: Row,
     /// The data.
     pub rows: Vec<Row>,
-    pub(crate) titles: Vec<Row>,
+    pub(super) titles: Vec<Row>,
     /// The comments and notes below the header.
     pub(super) remarks: Vec<Row>,
     /// A row of units below the header.
@@ -188,6 +186,11 @@ impl Table {
         self.rows.iter().map(move |row| row.cell(column))
     }
 
+    /// Returns the text of each title, with its line.
+    pub(crate) fn title_texts(&self) -> Vec<(usize, &str)> {
+        self.titles.iter().map(|title| (title.line, title.cell(0))).collect()
+    }
+
     /// Keeps the rows that have these texts in the columns of these names.
     pub fn select(&mut self, conditions: &BTreeMap<String, String>) -> Result<(), Flaw> {
         for (name, text) in conditions {
@@ -336,8 +339,7 @@ fn is_comment(row: &Row) -> bool {
 
 fn is_footer(row: &Row) -> bool {
     let first = row.cell(0);
-    let is_total = TOTALS.iter().any(|word| first.eq_ignore_ascii_case(word));
-    is_total || (row.cells.len() == 1 && is_text(first))
+    is_total(first) || (row.cells.len() == 1 && is_text(first))
 }
 
 fn has_value(row: &Row) -> bool {

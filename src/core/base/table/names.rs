@@ -64,6 +64,11 @@ pub fn is_duration(name: &str) -> bool {
         && !has_word(name, &["end"])
 }
 
+/// Returns whether a row or a column sums up the others.
+pub(crate) fn is_total(name: &str) -> bool {
+    ["total", "grand total", "sum", "average", "mean"].iter().any(|word| name.eq_ignore_ascii_case(word))
+}
+
 /// Returns whether a column is clearly named for the ends of intervals.
 pub(super) fn is_end(name: &str) -> bool {
     const ENDS: &str =

@@ -36,6 +36,8 @@ pub(crate) struct Values {
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) enum Range {
     Durations(Duration, Duration),
+    /// For times that are no durations, such as those before the run.
+    Seconds(f64, f64),
     Numbers(f64, f64),
 }
 
@@ -84,6 +86,7 @@ impl fmt::Display for Reading {
             match *range {
                 Range::Durations(min, max) => write!(f, ", from {} to {}", in_words(min), in_words(max))?,
                 // The lower precision hides the rounding errors of units.
+                Range::Seconds(min, max) => write!(f, ", from {} s to {} s", min as f32, max as f32)?,
                 Range::Numbers(min, max) => write!(f, ", from {} to {}", min as f32, max as f32)?,
             }
         }
