@@ -62,7 +62,8 @@ pub(super) fn in_whole_seconds(case: &Case) -> Option<Case> {
 pub(super) fn shifted(case: &Case, starts: &[u64]) -> Vec<Case> {
     let mut candidates = Vec::new();
     for start in starts {
-        let (mut case, start) = (case.clone(), Time::ZERO + milliseconds(*start));
+        let start = Time::ZERO + milliseconds(*start);
+        let mut case = case.clone();
         let mut times = times_of(&mut case);
         let Some(first) = times.iter().map(|time| **time).min() else { break };
         if start < first {

@@ -421,7 +421,7 @@ impl Minimizer<'_> {
     }
 
     fn remove_faults(&mut self) {
-        // The last faults are the likeliest causes, so beginning with the others takes fewer runs. Models keep their released results.
+        // The last faults are the likeliest causes, so beginning with the others saves runs.
         let order = if self.subject.is_costly() { self.order.reversed() } else { self.order };
         self.reduce(
             order,
@@ -492,14 +492,16 @@ impl Minimizer<'_> {
         self.first(&candidates);
     }
 
-    /// Moves everything to earlier times, and renumbers operations from one.
+    /// Moves everything to earlier times, for programs also to whole seconds, and renumbers operations from one.
     fn shift_earlier(&mut self) {
         // Fractions of a second mostly hit programs while they start, or are rounded away again.
         let starts: &[u64] =
             if self.subject.is_costly() { &[0, 1_000, 2_000] } else { &[0, 100, 200, 500, 1_000, 2_000] };
 
         // If this succeeds, it saves a run for each time.
-        if let Some(rounded) = in_whole_seconds(&self.best).filter(|_| self.subject.is_costly()) {
+        if self.subject.is_costly()
+            && let Some(rounded) = in_whole_seconds(&self.best)
+        {
             self.first(&[shifted(&rounded, starts), vec![rounded]].concat());
         }
         self.first(&shifted(&self.best, starts));
