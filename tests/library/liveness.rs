@@ -229,6 +229,7 @@ fn a_client_that_does_not_stop_is_named_instead_of_the_system() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn reads_do_not_make_up_for_writes_that_hang_late() {
     // Job 22 comes shortly after the end of the run.
     for hangs_from in sample(1, [22, 10, 1]) {

@@ -272,6 +272,7 @@ fn a_single_operation_of_no_duration_is_drawn() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_hundred_thousand_operations_and_ten_thousand_faults_make_a_figure_below_five_megabytes() {
     let mut run = Run::new();
     for index in 0..10_000 {
@@ -308,6 +309,7 @@ fn of_run_and_sweep(duration: Duration, window: Duration) -> [Drawing; 2] {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn more_than_a_million_windows_are_widened_with_a_warning() {
     for figure in of_run_and_sweep(seconds(1_002), milliseconds(1)) {
         assert!(figure.svg().contains("Windows are widened to 2"));

@@ -327,6 +327,7 @@ fn shrinking_prints_its_best_case_before_it_is_interrupted() {
 /// The commands are those of `docs/replay.md`.
 #[test]
 #[cfg(target_os = "linux")]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn gdb_stops_just_before_the_handler_of_an_event() {
     if Command::new("gdb").arg("--version").output().is_err() {
         return netsplit_tests::skip::announce_outside_ci("gdb is missing");

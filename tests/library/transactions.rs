@@ -352,6 +352,7 @@ fn a_search_that_reaches_a_limit_is_undecided() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn ten_thousand_histories_from_stores_of_each_level_agree_with_brute_force() {
     // The number of histories by the number of levels that they keep.
     let mut by_levels = [0; 6];

@@ -268,6 +268,7 @@ fn a_walk_crashes_an_async_node_between_two_writes() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_fleet_does_not_shield_its_coordinator_from_crashes() {
     let fleet = |seed| {
         let mut sim = Simulation::new(seed);
