@@ -452,7 +452,7 @@ impl Minimizer<'_> {
             return;
         }
 
-        // The program that violates the property must stay. The run that names it comes from the memo.
+        // The program that violates the property must stay. The run that names it comes from the memo, if there is one.
         let mut culprit = None;
         if self.subject.is_costly() && !self.is_stopped() {
             (_, culprit) = record_blame(&self.target.property, || self.listen(&self.best.clone()));

@@ -7,7 +7,7 @@
 //! Then delta debugging (Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input", TSE 2002) removes
 //! faults, edits, clients, operations and nodes, and rounds times and delays, as long as the run still fails in the
 //! same way: it violates the same property for a similar reason, or panics at the same place. In the result, no single item can be
-//! removed.
+//! removed, except perhaps the program that violates the property, which always stays.
 //! A fault that must hit a short window is moved along with the events, so that it does not pin the operations before it.
 //! If more than a few faults and edits remain, small subsets of the original ones are tried, too.
 //!
@@ -159,7 +159,8 @@ fn are_similar(one: &str, other: &str) -> bool {
     3 * one.iter().filter(|word| other.contains(*word)).count() >= one.len().min(other.len())
 }
 
-/// Removes the advice from a reason, and the sentence with which any program fails.
+/// Removes the advice from a reason, and the words with which any program fails. The node's name goes with them, because
+/// the same error of another replica is the same failure. The tests of `netsplit-host` check that it still uses these words.
 fn without_common_words(reason: &str) -> String {
     let reason = reason.split_once(" ended with status ").map_or(reason, |(_, cause)| cause);
     let reason = reason.split_once(" (if that is intended").map_or(reason, |(cause, _)| cause);

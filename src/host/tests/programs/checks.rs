@@ -5,6 +5,7 @@ use netsplit::check::Sweep;
 use netsplit::check::experiment::{End, Experiment, Trial};
 use netsplit::check::finding::Trace;
 use netsplit::property::Property;
+use netsplit::shrink::Failure;
 use netsplit::time::Time;
 use netsplit_host::checks::{ends_with_status, no_program_fails};
 use netsplit_host::harness::Harness;
@@ -35,6 +36,20 @@ fn a_program_that_panics_fails_the_sweep() {
     for part in ["`no program fails`", "status 101", "may_fail", "node  prints"] {
         assert!(report.contains(part), "{report}");
     }
+}
+
+#[test]
+fn two_programs_fail_alike_only_if_their_errors_are_alike() {
+    need_namespaces!();
+    let failure = |error: &str| {
+        let script = format!("echo {error} >&2; exit 1");
+        let violation = sweep(|| shell(&script)).report().violation.unwrap();
+        Failure { property: violation.property, how: violation.how, time: violation.time }
+    };
+
+    let lost = failure("lost 3 writes");
+    assert!(lost.is_like(&failure("lost 1 write")));
+    assert!(!lost.is_like(&failure("server unreachable")), "{}", lost.how);
 }
 
 #[test]
