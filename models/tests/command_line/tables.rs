@@ -180,6 +180,8 @@ fn columns_and_units_are_found_as_published() {
         (TOPOLOGY, "", "r,A,Grand Total\nA,0,8\nGrand Total,8,4\n", "`Grand Total` is read as a region"),
         (TOPOLOGY, "", "r,All,A,B\nA,8,0,8\nB,8,8,0\n", "`All` is read as a region"),
         (TOPOLOGY, "", "to \\ from (ms),A,B\nA,0,8\nB,9,0\n", "transpose the table"),
+        (TOPOLOGY, "", "receiver/sender,A,B\nA,0,8\nB,9,0\n", "transpose the table"),
+        (TOPOLOGY, "", "receiver,sender,rtt\nA,B,8\nB,A,9\n", "`sender`, `receiver`"),
         (CURVE, "", "t,ms\n-2s,20\n12s,30\n", "from -2 s to 12 s"),
         (OUTAGES, "", "node,start,duration\na,1s,2s\n", "from 1 s to 3 s"),
         (OUTAGES, "columns = ['Beginn', 'Dauer']", "Beginn,Dauer\n1s,2s\n", "`Dauer` is read as the end"),

@@ -19,8 +19,8 @@ const NO_ROUND_TRIPS: [&str; 8] =
     ["jitter", "timestamp", "count", "loss", "bandwidth", "throughput", "distance", "cost"];
 
 /// Words for the ends of a link.
-const SOURCES: [&str; 4] = ["from", "source", "src", "origin"];
-const DESTINATIONS: [&str; 5] = ["to", "destination", "dest", "dst", "target"];
+const SOURCES: [&str; 5] = ["from", "source", "src", "origin", "sender"];
+const DESTINATIONS: [&str; 6] = ["to", "destination", "dest", "dst", "target", "receiver"];
 
 const UNIQUE: &str = "expected a name that is not empty and not repeated";
 
