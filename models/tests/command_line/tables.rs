@@ -182,6 +182,12 @@ fn columns_and_units_are_found_as_published() {
         (TOPOLOGY, "", "to \\ from (ms),A,B\nA,0,8\nB,9,0\n", "transpose the table"),
         (TOPOLOGY, "", "receiver/sender,A,B\nA,0,8\nB,9,0\n", "transpose the table"),
         (TOPOLOGY, "", "receiver,sender,rtt\nA,B,8\nB,A,9\n", "`sender`, `receiver`"),
+        (TOPOLOGY, "", "dst,A,B\nA,0,8\nB,9,0\n", "`dst` suggests that the rows are the destinations"),
+        (TOPOLOGY, "", "from,A,B\nto,,\nA,0,8\nB,9,0\n", "`to` suggests that the rows are the destinations"),
+        (TOPOLOGY, "", "to,A,B\nfrom,,\nA,0,8\nB,9,0\n", ": 2 rows;"),
+        (TOPOLOGY, "", "1 2 210\n1 3 100\n2 3 150\n", "`1` is taken for the corner of a matrix"),
+        (TOPOLOGY, "", ",,loss,rtt\n,,mean,max\nsrc,dst,,\nA,B,0.5,8\n", "`loss` is read as round-trip"),
+        (TOPOLOGY, "", "from,to,rtt,rate\n,,us,Mbps\nA,B,5,94\n", "from 5 us"),
         (CURVE, "", "t,ms\n-2s,20\n12s,30\n", "from -2 s to 12 s"),
         (OUTAGES, "", "node,start,duration\na,1s,2s\n", "from 1 s to 3 s"),
         (OUTAGES, "columns = ['Beginn', 'Dauer']", "Beginn,Dauer\n1s,2s\n", "`Dauer` is read as the end"),
@@ -198,10 +204,43 @@ fn columns_and_units_are_found_as_published() {
         (OUTAGES, "", "start,end\n2026-12-24 10:15,5min\n", "needs the name `duration`"),
         (OUTAGES, "", "start,duration\n1s,PT5M\n", "expected a length"),
         (TOPOLOGY, "place.replica = ['a', 'b']", "r,A,B\na,0,5\nb,5,0\n", "row `a` matches no column"),
+        (
+            TOPOLOGY,
+            "place.replica = ['A']",
+            "a,b,rtt,src_os,dst_os\nA,B,8,x,y\n",
+            "1 row; `src_os`, `dst_os`",
+        ),
+        (TOPOLOGY, "", "1,2,8\n", "no times"),
+        (TOPOLOGY, "", "u,v,rtt\n1,2,8\n1,3,9\n", "or the key `columns`"),
+        (TOPOLOGY, "", "probe,address,rtt\n1,10.0.0.2,8\n", "or the key `columns`"),
+        (TOPOLOGY, "", "from,to,duration,unit,rtt,unit\nA,B,10,s,8,ms\n", "contradictory units"),
+        (TOPOLOGY, "", "from,to,rtt_cs\nA,B,8\n", "unknown unit of time in `rtt_cs`"),
+        (TOPOLOGY, "", "from,to,rtt,unit\nA,B,8,0.1ms\n", "unknown unit of time in `0.1ms`"),
+        (CURVE, "", "x,y,unit\n1,8,slots\n2,9,slots\n", "unknown unit of time in `slots`"),
         (OUTAGES, "", "host,start,end\na,1s,2s\n", "no column \"node\""),
     ] {
         let error = report(&directory, &format!("{section}{keys}"), table).expect_err(table);
         assert!(error.contains(expected), "{table}{error}");
+    }
+}
+
+#[test]
+fn further_columns_are_not_taken_for_the_regions_of_a_list() {
+    let directory = empty_directory("further");
+    for (table, expected) in [
+        ("a,b,rtt,src_bytes,dst_bytes\nA,B,8,100,90\n", "`a`, `b`, `rtt`"),
+        ("a,b,rtt,source,time_to_live\nA,B,8,atlas,64\n", "`a`, `b`, `rtt`"),
+        ("sender_bytes,from,to,rtt\n100,A,B,8\n", "`from`, `to`, `rtt`"),
+        ("src_cloud,src,dst_cloud,dst,rtt\nx,A,y,B,8\n", "`src`, `dst`, `rtt`"),
+        ("src_port,dst_port,src_ip,dst_ip,rtt\n80,90,10.0.0.1,10.0.0.2,8\n", "`src_ip`, `dst_ip`, `rtt`"),
+        ("cloud,tier,src,dst,rtt\nx,fast,1,2,8\n", "`src`, `dst`, `rtt`"),
+        ("src_dc,dst_dc,src_cloud,dst_cloud,rtt\n1,2,x,y,8\n", "`src_dc`, `dst_dc`, `rtt`"),
+        ("date,src_bytes,dst_bytes,a,b,rtt,rtt_stddev\n2026-12-24,100,90,A,B,8,1\n", "`a`, `b`, `rtt`"),
+        ("src_lat,src_lon,src_city,dst_city,rtt\n59.9,10.7,A,B,8\n", "`src_city`, `dst_city`, `rtt`"),
+        ("target,probe,rtt\nA,B,8\n", "`probe`, `target`, `rtt`"),
+    ] {
+        let report = report(&directory, TOPOLOGY, table).expect(table);
+        assert!(report.contains(expected) && report.ends_with('\n'), "{table}{report}");
     }
 }
 
@@ -211,6 +250,10 @@ fn harmless_text_gets_no_warning() {
     for (keys, table) in [
         (TOPOLOGY, "Pings of 30 days\nr,us,East US\nus,0,8\nEast US,8,0\n"),
         (TOPOLOGY, "from \\ to,A,B\nA,0,8\nB,9,0\n"),
+        (TOPOLOGY, "to,A,B\nfrom,,\nA,0,8\nB,9,0\n"),
+        (TOPOLOGY, "city-to-city,A,B\nA,0,8\nB,9,0\n"),
+        (TOPOLOGY, "from,to,rtt,unit\nA,B,8,(ms)\nB,A,8,\n"),
+        (REQUESTS, "time,unit\n1798106400,nginx.service\n"),
         (TOPOLOGY, "from,to,rtt,rtt_unit,place\nA,B,8,ms,us-east-1\n"),
         (REQUESTS, "time,request,retry_count,zone\n2026-12-24 10:15,GET,200,UTC\n"),
         (OUTAGES, "node,date,start,end\na,2026-12-24,10:15,10:20\n"),

@@ -1,9 +1,8 @@
 //! Tables of round-trip times: a matrix, or a list of pairs.
 
+use super::pairs::{self, DESTINATIONS, NO_ROUND_TRIPS, SOURCES, names_destinations, names_sources};
 use crate::base::table::cells::{self, Placeholders, is_missing, is_text, is_value, normalize, not_a_time};
-use crate::base::table::names::{
-    self, LATENCY, TYPICAL, Unit, has_word, symbol, unit_of_corner, unit_of_name,
-};
+use crate::base::table::names::{self, Unit, has_word, symbol, unit_of_corner};
 use crate::base::table::{Flaw, Range, Reading, Row, Table, Values, doubts};
 use crate::base::time::nanoseconds_of;
 use std::collections::BTreeMap;
@@ -14,15 +13,8 @@ const LONGEST: f64 = 1e15;
 /// Milliseconds, in nanoseconds.
 const DEFAULT_UNIT: u64 = 1_000_000;
 
-/// Words for other measures of a link.
-const NO_ROUND_TRIPS: [&str; 8] =
-    ["jitter", "timestamp", "count", "loss", "bandwidth", "throughput", "distance", "cost"];
-
-/// Words for the ends of a link.
-const SOURCES: [&str; 5] = ["from", "source", "src", "origin", "sender"];
-const DESTINATIONS: [&str; 6] = ["to", "destination", "dest", "dst", "target", "receiver"];
-
 const UNIQUE: &str = "expected a name that is not empty and not repeated";
+const AS_LIST: &str = "a list of pairs needs a header such as from,to,ms, or the key `columns`";
 
 /// The round-trip times between regions.
 #[derive(Debug)]
@@ -61,14 +53,14 @@ impl Matrix {
     ) -> Result<Matrix, Flaw> {
         let is_header = |row: &[String]| match columns {
             Some(columns) => columns.iter().all(|name| names::find(row, name).is_some()),
-            None => row.len() > 2 && named_ends(row).is_some(),
+            None => row.len() > 2 && pairs::named_ends(row).is_some(),
         };
         let mut table = Table::parse(text, &is_header, reading)?;
         table.select(conditions)?;
 
         let list = match columns {
             Some([from, to, time]) => Some([table.column(from)?, table.column(to)?, table.column(time)?]),
-            None => columns_of_list(&table)?,
+            None => pairs::columns(&table)?,
         };
         if list.is_none() && table.header.cells.is_empty() {
             // The names of the regions are numbers.
@@ -83,11 +75,12 @@ impl Matrix {
         one_way.retain(|(_, text)| names::words(text).concat().contains("oneway"));
         reading.warn_of(&one_way, "is read as a round trip, so each direction takes half");
 
-        if list.is_some() && columns.is_none() && has_word(name, &NO_ROUND_TRIPS) {
-            reading.warn_of(
-                &[(table.header.line, name)],
-                "is read as round-trip times, since no other column has any",
-            );
+        if let (Some([.., time]), None) = (list, columns) {
+            // pandas writes the measure above its statistic.
+            let mut others = vec![(table.header.line, name)];
+            others.extend(table.cell_above(time));
+            others.retain(|(_, text)| has_word(text, &NO_ROUND_TRIPS));
+            reading.warn_of(&others, "is read as round-trip times; to choose another column, set `columns`");
         }
 
         let mut shape = match list {
@@ -98,70 +91,6 @@ impl Matrix {
         let times = shape.times(&table, unit, reading)?;
         Ok(Matrix { regions: shape.regions, times })
     }
-}
-
-/// Returns the columns of a list that are named like `src_region` and `dst_region`.
-fn named_ends(header: &[String]) -> Option<[usize; 2]> {
-    let from = named_end(header, &SOURCES)?;
-    let to = named_end(header, &DESTINATIONS)?;
-    // `from/to` is the corner of a matrix.
-    if from == to { None } else { Some([from, to]) }
-}
-
-/// Returns the first column with one of these words. `src_region` comes before `src_cloud`.
-fn named_end(header: &[String], words: &[&str]) -> Option<usize> {
-    let mut columns = Vec::from_iter((0..header.len()).filter(|column| has_word(&header[*column], words)));
-    prefer(&mut columns, |column| has_word(&header[*column], &["region"]));
-    columns.first().copied()
-}
-
-/// Returns the columns of both regions and of the time, if the table is a list.
-fn columns_of_list(table: &Table) -> Result<Option<[usize; 3]>, Flaw> {
-    // The rows of a matrix have the names of its columns.
-    if table.cells(0).any(|name| table.header.cells.iter().skip(1).any(|column| column == name)) {
-        return Ok(None);
-    }
-
-    let columns = table.columns(3);
-    let first_two = [columns.start, columns.start + 1];
-    let has_two_names = first_two.iter().all(|column| table.cells(*column).all(is_text));
-    let [from, to] = match named_ends(&table.header.cells) {
-        Some(ends) => ends,
-        None if has_two_names => first_two,
-        None => return Ok(None),
-    };
-
-    let header = &table.header;
-    let mut times = Vec::from_iter(columns.filter(|column| ![from, to].contains(column)));
-    prefer(&mut times, |column| table.cells(*column).any(is_value));
-    prefer(&mut times, |column| can_name_round_trips(header.cell(*column)));
-    prefer(&mut times, |column| has_word(header.cell(*column), &TYPICAL));
-
-    let [time] = times[..] else {
-        let names = table.header.cells.join(", ");
-        let advice = "set `columns` to those of both regions and the time, or use the header from,to,ms";
-        return Err((
-            table.header.line,
-            format!("cannot tell which column has the round-trip times among {names}: {advice}"),
-        ));
-    };
-    Ok(Some([from, to, time]))
-}
-
-/// Keeps the columns that pass a test, unless none does.
-fn prefer(columns: &mut Vec<usize>, test: impl Fn(&usize) -> bool) {
-    if columns.iter().any(&test) {
-        columns.retain(test);
-    }
-}
-
-fn can_name_round_trips(name: &str) -> bool {
-    if has_word(name, &NO_ROUND_TRIPS) {
-        return false;
-    }
-    has_word(name, &LATENCY)
-        || TYPICAL.contains(&name.to_lowercase().as_str())
-        || matches!(unit_of_name(name), Some(Unit::Time(_)))
 }
 
 impl<'t> Shape<'t> {
@@ -193,10 +122,10 @@ impl<'t> Shape<'t> {
             table.cells(*column).any(|cell| is_text(cell) && header.cells.contains(&cell.to_string()))
         };
         let corner = (0..table.width()).find(names_regions).unwrap_or(0);
-        if is_transposed(header.cell(corner)) {
-            let problem =
-                "puts the destinations in the rows, which are read as the sources: transpose the table";
-            reading.warn_of(&[(header.line, header.cell(corner))], problem);
+        report_transposed(table, corner, reading);
+        if header.cell(corner).parse::<f64>().is_ok() {
+            let problem = format!("is taken for the corner of a matrix; {AS_LIST}");
+            reading.warn_of(&[(header.line, header.cell(corner))], &problem);
         }
 
         let mut shape = Shape::default();
@@ -228,7 +157,7 @@ impl<'t> Shape<'t> {
                 continue;
             }
             if name.is_empty() || rows.iter().any(|(_, earlier)| *earlier == name) {
-                return Err((*line, format!("row `{name}`: {UNIQUE}")));
+                return Err((*line, format!("row `{name}`: {UNIQUE} in a matrix; {AS_LIST}")));
             }
             rows.push((*line, name));
 
@@ -242,6 +171,7 @@ impl<'t> Shape<'t> {
                 "expected a header such as region,Oregon,Virginia or from,to,ms, and rows below it";
             return Err((header.line, format!("no times: {expected}")));
         }
+        reading.rows = rows.len();
         check_rows(&rows, &shape.regions[..shape.columns.len()], reading);
         Ok(shape)
     }
@@ -275,7 +205,8 @@ impl<'t> Shape<'t> {
             let time = parse_time(text, decimal_mark, unit).map_err(|problem| (line, problem))?;
             if times[from][to].replace(time).is_some() {
                 let pair = format!("from {} to {}", self.regions[from], self.regions[to]);
-                return Err((line, format!("a second time {pair}: expected one; `where` can select rows")));
+                let advice = "`where` can select rows, and `columns` the columns of the regions";
+                return Err((line, format!("a second time {pair}: expected one; {advice}")));
             }
             if time.is_zero() && from != to {
                 placeholders.suspect(line, text, 0.0);
@@ -295,11 +226,21 @@ impl<'t> Shape<'t> {
     }
 }
 
-/// Recognizes a corner such as `to \ from`.
-fn is_transposed(corner: &str) -> bool {
-    let words = names::words(corner);
+/// Warns if the label of the rows is like `dst` or `to \ from`.
+fn report_transposed(table: &Table, corner: usize, reading: &mut Reading) {
+    // pandas can put that label in a row of its own, and the label of the columns in the corner.
+    let is_label =
+        |row: &&Row| matches!(&row.cells[..], [name] if names_sources(name) || names_destinations(name));
+    let row = table.rows.first().filter(is_label).unwrap_or(&table.header);
+    let label = row.cell(corner);
+
+    let words = names::words(label);
     let mut from_destination = words.iter().skip_while(|word| !DESTINATIONS.contains(&word.as_str()));
-    from_destination.any(|word| SOURCES.contains(&word.as_str()))
+    let has_source_second = from_destination.any(|word| SOURCES.contains(&word.as_str()));
+    if has_source_second || names_destinations(label) {
+        let problem = "suggests that the rows are the destinations, but they are read as the sources: transpose the table, or change this label";
+        reading.warn_of(&[(row.line, label)], problem);
+    }
 }
 
 /// Refuses a row that matches no column, if the matrix is meant to be square. Other shapes only get a warning.
@@ -337,9 +278,6 @@ fn parse_time(cell: &str, decimal_mark: char, unit: u64) -> Result<Duration, Str
     let bare = text.parse::<f64>().ok().map(|number| number * unit as f64);
     match bare.or_else(|| cells::duration(&text).map(|time| time as f64)) {
         Some(time @ 0.0..=LONGEST) => Ok(Duration::from_nanos(time.round() as u64)),
-        _ => Err(not_a_time(
-            cell,
-            "a round trip such as 81 or 0.25ms, in a matrix or below the header from,to,ms",
-        )),
+        _ => Err(not_a_time(cell, &format!("a round trip such as 81 or 0.25ms; {AS_LIST}"))),
     }
 }

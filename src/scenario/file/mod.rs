@@ -484,11 +484,14 @@ impl Scenario {
         let unit = entry.unit.map(tables::Unit::length);
         let parsed = Topology::from_table(&text, entry.columns.as_ref(), unit, &entry.r#where, &mut reading);
         let mut topology = tables::located(parsed, &reading)?;
+        // The wrong columns can be the cause of a missing region or time.
+        let source = format!("{reading}; the key `columns` chooses those of a list");
         self.tables.push(reading);
 
         let mut regions = entry.jitter_by_region.keys().chain(entry.place.values().flatten());
         if let Some(region) = regions.find(|region| topology.find(&composed(region.get_ref())).is_none()) {
-            return Err(self.error(region.span(), unknown("region", region.get_ref(), topology.regions())));
+            let problem = unknown("region", region.get_ref(), topology.regions());
+            return Err(self.error(region.span(), format!("{problem} (read from {source})")));
         }
         let placed: BTreeSet<Cow<'_, str>> =
             entry.place.values().flatten().map(|region| composed(region.get_ref())).collect();
@@ -496,7 +499,7 @@ impl Scenario {
         if let Some((a, b)) = topology.unknown_pairs().find(is_needed) {
             // A misspelt row can be the cause.
             self.check_tables()?;
-            let problem = format!("no round-trip time between {a} and {b} in {}", matrix.file);
+            let problem = format!("no round-trip time between {a} and {b} in {source}");
             return Err(self.error(entry.round_trip_times.span(), problem));
         }
         if let Some(jitter) = &entry.jitter {

@@ -2,7 +2,7 @@
 
 use super::calendar::{Origin, SECOND};
 use super::cells::{is_date, is_text};
-use super::layout::Table;
+use super::layout::{Table, unknown_unit};
 use super::names::{
     Unit, has_word, has_zone, is_duration, is_end, stem, symbol, unit_of_corner, unit_of_name, words,
 };
@@ -13,6 +13,11 @@ const COUNTS: &str = "count requests requestcount numrequests totalrequests hits
 
 /// Checks a table that states no unit for the times in `columns`, so that they get the `default`.
 pub(crate) fn report_stray_units(table: &Table, columns: &[usize], default: u64, reading: &mut Reading) {
+    // Where no default applies, a column `unit` can have other things, such as the units of systemd.
+    if let Some(cell) = table.cells_of_units().into_iter().find(|cell| unit_of_corner(cell).is_none()) {
+        reading.refusals.push((table.header.line, unknown_unit(cell)));
+    }
+
     let mut texts = Vec::new();
     for row in table.titles.iter().chain(&table.remarks) {
         texts.extend(row.cells.iter().map(|cell| (row.line, cell.as_str())));

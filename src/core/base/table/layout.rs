@@ -1,7 +1,7 @@
 //! Divides the rows of a file into titles, header, units, data and remarks.
 
 use super::cells::{duration, has_decimal_comma, is_date, is_grouped, is_missing, is_text, is_value};
-use super::names::{self, Unit, is_total, is_unit, symbol, unit_of_name, unit_of_title, unit_of_word};
+use super::names::{self, Unit, is_total, is_unit, stem, symbol, unit_of_name, unit_of_title, unit_of_word};
 use super::reading::{Flaw, Reading};
 use super::split::{Row, SAMPLE, rows_and_separator};
 use std::collections::{BTreeMap, BTreeSet};
@@ -191,6 +191,11 @@ impl Table {
         self.titles.iter().map(|title| (title.line, title.cell(0))).collect()
     }
 
+    /// Returns the cell above the name of a column, with its line.
+    pub(crate) fn cell_above(&self, column: usize) -> Option<(usize, &str)> {
+        self.titles.last().map(|title| (title.line, title.cell(column)))
+    }
+
     /// Keeps the rows that have these texts in the columns of these names.
     pub fn select(&mut self, conditions: &BTreeMap<String, String>) -> Result<(), Flaw> {
         for (name, text) in conditions {
@@ -247,12 +252,18 @@ impl Table {
         let mut titles = self.titles.iter().map(|row| row.cells.join(" "));
         let mut units =
             Vec::from_iter(titles.find_map(|title| unit_of_title(&title).map(|unit| (title, unit))));
-        if let Ok(column) = self.column("unit").or(self.column("units")) {
-            for cell in BTreeSet::from_iter(self.cells(column)) {
-                units.extend(unit_of_word(cell).map(|unit| (cell.to_string(), unit)));
-            }
+        for cell in self.cells_of_units() {
+            units.extend(unit_of_word(cell).map(|unit| (cell.to_string(), unit)));
         }
         units
+    }
+
+    /// Returns the different texts in the columns named `unit`.
+    pub(super) fn cells_of_units(&self) -> BTreeSet<&str> {
+        let has_units =
+            |column: &usize| ["unit", "units"].contains(&stem(self.header.cell(*column)).concat().as_str());
+        let cells = (0..self.width()).filter(has_units).flat_map(|column| self.cells(column));
+        cells.filter(|cell| !is_missing(cell)).collect()
     }
 
     /// Returns the nanoseconds in the unit of time on which the `stated` units and the scenario's `key` agree.
@@ -278,14 +289,18 @@ impl Table {
                 }
                 // The key explains a name such as `tempo (secondi)`.
                 (Unit::Unknown(_), _) if key.is_some() => continue,
-                _ => format!(
-                    "unknown unit of time in `{text}`: expected d, h, min, s, ms, us or ns there, or in the key `unit` unless this is a curve"
-                ),
+                _ => unknown_unit(text),
             };
             reading.refusals.push((self.header.line, problem));
         }
         agreed.map(|(_, unit)| unit)
     }
+}
+
+pub(super) fn unknown_unit(text: &str) -> String {
+    format!(
+        "unknown unit of time in `{text}`: expected d, h, min, s, ms, us or ns there, or in the key `unit` unless this is a curve"
+    )
 }
 
 /// Names a format of text that is no CSV.

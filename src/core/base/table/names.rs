@@ -9,7 +9,7 @@ pub(crate) const TYPICAL: [&str; 5] = ["avg", "average", "mean", "median", "p50"
 /// Other words that can stand where a unit would.
 const QUALIFIERS: [&str; 8] = ["max", "measured", "utc", "gmt", "local", "unix", "epoch", "rtt"];
 /// Unsupported units that are recognized even without brackets.
-const FOREIGN: &str = "km miles hops bytes kb mb kbps mbps gbps rpm ticks cycles ps tenths hundredths weeks";
+const FOREIGN: &str = "km miles hops bytes kb mb kbps mbps gbps rpm ticks cycles jiffies ps cs centiseconds tenths hundredths weeks";
 
 /// The unit in a name.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -226,6 +226,6 @@ pub(super) fn unit_of_title(title: &str) -> Option<Unit> {
 pub(super) fn is_unit(cell: &str) -> bool {
     let word = cell.trim_matches(['(', ')', '[', ']']);
     ["", "-", "%"].contains(&word)
-        || unit_of_word(word).is_some()
+        || unit_of_word(&word.to_lowercase()).is_some()
         || (is_rate(word) && !word.contains([' ', '_']))
 }
