@@ -43,6 +43,7 @@ pub mod runner;
 pub mod shell;
 #[doc(hidden)]
 pub mod short_forms;
+mod timer;
 #[doc(hidden)]
 pub mod trust;
 #[cfg(not(feature = "plot"))]

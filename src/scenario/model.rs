@@ -3,6 +3,7 @@
 #![cfg_attr(any(doc, doctest), doc = include_str!("docs/model.md"))]
 
 pub use crate::ended::Ended;
+pub use crate::timer::Timer;
 
 use crate::parameters::{Field, Parameters};
 use netsplit::client::ClientOptions;
@@ -18,6 +19,7 @@ use netsplit::time::milliseconds;
 use netsplit::topology::Topology;
 use netsplit::world::World;
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 pub(crate) const DEFAULT_LATENCY: &str = "request to response";
 
@@ -58,6 +60,19 @@ pub trait Model: Clone + Send + Sync + 'static {
 
     /// Returns the properties that must hold under all faults.
     fn properties(&self) -> Vec<Property<'static>>;
+
+    /// Returns the parameters that are timers. If one is too short for the delays, syncs and work of a scenario, all those that
+    /// nobody has set are multiplied by one round factor.
+    #[allow(unused_variables)]
+    fn timers(&self, parameters: &Self::Parameters) -> Vec<Timer> {
+        Vec::new()
+    }
+
+    /// Returns a time that outlasts the start of a run, such as a first election. It is the warm-up of the model without a scenario.
+    #[allow(unused_variables)]
+    fn warm_up(&self, parameters: &Self::Parameters) -> Duration {
+        Duration::ZERO
+    }
 
     /// Says what has happened by the end of a run, in the words of the subject: "2 transactions committed". Each item is one
     /// statement, and the most important one comes first. It is called after any faults, so nodes may be down.

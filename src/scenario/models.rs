@@ -4,7 +4,7 @@ use crate::did_you_mean::unknown;
 use crate::executables::{Ending, Executables};
 use crate::file::Scenario;
 use crate::file::overrides::Setting;
-use crate::model::{ClientTable, Count, DEFAULT_LATENCY, Ended, Model, MoreParameters, Setup};
+use crate::model::{ClientTable, Count, DEFAULT_LATENCY, Ended, Model, MoreParameters, Setup, Timer};
 use crate::parameters::{Field, Of, Parameters};
 use crate::trust::Resource;
 use anyhow::{Result, anyhow};
@@ -112,6 +112,14 @@ pub trait AnyModel: Send + Sync {
     /// Returns the environment of a scenario, or else the default one.
     fn setup(&self, scenario: Option<&Scenario>) -> Setup {
         scenario.map(|scenario| scenario.setup.clone()).unwrap_or_default()
+    }
+    /// See [`Model::timers`].
+    fn timers(&self, _: &Scenario) -> Result<Vec<Timer>> {
+        Ok(Vec::new())
+    }
+    /// See [`Model::warm_up`].
+    fn warm_up(&self, _: &Scenario) -> Result<Duration> {
+        Ok(Duration::ZERO)
     }
     /// See [`Model::theory`].
     fn theory(&self, _: &Scenario) -> Vec<Prediction> {
@@ -361,6 +369,12 @@ impl<M: Model> AnyModel for M {
             setup.link.delay = Duration::ZERO.into();
         }
         setup
+    }
+    fn timers(&self, scenario: &Scenario) -> Result<Vec<Timer>> {
+        Ok(Model::timers(self, &Values::<M>::read(Some(scenario))?.parameters))
+    }
+    fn warm_up(&self, scenario: &Scenario) -> Result<Duration> {
+        Ok(Model::warm_up(self, &Values::<M>::read(Some(scenario))?.parameters))
     }
     fn offered_load(&self, scenario: &Scenario) -> Option<f64> {
         Model::offered_load(self, &Values::<M>::read(Some(scenario)).ok()?.parameters)

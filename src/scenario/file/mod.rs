@@ -32,7 +32,7 @@ pub mod steps;
 mod tables;
 pub mod tasks;
 mod text_files;
-mod time_scale;
+pub mod time_scale;
 pub(crate) mod unused;
 mod variables;
 pub mod volumes;

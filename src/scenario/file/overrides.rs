@@ -3,6 +3,7 @@
 //! So flags are parsed and checked like the rest of the file. Errors name the line of the file, or the flag.
 
 use super::FaultLine;
+use super::time_scale::TimeScale;
 use crate::shell;
 use anyhow::{Context, Result, anyhow, bail};
 use std::ops::Range;
@@ -88,6 +89,8 @@ pub struct Text {
     pub(super) choices: Vec<(String, Vec<String>)>,
     /// The variables that no formula of a key uses.
     pub(super) unused_variables: Vec<String>,
+    /// The meaning of `times_follow`, which the text no longer has.
+    pub time_scale: TimeScale,
 }
 
 #[derive(Clone, Debug)]
@@ -121,6 +124,7 @@ impl Text {
             is_changed: false,
             choices: Vec::new(),
             unused_variables: Vec::new(),
+            time_scale: TimeScale::default(),
         }
     }
 

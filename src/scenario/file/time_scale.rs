@@ -14,6 +14,10 @@ const KEY: &str = "times_follow";
 /// The longest duration that a scenario can have.
 const LONGEST: Duration = seconds(3_650 * 86_400);
 
+/// The meaning of `times_follow`.
+#[derive(Clone, Debug, Default)]
+pub struct TimeScale {}
+
 /// Scales the times that no setting has chosen, and removes the key. `original` is the file before all settings.
 pub(super) fn apply(text: &mut Text, file: &str, original: &toml::Table) -> Result<()> {
     let Some(span) = text.find(&[KEY]) else { return Ok(()) };
