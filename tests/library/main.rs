@@ -52,3 +52,4 @@ mod unrepeated;
 mod vacuous;
 mod verdicts;
 mod walks;
+mod work;

@@ -90,7 +90,7 @@ impl Observer for Sojourns {
 }
 
 #[test]
-fn a_message_in_process_waits_for_the_end_of_a_pause_and_does_not_survive_a_crash() {
+fn a_pause_suspends_the_processing_of_a_message_and_a_crash_loses_it() {
     let (mut sim, server, client) = stage();
     let seen = sim.observe(Sojourns::default());
     sim.set_processing_time(server, milliseconds(10));
@@ -100,7 +100,7 @@ fn a_message_in_process_waits_for_the_end_of_a_pause_and_does_not_survive_a_cras
     sim.run_for(milliseconds(15));
     sim.resume(server);
     sim.run();
-    assert_eq!(sim[server].fired, [(1, at(20))]);
+    assert_eq!(sim[server].fired, [(1, at(25))]);
 
     sim.send(client, server, 2);
     sim.run_for(milliseconds(5));
@@ -108,6 +108,18 @@ fn a_message_in_process_waits_for_the_end_of_a_pause_and_does_not_survive_a_cras
     sim.restart(server);
     sim.run();
     assert_eq!(sim.observer(seen).lost, [DropReason::Crash]);
+
+    // A later pause does not bring back a message that was suspended at the crash.
+    sim.send(client, server, 3);
+    sim.run_for(milliseconds(5));
+    sim.pause(server);
+    sim.crash(server);
+    sim.restart(server);
+    sim.pause(server);
+    sim.resume(server);
+    sim.run();
+    assert_eq!(sim.observer(seen).lost, [DropReason::Crash; 2]);
+    assert_eq!(sim[server].fired, []);
 }
 
 /// An M/M/1 queue: exponential processing times, and arrivals at half the service rate.

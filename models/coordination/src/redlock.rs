@@ -165,7 +165,7 @@ impl Worker {
         }
         self.depth = 1;
         (1..self.options.depth).for_each(|_| self.enter(ctx));
-        ctx.set_timer(Timer::Leave, self.options.work);
+        ctx.start_work(Timer::Leave, self.options.work);
         if self.options.watchdog {
             ctx.set_timer(Timer::Renew, self.options.lease / 3);
         }
@@ -247,7 +247,7 @@ impl Process for Worker {
             Timer::Leave if self.depth == 1 => self.release(self.stores.clone(), ctx),
             Timer::Leave => {
                 self.depth -= 1;
-                ctx.set_timer(Timer::Leave, self.options.work);
+                ctx.start_work(Timer::Leave, self.options.work);
             }
         }
     }

@@ -180,7 +180,7 @@ impl Service {
                 self.backlog.withdraw(id); // the network has copied the request
             } else if let Some((_, work)) = self.backlog.start(|| ctx.sample(&self.options.work)) {
                 self.threads.insert(id, self.callees.len());
-                ctx.set_timer(Timer::Worked(id), work);
+                ctx.start_work(Timer::Worked(id), work);
             }
         }
         self.time_next(ctx);
@@ -190,7 +190,7 @@ impl Service {
     /// With an order that preempts, each change can move the end of the work on all requests.
     fn time_next(&self, ctx: &mut Context<Self>) {
         if let Some((id, after)) = self.backlog.next_to_finish() {
-            ctx.set_timer(Timer::Worked(id), after);
+            ctx.start_work(Timer::Worked(id), after);
         }
     }
 
@@ -277,7 +277,7 @@ impl Process for Service {
     type Timer = Timer;
 
     fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<Self>) {
-        self.backlog.advance(|| ctx.monotonic());
+        self.backlog.advance(|| ctx.work_clock());
         match message {
             Message::Request(id) => self.on_request(id, ctx),
             Message::Response(id, status) => {
@@ -301,7 +301,7 @@ impl Process for Service {
     }
 
     fn on_timer(&mut self, timer: Timer, ctx: &mut Context<Self>) {
-        self.backlog.advance(|| ctx.monotonic());
+        self.backlog.advance(|| ctx.work_clock());
         let ended = match timer {
             Timer::Worked(id) => return self.on_worked(id, ctx),
             Timer::HalfOpen(service) => return self.stub.half_open(service),

@@ -109,10 +109,10 @@ impl Station {
         while let Some((id, work)) = self.jobs.start(Duration::default) {
             ctx.end_duration(WAITING_TIME, id);
             ctx.cancel_timer(&Timer::Patience(id));
-            ctx.set_timer(Timer::Done(id), work);
+            ctx.start_work(Timer::Done(id), work);
         }
         if let Some((id, after)) = self.jobs.next_to_finish() {
-            ctx.set_timer(Timer::Done(id), after);
+            ctx.start_work(Timer::Done(id), after);
         }
 
         self.show(ctx);
@@ -144,13 +144,13 @@ impl Process for Station {
 
     fn on_message(&mut self, _: NodeId, message: Message, ctx: &mut Context<Self>) {
         let Message::Request(id, job) = message else { return };
-        self.jobs.advance(|| ctx.monotonic());
+        self.jobs.advance(|| ctx.work_clock());
         self.on_request(id, job, ctx);
         self.serve(ctx);
     }
 
     fn on_timer(&mut self, timer: Timer, ctx: &mut Context<Self>) {
-        self.jobs.advance(|| ctx.monotonic());
+        self.jobs.advance(|| ctx.work_clock());
         match timer {
             Timer::Done(id) => self.on_done(id, ctx),
             Timer::Patience(id) => self.on_patience_over(id, ctx),

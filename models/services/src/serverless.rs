@@ -102,7 +102,7 @@ impl Platform {
             self.open.insert(id, self.last);
             self.set(self.last, Some(Instance::Starting(id)), ctx);
             let start = ctx.sample(&self.options.start);
-            ctx.set_timer(Timer::Started(self.last), start);
+            ctx.start_work(Timer::Started(self.last), start);
         } else {
             ctx.send(id.client, Message::Response(id, StatusCode::Unavailable));
         }
@@ -111,7 +111,7 @@ impl Platform {
     fn work(&mut self, number: u64, id: RequestId, ctx: &mut Context<Self>) {
         self.set(number, Some(Instance::Busy(id, self.options.queries)), ctx);
         let work = ctx.sample(&self.options.work);
-        ctx.set_timer(Timer::Worked(number), work);
+        ctx.start_work(Timer::Worked(number), work);
     }
 
     /// Asks the database, or responds if nothing is left to ask. The instance is then idle.

@@ -163,7 +163,7 @@ impl Server {
         match packet {
             Packet::Request { number, resource } => {
                 let work = ctx.sample(&self.work);
-                ctx.set_timer(Timer::Worked(Worked { connection, request: number, resource }), work);
+                ctx.start_work(Timer::Worked(Worked { connection, request: number, resource }), work);
             }
             Packet::ResetStream(stream) => {
                 if let Some(accepted) = self.connections.get_mut(&connection) {

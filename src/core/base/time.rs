@@ -41,6 +41,11 @@ impl Time {
         Time(self.0.checked_add(nanoseconds).expect("virtual time ends 584 years after the start"))
     }
 
+    /// Returns the time `duration` earlier, or zero.
+    pub(crate) fn before(self, duration: Duration) -> Time {
+        Time(self.0.saturating_sub(nanoseconds_of(duration)))
+    }
+
     /// Like [`since`](Self::since), in nanoseconds.
     #[inline]
     pub(crate) const fn nanoseconds_since(self, earlier: Time) -> u64 {

@@ -8,7 +8,7 @@
 //! - A wipe erases data.
 //! - A node makes a manual request, or its timer fires early.
 //! - A crash loses a message, an unsynced write or the state of a process.
-//! - An event waits for a paused node.
+//! - An event waits for a paused node, or the pause suspends its work.
 //! - A node reads a clock that has jumped.
 //! - A node reads a clock that drifts, or sets a timer on it.
 //! - A node is terminated, has a connection that is reset, or sends on a throttled link.

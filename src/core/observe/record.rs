@@ -58,7 +58,7 @@ pub enum What<'a> {
     Invoked { client: NodeId, operation: u64, value: &'a dyn AnyValue },
     /// An operation of a client has an outcome.
     Responded { client: NodeId, operation: u64, outcome: Outcome, value: &'a dyn AnyValue },
-    /// An event waits for a paused node. Not part of the digest.
+    /// An event waits for a paused node, which may be the end of its work. Not part of the digest.
     Waits { node: NodeId },
     /// A process set a gauge. Not part of the digest.
     Gauge { node: NodeId, name: &'static str, value: u64 },

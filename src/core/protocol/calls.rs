@@ -288,7 +288,8 @@ impl Active {
     }
 
     fn set_timer(&mut self, timer: CallTimer, after: Duration, core: &mut Core<'_>) {
-        core.effects.push(Effect::SetTimer { slot: self.timers.set(timer) + FIRST_SLOT, after });
+        let slot = self.timers.set(timer) + FIRST_SLOT;
+        core.effects.push(Effect::SetTimer { slot, after, is_work: false });
     }
 
     fn cancel_timers(&mut self, operation: u64, core: &mut Core<'_>) {

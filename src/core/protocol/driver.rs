@@ -192,7 +192,7 @@ impl<P: Process> Driver<P> {
     fn translate(&mut self, effect: effect::Effect, now: Time) -> Option<Effect<P::Message>> {
         match effect {
             effect::Effect::Send { to, letter } => Some(Effect::Send { to, message: self.mail.take(letter) }),
-            effect::Effect::SetTimer { slot, after } => {
+            effect::Effect::SetTimer { slot, after, .. } => {
                 *self.timers.alarm(slot) = Some(Alarm { handle: None, due: now + after, order: 0 });
                 None
             }

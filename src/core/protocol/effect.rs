@@ -120,6 +120,8 @@ pub(crate) enum Effect {
     SetTimer {
         slot: usize,
         after: Duration,
+        /// Whether a pause suspends the timer.
+        is_work: bool,
     },
     CancelTimer {
         slot: usize,
@@ -175,6 +177,10 @@ pub(crate) trait Environment {
     /// Returns the time on the node's monotonic clock, or `None` under exhaustive search.
     fn monotonic(&self) -> Option<Time> {
         self.now()
+    }
+    /// Returns how long the node has been paused, on its monotonic clock.
+    fn paused(&self) -> Duration {
+        Duration::ZERO
     }
     /// Like `now`, in nanoseconds, and negative before the start of the run.
     fn signed_now(&self) -> Option<i128> {

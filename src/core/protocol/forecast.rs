@@ -14,6 +14,8 @@ use std::time::Duration;
 pub(crate) struct Forecast {
     /// A time, and the offsets of the wall clock and the monotonic clock from it. `None` under exhaustive search.
     pub(crate) clocks: Option<(Time, [Offset; 2])>,
+    /// How long the node has been paused.
+    pub(crate) paused: Duration,
     pub(crate) numbers: Numbers,
     pub(crate) is_observed: bool,
     pub(crate) is_draining: bool,

@@ -243,6 +243,11 @@ impl Environment for Recorder<'_> {
         self.answers.borrow_mut().push(Answer::Now(now));
         now
     }
+    fn paused(&self) -> Duration {
+        let paused = self.environment.paused();
+        self.answers.borrow_mut().push(Answer::Span(paused));
+        paused
+    }
     fn signed_now(&self) -> Option<i128> {
         let now = self.environment.signed_now();
         self.answers.borrow_mut().push(Answer::SignedNow(now));
@@ -299,6 +304,10 @@ impl Environment for Replay<'_> {
     fn now(&self) -> Option<Time> {
         let Answer::Now(now) = self.next() else { panic!("{OTHER_QUESTIONS}") };
         now
+    }
+    fn paused(&self) -> Duration {
+        let Answer::Span(paused) = self.next() else { panic!("{OTHER_QUESTIONS}") };
+        paused
     }
     fn signed_now(&self) -> Option<i128> {
         let Answer::SignedNow(now) = self.next() else { panic!("{OTHER_QUESTIONS}") };

@@ -253,6 +253,16 @@ impl<P: Process> Context<'_, P> {
         expect_time(now, "ctx.monotonic()")
     }
 
+    /// Returns the time on the clock of [work](Self::start_work): the monotonic clock, except that it stands still during a pause.
+    ///
+    /// # Panics
+    /// Panics under exhaustive search, which has no time.
+    #[track_caller]
+    pub fn work_clock(&self) -> Time {
+        let now = expect_time(self.core.environment.monotonic(), "ctx.work_clock()");
+        now.before(self.core.environment.paused())
+    }
+
     /// Returns the true time, which no fault changes, to compare an event with [`World::last_fault`](crate::world::World::last_fault).
     /// It is for checks: no real node knows it, so a protocol must not depend on it.
     ///
@@ -330,9 +340,21 @@ impl<P: Process> Context<'_, P> {
     }
 
     /// Sets `timer` to expire `after` from now. Replaces an equal timer if one is set.
+    ///
+    /// The timer goes on while the node is paused, as a timeout does. For a service time, use [`start_work`](Self::start_work).
     pub fn set_timer(&mut self, timer: P::Timer, after: Duration) {
         let slot = self.timers.set(timer);
-        self.core.effects.push(Effect::SetTimer { slot, after });
+        self.core.effects.push(Effect::SetTimer { slot, after, is_work: false });
+    }
+
+    /// Sets `timer` to expire when the node has worked for `duration`. A pause suspends the work, so 10 s of work with a pause of
+    /// 5 s end after 15 s.
+    ///
+    /// In all other ways it is like [`set_timer`](Self::set_timer). The node handles events meanwhile, and can work on any number of
+    /// jobs at once. A [`Station`](crate::process::station::Station) limits that number.
+    pub fn start_work(&mut self, timer: P::Timer, duration: Duration) {
+        let slot = self.timers.set(timer);
+        self.core.effects.push(Effect::SetTimer { slot, after: duration, is_work: true });
     }
 
     /// Cancels `timer` if it is set.

@@ -13,7 +13,7 @@ pub(crate) struct EventHandle(pub(crate) u32);
 /// The simulation's entry for a timer.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Alarm {
-    /// `None` if the timer is overdue: it has left the scheduler and waits for its node to be ready.
+    /// `None` if the timer is overdue or suspended: it has left the scheduler and waits for its node to be ready.
     pub(crate) handle: Option<EventHandle>,
     /// The time on the node's monotonic clock at which the timer expires.
     pub(crate) due: Time,

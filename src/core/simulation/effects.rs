@@ -79,7 +79,7 @@ impl Engine {
         for effect in &effects {
             match *effect {
                 Effect::Send { to, letter } => self.transmit(node, to, letter),
-                Effect::SetTimer { slot, after } => self.set_timer(node, slot, after),
+                Effect::SetTimer { slot, after, is_work } => self.set_timer(node, slot, after, is_work),
                 Effect::CancelTimer { slot } => self.cancel_timer(node, slot),
                 Effect::Sync { writes: 0 } => {}
                 Effect::Sync { writes } => self.start_sync(node, writes),
@@ -174,7 +174,7 @@ impl Engine {
         latency
     }
 
-    fn set_timer(&mut self, node: NodeId, slot: usize, after: Duration) {
+    fn set_timer(&mut self, node: NodeId, slot: usize, after: Duration, is_work: bool) {
         let mut due = self.now + after;
         let mut instant = due;
         if self.world.has_wrong_clocks() {
@@ -193,7 +193,7 @@ impl Engine {
             Self::notify(&mut self.observers, Record { time: self.now, what });
         }
         let order = self.timers_set;
-        let handle = Some(self.scheduler.schedule(instant, Pending::Fire { node, slot, order }));
+        let handle = Some(self.scheduler.schedule(instant, Pending::Fire { node, slot, order, is_work }));
         let alarm = Alarm { handle, due, order };
         let before = self.world.alarm(node, slot).replace(alarm);
         self.disarm(before);
@@ -225,7 +225,7 @@ impl Engine {
         let mut misled = false;
         for alarm in running {
             alarm.due = self.now + (alarm.due - before.monotonic(self.now));
-            // An overdue timer waits with its node and has left the scheduler.
+            // An overdue or suspended timer waits with its node and has left the scheduler.
             if let Some(handle) = alarm.handle {
                 let event = self.scheduler.cancel(handle);
                 alarm.handle = Some(self.scheduler.schedule(clock.instant(alarm.due), event));

@@ -156,6 +156,10 @@ impl Environment for NodeEnvironment<'_> {
         self.misled.set(self.misled.get() || self.monotonic_clock != self.now);
         Some(self.gain.added_to(self.monotonic_clock))
     }
+    fn paused(&self) -> Duration {
+        let pauses = self.host_faults.and_then(|faults| faults.pauses.get(&self.node));
+        pauses.map_or(Duration::ZERO, |pauses| pauses.total)
+    }
     fn choose(&mut self, bound: u32) -> u32 {
         if bound == 1 {
             self.draws += 1;
@@ -192,6 +196,7 @@ impl Environment for NodeEnvironment<'_> {
         forecast.clocks = Some((self.monotonic_clock, [self.wall_offset, self.gain]));
         (forecast.is_observed, forecast.is_search) = (self.observed, self.is_rehearsal);
         forecast.is_draining = self.is_draining();
+        forecast.paused = self.paused();
         match &mut forecast.numbers {
             Numbers::Seeded(numbers, used) if self.random.still_has(numbers) => *used = self.draws,
             numbers => *numbers = Numbers::Seeded(self.random.all_of_process(self.key.place()), self.draws),

@@ -89,7 +89,7 @@ impl Engine {
     fn dispatch(&mut self, pending: Pending) {
         match pending {
             Pending::Message(message) => self.arrive(message),
-            Pending::Fire { node, slot, order } => self.fire(node, slot, order),
+            Pending::Fire { node, slot, order, .. } => self.fire(node, slot, order),
             Pending::Fault(number) => {
                 let fault = self.planned[number].clone();
                 self.apply(&fault);
@@ -115,7 +115,7 @@ impl Engine {
             if let Some(alarm) = self.world.alarm(node, slot) {
                 alarm.handle = None;
             }
-            return self.defer(node, Pending::Fire { node, slot, order });
+            return self.defer(node, Pending::Fire { node, slot, order, is_work: false });
         }
         *self.world.alarm(node, slot) = None;
         if let Some(operations) = &mut self.operations {

@@ -108,7 +108,7 @@ impl Engine {
         nodes.ids().into_iter().for_each(|node| self.apply(&Fault::Wipe(node)));
     }
 
-    /// Pauses each of `nodes`. Its events wait until it resumes.
+    /// Pauses each of `nodes`. Its events wait until it resumes, and its [work](crate::process::Context::start_work) stands still.
     ///
     /// # Panics
     /// Panics if there is no such node, or it is crashed or already paused.
@@ -330,8 +330,13 @@ impl Engine {
                 self.cancel_events(node);
                 self.transition(event);
             }
+            Event::Pause(node) => {
+                self.transition(event);
+                self.suspend_work(node);
+            }
             Event::Resume(node) => {
                 self.transition(event);
+                self.resume_work(node);
                 self.backlogs.release(node);
             }
             Event::Clock { node, .. } => {

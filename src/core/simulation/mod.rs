@@ -16,7 +16,8 @@
 //! - **A crash** removes the process, its timers, and the messages that wait for it. It keeps a random prefix of the
 //!   unsynced writes, and may tear the next one if that is an append. A restart calls `on_restart` on a copy of the
 //!   process as it was added.
-//! - **A paused node** handles nothing. Its events wait, and are handled in order when it resumes.
+//! - **A paused node** handles nothing. Its events wait, and are handled in order when it resumes. Its work stands
+//!   still: processing, and the timers of `ctx.start_work`. Its other timers and its sync go on.
 //! - **A timer** is known by its value: setting an equal one replaces it.
 //! - **A node has two clocks.** `ctx.now()` reads the wall clock, which can jump and drift. Timers run on a clock
 //!   that can only drift. A crash changes neither. Syncs, processing and the network take true time.
@@ -57,6 +58,7 @@ pub(crate) mod operations;
 mod order;
 mod parts;
 pub(crate) mod pattern;
+mod pauses;
 pub(crate) mod pending;
 #[doc(hidden)]
 #[allow(missing_debug_implementations, reason = "internal")]

@@ -31,6 +31,8 @@ pub(super) enum Pending {
         node: NodeId,
         slot: usize,
         order: u64,
+        /// Whether a pause suspends the timer. It is `false` once the timer is overdue.
+        is_work: bool,
     },
     Synced(NodeId),
     /// The node has finished processing a message.

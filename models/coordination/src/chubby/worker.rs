@@ -20,6 +20,7 @@ pub enum Timer {
     /// It no longer hopes that its session is alive.
     GraceOver,
     /// Leaves the innermost section that needs the lock.
+    // Not `start_work`: after a pause, the lease would always end first, and no late write would test the sequencer.
     Leave,
 }
 

@@ -156,7 +156,7 @@ impl Consumer {
         {
             self.busy = Some(partition);
             let span = ctx.sample(&self.options.processing);
-            ctx.set_timer(ConsumerTimer::Processed(partition), span);
+            ctx.start_work(ConsumerTimer::Processed(partition), span);
         }
     }
 

@@ -244,7 +244,7 @@ impl Processor {
         }
         self.enter(Stage::Process, ctx);
         let span = (0..taken).map(|_| ctx.sample(&self.options.processing)).sum();
-        ctx.set_timer(ProcessorTimer::Processed, span);
+        ctx.start_work(ProcessorTimer::Processed, span);
     }
 
     fn on_written(&mut self, partition: TopicPartition, sequence: u64, ctx: &mut Context<Self>) {

@@ -118,7 +118,7 @@ impl Consumer {
     fn serve(&mut self, ctx: &mut Context<Self>) {
         if !self.in_hand.is_empty() {
             let span = ctx.sample(&self.options.service);
-            ctx.set_timer(ConsumerTimer::Served, span);
+            ctx.start_work(ConsumerTimer::Served, span);
         }
     }
 

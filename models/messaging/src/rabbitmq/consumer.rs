@@ -82,7 +82,7 @@ impl Consumer {
     fn process_next(&self, ctx: &mut Context<Self>) {
         if !self.in_hand.is_empty() {
             let span = ctx.sample(&self.options.processing);
-            ctx.set_timer(ConsumerTimer::Processed, span);
+            ctx.start_work(ConsumerTimer::Processed, span);
         }
     }
 

@@ -265,7 +265,7 @@ impl Walk {
                         self.messages.push(Sent { address, letter, fingerprint, sent, arrivals, is_lost });
                     }
                 }
-                Effect::SetTimer { slot, after } => {
+                Effect::SetTimer { slot, after, .. } => {
                     let alarm = Alarm { slot, at: *clock + after, due: (now, Wait::Timer(after)) };
                     match timers.iter_mut().find(|other| other.slot == slot) {
                         Some(other) => {

@@ -302,7 +302,8 @@ fn perform(actions: &mut Vec<Action>, Outlets { core, timers, mail, calls }: Out
         match action {
             Action::Send(to, message) => core.effects.push(Effect::Send { to, letter: mail.put(message) }),
             Action::SetTimer(timer, after) => {
-                core.effects.push(Effect::SetTimer { slot: timers.set(timer), after })
+                let is_work = timer.is_work();
+                core.effects.push(Effect::SetTimer { slot: timers.set(timer), after, is_work });
             }
             Action::CancelTimer(timer) => {
                 core.effects.extend(timers.cancel(&timer).map(|slot| Effect::CancelTimer { slot }));

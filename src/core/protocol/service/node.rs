@@ -3,7 +3,7 @@
 use super::call::PendingCall;
 use super::combinators::select;
 use super::inbox::{Accepts, Wanted};
-use super::runtime::{Action, Kind, Place, Receiving, Runtime, Waiting, Wakeup, with};
+use super::runtime::{Action, Kind, Place, Purpose, Receiving, Runtime, Waiting, Wakeup, with};
 use super::task::Task;
 use crate::base::caught::expect_time;
 use crate::base::distribution::Distribution;
@@ -165,7 +165,14 @@ impl<S: Value> Node<S> {
     /// Waits until `duration` has passed on the node's monotonic clock since this call. `Duration::MAX` never ends.
     #[track_caller]
     pub fn sleep(self, duration: Duration) -> impl Future<Output = ()> + Send + Unpin {
-        timer(Kind::Sleep, duration, Location::caller())
+        timer(Purpose::Sleep, duration, Location::caller())
+    }
+
+    /// Waits until the node has worked for `duration` since this call. Unlike a [sleep](Self::sleep), work stands still while the node
+    /// is paused. Other tasks run meanwhile; [`Server::workers`](super::server::Server::workers) limits how many requests do.
+    #[track_caller]
+    pub fn work(self, duration: Duration) -> impl Future<Output = ()> + Send + Unpin {
+        timer(Purpose::Work, duration, Location::caller())
     }
 
     /// Returns the output of `future`, or drops it after `duration`.
@@ -175,7 +182,7 @@ impl<S: Value> Node<S> {
         duration: Duration,
         future: F,
     ) -> impl Future<Output = Result<F::Output, TimedOut>> {
-        let timer = timer(Kind::Timeout, duration, Location::caller());
+        let timer = timer(Purpose::Timeout, duration, Location::caller());
         select(async { Ok(future.await) }, async {
             timer.await;
             Err(TimedOut)
@@ -415,12 +422,17 @@ fn poll_inbox(
 }
 
 #[track_caller]
-pub(super) fn timer(kind: Kind, duration: Duration, at: Place) -> impl Future<Output = ()> + Send + Unpin {
+pub(super) fn timer(
+    purpose: Purpose,
+    duration: Duration,
+    at: Place,
+) -> impl Future<Output = ()> + Send + Unpin {
+    let kind = Kind::Timer(purpose);
     let mut waiting = Waiting::default();
     with(|runtime| {
         let wait = runtime.wait(&mut waiting, kind, at, &Context::from_waker(Waker::noop()));
         runtime.actions.extend(
-            (duration < Duration::MAX).then(|| Action::SetTimer(Wakeup::new(wait, kind, at), duration)),
+            (duration < Duration::MAX).then(|| Action::SetTimer(Wakeup::new(wait, purpose, at), duration)),
         );
     });
     wait_for(waiting, kind, at)

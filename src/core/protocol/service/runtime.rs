@@ -166,11 +166,18 @@ pub(super) struct Wait {
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum Kind {
     Call(&'static str),
-    Sleep,
-    Timeout,
+    Timer(Purpose),
     Sync,
     Join(usize),
     Worker,
+}
+
+/// The use of a timer. Traces print its name.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(super) enum Purpose {
+    Sleep,
+    Timeout,
+    Work,
 }
 
 impl Runtime {
@@ -333,9 +340,7 @@ impl Runtime {
             return;
         };
         match kind {
-            Kind::Sleep | Kind::Timeout => {
-                self.actions.push(Action::CancelTimer(Wakeup::new(number, kind, at)))
-            }
+            Kind::Timer(purpose) => self.actions.push(Action::CancelTimer(Wakeup::new(number, purpose, at))),
             Kind::Call(_) => self.actions.push(Action::CancelCall(number)),
             Kind::Join(task) => self.tasks.get_mut(task).into_iter().for_each(|task| task.joiner = None),
             Kind::Worker => {}
@@ -367,7 +372,7 @@ impl Runtime {
         let receivers =
             self.inbox.receivers.iter().filter(|_| !self.is_serving).map(|it| (&it.waiter, false));
         let waits = self.waits.iter().filter(|(_, wait)| !matches!(wait.kind, Kind::Join(_)));
-        let waits = waits.map(|(_, wait)| (&wait.waiter, matches!(wait.kind, Kind::Sleep | Kind::Timeout)));
+        let waits = waits.map(|(_, wait)| (&wait.waiter, matches!(wait.kind, Kind::Timer(_))));
         let mut waiters: Vec<(&Waiter, bool)> = receivers.chain(waits).collect();
 
         // If it waits for other tasks, their steps count as its own.
@@ -399,8 +404,9 @@ impl Runtime {
         let waits = self.waits.iter().map(|(_, Wait { kind, waiter, .. })| {
             let what = match kind {
                 Kind::Call(name) => format!("call {}", without_modules(name)),
-                Kind::Sleep => "sleep".into(),
-                Kind::Timeout => "timeout".into(),
+                Kind::Timer(Purpose::Sleep) => "sleep".into(),
+                Kind::Timer(Purpose::Timeout) => "timeout".into(),
+                Kind::Timer(Purpose::Work) => "work".into(),
                 Kind::Sync => "sync".into(),
                 Kind::Join(_) => "join".into(),
                 Kind::Worker => "queue for a worker".into(),
@@ -475,29 +481,27 @@ impl Wake for Signal {
     }
 }
 
-/// The timer of an async node: the end of a sleep or a timeout. It prints with its source line.
+/// The timer of an async node: the end of a sleep, a timeout or work. It prints with its source line.
 #[derive(Clone, Copy)]
 pub struct Wakeup {
     pub(super) wait: usize,
-    is_timeout: bool,
+    purpose: Purpose,
     at: Place,
 }
 
 impl Wakeup {
-    pub(super) fn new(wait: usize, kind: Kind, at: Place) -> Self {
-        Wakeup { wait, is_timeout: kind == Kind::Timeout, at }
+    pub(super) fn new(wait: usize, purpose: Purpose, at: Place) -> Self {
+        Wakeup { wait, purpose, at }
+    }
+
+    pub(super) fn is_work(&self) -> bool {
+        self.purpose == Purpose::Work
     }
 }
 
 impl fmt::Debug for Wakeup {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(
-            f,
-            "{} ({}:{})",
-            if self.is_timeout { "Timeout" } else { "Sleep" },
-            self.at.file(),
-            self.at.line()
-        )
+        write!(f, "{:?} ({}:{})", self.purpose, self.at.file(), self.at.line())
     }
 }
 

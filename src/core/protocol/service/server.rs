@@ -1,7 +1,7 @@
 //! [`Server`]: answers the requests of one type, within a capacity.
 
 use super::node::{Node, poll_message, send, timer};
-use super::runtime::{BoxFuture, Kind, Place, Receiving, with};
+use super::runtime::{BoxFuture, Place, Purpose, Receiving, with};
 use super::workers::with_worker;
 use crate::base::distribution::Distribution;
 use crate::protocol::exchange::{Answer, Call, Request};
@@ -191,7 +191,7 @@ impl<R: Request> Server<R> {
         self
     }
 
-    /// Sets the time that a worker spends on each request before it calls the handler.
+    /// Sets the time that a worker spends on each request before it calls the handler. It is [work](Node::work), which a pause suspends.
     pub fn service_time(mut self, time: impl Into<Distribution>) -> Self {
         self.service_time = Some(time.into());
         self
@@ -240,7 +240,7 @@ impl<R: Request> Server<R> {
 
 fn after(time: Duration, task: BoxFuture, at: Place) -> BoxFuture {
     Box::pin(async move {
-        timer(Kind::Sleep, time, at).await;
+        timer(Purpose::Work, time, at).await;
         task.await;
     })
 }

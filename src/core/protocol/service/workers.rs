@@ -1,7 +1,7 @@
 //! The workers of servers, and the requests that wait for one.
 
 use super::node::{Node, timer};
-use super::runtime::{Action, BoxFuture, Kind, Place, Runtime, Waiting, Wakeup, Workers, with};
+use super::runtime::{Action, BoxFuture, Kind, Place, Purpose, Runtime, Waiting, Wakeup, Workers, with};
 use crate::base::sorted::LargeMap;
 use crate::base::time::Time;
 use crate::protocol::effect::Other;
@@ -38,17 +38,22 @@ pub(super) fn with_worker(
         if now.is_some() {
             share(job).await;
         } else if work.is_some() || !granted.is_zero() {
-            timer(Kind::Sleep, granted, at).await;
+            timer(Purpose::Work, granted, at).await;
         }
         task.await;
         with(|runtime| runtime.release(job));
     })
 }
 
-/// Reads the clock if the order of a pool preempts. Exhaustive search applies to the others.
+/// Reads the clock of work if the order of a pool preempts. Exhaustive search applies to the others.
 fn clock(pool: usize) -> Option<Time> {
     let preempts = with(|runtime| runtime.pools[pool].station.order().preempts());
-    preempts.then(|| Node::<()>::new().monotonic())
+    if !preempts {
+        return None;
+    }
+
+    let paused = with(|runtime| runtime.forecast.paused);
+    Some(Node::<()>::new().monotonic().before(paused))
 }
 
 async fn wait(mut waiting: Waiting, kind: Kind, at: Place) {
@@ -58,12 +63,12 @@ async fn wait(mut waiting: Waiting, kind: Kind, at: Place) {
 /// Waits for the end of a job that others can delay.
 async fn share(job: Job) {
     loop {
-        let sleep = with(|runtime| {
-            let sleep = runtime.begin_wait(job, Kind::Sleep);
+        let work = with(|runtime| {
+            let work = runtime.begin_wait(job, Kind::Timer(Purpose::Work));
             runtime.time_next(job);
-            sleep
+            work
         });
-        wait(sleep, Kind::Sleep, job.at).await;
+        wait(work, Kind::Timer(Purpose::Work), job.at).await;
 
         let now = clock(job.pool);
         if with(|runtime| runtime.try_finish(job, now)) {
@@ -129,7 +134,7 @@ impl Runtime {
         if let Some((wait, after)) =
             next.and_then(|(number, after)| Some((*workers.waits.get(&number)?, after)))
         {
-            self.actions.push(Action::SetTimer(Wakeup::new(wait, Kind::Sleep, job.at), after));
+            self.actions.push(Action::SetTimer(Wakeup::new(wait, Purpose::Work, job.at), after));
         }
     }
 

@@ -1,7 +1,8 @@
 //! Servers with a queue: which job is served next, and for how long.
 //!
-//! A [`Station`] has no timers of its own. After each change, its process sets a timer for each job that [starts](Station::start), and
-//! for the [next one to finish](Station::next_to_finish). When a timer expires, it asks whether the job is [finished](Station::finish).
+//! A [`Station`] has no timers of its own. After each change, its process calls [`start_work`](crate::process::Context::start_work) for
+//! each job that [starts](Station::start), and for the [next one to finish](Station::next_to_finish). When such a timer expires, it asks
+//! whether the job is [finished](Station::finish).
 //! [`Server`](crate::service::server::Server) does all this for an async node.
 
 mod snapshot;
@@ -183,7 +184,8 @@ impl<J: Copy + Ord> Station<J> {
         self.busy() == self.servers && self.queue_length() >= max
     }
 
-    /// Accounts for the service up to now. Call it before each change. Only an order that preempts reads the `clock`.
+    /// Accounts for the service up to now. Call it before each change. Only an order that preempts reads the `clock`, which is
+    /// [`work_clock`](crate::process::Context::work_clock) so that a pause serves nobody.
     pub fn advance(&mut self, clock: impl FnOnce() -> Time) {
         if self.order.preempts() {
             let now = clock();

@@ -59,6 +59,12 @@ impl<E> Scheduler<E> {
         self.note_first_planned();
     }
 
+    /// Returns a scheduled event with its time.
+    pub(crate) fn get(&self, EventHandle(slot): EventHandle) -> (Time, &E) {
+        let event = self.slots.event(slot).expect("the slot of a pending event is not free");
+        (Time::from_nanoseconds(self.slots.time(slot)), event)
+    }
+
     /// Removes a scheduled event and returns it.
     pub(crate) fn cancel(&mut self, EventHandle(slot): EventHandle) -> E {
         self.calendar.remove(&mut self.slots, slot);
