@@ -61,7 +61,7 @@ fn a_pause_delays_work_but_no_timeout() {
 
 #[test]
 fn overlapping_pauses_count_once() {
-    assert_eq!(ends(&[(2, 5), (4, 7), (3, 4)]), ends(&[(2, 7)]));
+    assert_eq!(ends(&[(2, 5), (4, 7), (3, 4)]), [("timeout", 10, 5), ("work", 15, 10)]);
 }
 
 #[test]

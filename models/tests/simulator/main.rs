@@ -16,3 +16,4 @@ mod parts;
 mod published_state_counts;
 mod reasons;
 mod words;
+mod work;

@@ -1,6 +1,7 @@
 //! Compares the measures of `netsplit sweep` with closed forms, at sampled parameters.
 
 mod bands;
+mod breakdowns;
 mod forms;
 mod load;
 #[path = "../queues/theory.rs"]
