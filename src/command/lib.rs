@@ -11,7 +11,6 @@
 mod arguments;
 mod commands;
 mod consent;
-mod inert;
 mod inspection;
 mod programs;
 mod released;

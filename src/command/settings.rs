@@ -36,6 +36,13 @@ struct Flags {
 #[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct Settings(pub(crate) Vec<String>);
 
+impl Settings {
+    /// Returns the number of faults that `--fault` adds.
+    pub(crate) fn added_faults(&self) -> usize {
+        self.0.iter().filter(|setting| setting.starts_with(ADD_FAULT)).count()
+    }
+}
+
 impl From<Flags> for Settings {
     fn from(Flags { set, loss, delay, fault, nemesis, duration }: Flags) -> Settings {
         let kinds = (!nemesis.is_empty()).then(|| toml::Value::from(nemesis).to_string());

@@ -49,6 +49,8 @@ pub struct Runner {
     others: Option<Box<Runner>>,
     counts: Vec<Count>,
     file_faults: Vec<FileFault>,
+    /// How many of them must have an effect. The others come from flags, and only get a warning.
+    own_faults: usize,
     unused: Option<UnusedKeys>,
     /// An observer that has seen nothing yet.
     metrics: Metrics,
@@ -116,7 +118,7 @@ pub struct Finished {
     pub prices: Vec<&'static str>,
     /// The entries of `[[faults]]`, at their times in this run.
     entries: Vec<FileFault>,
-    /// The faults of the file without any effect, unless the file allows that.
+    /// The faults of the file without any effect, unless the file allows that or a flag has added them.
     pub inert: Vec<String>,
     /// The edits without any effect.
     pub stale: Vec<Edit>,
@@ -157,6 +159,14 @@ impl Runner {
             self.experiment.drop_checks();
         }
         Runner { others: None, only_measures: true, ..self }
+    }
+
+    /// Returns a runner that only warns if one of the last `count` faults has no effect, as flags have added them.
+    ///
+    /// A Rust test must not call it: nobody reads the warnings of a test that passes.
+    #[must_use]
+    pub fn with_added_faults(self, count: usize) -> Runner {
+        Runner { own_faults: self.file_faults.len().saturating_sub(count), ..self }
     }
 
     /// Says how far a long run is: `at 2.5 %`.
@@ -254,6 +264,7 @@ impl Runner {
             folds_early: AtomicBool::new(!needs_list),
             progress: Arc::default(),
             only_measures: false,
+            own_faults: file_faults.len(),
             file_faults,
             unused: UnusedKeys::of(scenario, sim.world(), model.runs_programs(), has_liveness),
             // A program that is no client has operations only if it prints a history.
@@ -327,7 +338,18 @@ impl Runner {
         if content.overload && content.checks.is_none() {
             allowed.extend([Allowed::Inconclusive, Allowed::Unanswered]);
         }
-        tally.verdicts(&Policy { is_required: &is_required, allowed: &allowed }, extent)
+        let may_be_inert = &self.added_kinds();
+        tally.verdicts(&Policy { is_required: &is_required, allowed: &allowed, may_be_inert }, extent)
+    }
+
+    /// Returns the kinds of fault that flags have added, except for those that the file requires, too.
+    fn added_kinds(&self) -> Vec<&str> {
+        let (own, added) = self.file_faults.split_at(self.own_faults);
+        let required = own.iter().filter(|entry| !entry.may_be_inert && !entry.is_zero);
+        let required = Vec::from_iter(required.filter_map(|entry| entry.counted_as.as_deref()));
+
+        let kinds = added.iter().filter_map(|entry| entry.counted_as.as_deref());
+        kinds.filter(|kind| !required.contains(kind)).collect()
     }
 
     /// Returns whether the implied check of a client has no quiet phase. A scenario may leave its faults unrepaired on purpose.
@@ -515,7 +537,7 @@ impl Runner {
     ) -> Vec<String> {
         let is_allowed = self.scenario.content.allow.contains(&Allowed::InertFaults);
         let mut inert = Vec::new();
-        for entry in entries {
+        for (index, entry) in entries.iter().enumerate() {
             let Some(name) = &entry.counted_as else { continue };
             let (has_occurred, had_effect) = entry.effect(plan, impact);
             // Unlike a kind of the nemesis, an event has its chance under every seed.
@@ -526,7 +548,9 @@ impl Runner {
                 if !entry.is_zero {
                     tally.add_key(&entry.label, (!had_effect).then(|| why.to_string()));
                 }
-                inert.extend((!had_effect).then(|| entry.label.clone()));
+                if !had_effect && index < self.own_faults {
+                    inert.push(entry.label.clone());
+                }
             }
         }
         inert

@@ -313,6 +313,34 @@ fn a_written_fault_that_touches_nothing_fails_the_run_unless_it_is_allowed_to() 
     }
 }
 
+#[test]
+fn a_fault_of_a_flag_that_touches_nothing_gets_a_warning_from_every_command() {
+    let folder = folder("inert-flag");
+    let paxos = "model = 'paxos'\nduration = '10s'\nchecks = ['at most one value is chosen']\n";
+    fs::write(folder.join("quiet.toml"), paxos).expect("a file");
+    let late = format!("{paxos}faults = [{{ at = '8s', for = '1s', pause = 'acceptor-1' }}]");
+    fs::write(folder.join("late.toml"), late).expect("a file");
+    let with = |command: &[&str], fault: &str| netsplit(&folder, &[command, &["--fault", fault]].concat());
+
+    let isolation = "isolate acceptor-0 at 9s for 500ms";
+    for command in [&["run"][..], &["sweep", "--seeds", "2"], &["plot", "--seeds", "2"]] {
+        let output = with(&[command, &["quiet.toml"]].concat(), isolation);
+        output.assert_code(0).assert_contains("warning: partition acceptor-0 at 9s has no effect");
+    }
+    let output =
+        with(&["sweep", "quiet.toml", "--seeds", "2"], "crash acceptor-0 when acceptor-0 sends #999");
+    output.assert_code(0).assert_contains("has no effect");
+
+    // A flag excuses no fault of the file, whatever its kind, and is not blamed with it.
+    for command in [&["run", "late.toml"][..], &["sweep", "late.toml", "--seeds", "2"]] {
+        with(command, "pause acceptor-0 at 9s for 500ms").assert_code(1);
+        let output = with(command, isolation);
+        output.assert_code(1);
+        assert!(!output.stdout.contains("partition acceptor-0 at 9s had no"), "{output:?}");
+        assert!(!output.stdout.contains("partition, pause"), "{output:?}");
+    }
+}
+
 #[cfg(unix)]
 #[test]
 #[ignore = "takes seconds; `.ci/run slow` runs it"]

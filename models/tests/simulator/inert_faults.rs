@@ -3,6 +3,7 @@
 use netsplit::nemesis;
 use netsplit::prelude::*;
 use netsplit_models::multi_paxos::MultiPaxos;
+use netsplit_models::prelude::{Paxos, scenario};
 use netsplit_scenario::model::{Model, Setup};
 
 /// The replicas set timers but read no clock.
@@ -22,4 +23,15 @@ fn a_kind_of_fault_that_touches_nothing_under_any_seed_fails_the_sweep_unless_it
     let panic = std::panic::catch_unwind(|| sweep().run()).expect_err("clocks that jump touch nothing");
     let text = panic.downcast_ref::<String>().expect("a message");
     assert!(text.contains("clock_jumps have no effect under any seed of 0..5"), "{text}");
+}
+
+/// Unlike `--fault`, it gets no mere warning, since the output of a test that passes is hidden.
+#[test]
+fn a_fault_of_a_test_that_touches_nothing_fails_the_test() {
+    let test = |fault: &'static str| move || scenario(Paxos).fault(fault).seeds(0..2).run();
+    test("isolate acceptor-0 at 0s for 100ms")();
+
+    let panic = std::panic::catch_unwind(test("isolate acceptor-0 at 8s for 1s")).expect_err("Paxos is done");
+    let text = panic.downcast_ref::<String>().expect("a message");
+    assert!(text.contains("no effect under any seed of 0..2"), "{text}");
 }

@@ -2,7 +2,6 @@
 
 use crate::Exit;
 use crate::arguments::{Jobs, PlotOptions, ScenarioArguments, ShrinkOptions};
-use crate::inert;
 use crate::inspection::{keep, say_logs};
 use crate::results::diagram::say_diagram;
 use crate::results::failure::{save, save_and_shrink, say_replay, tell, watch_seed};
@@ -129,6 +128,7 @@ impl Options {
 pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
     let scenario = options.plots.apply(options.input.read(models, &[])?)?;
     let runner = progress::preparing(|| Runner::new(models, scenario))?;
+    let runner = runner.with_added_faults(options.input.set.added_faults());
     let scenario = &*runner.scenario;
     let (mut directory, names) =
         options.directory(scenario, &["index.html", "summary.json", "operations.csv", "reads.csv"])?;
@@ -143,7 +143,7 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
     let attach = |sim: &mut Engine| trace.iter().for_each(|trace| trace.attach(sim));
     let command = options.input.run_line(seed, &[]);
     let finished = watch_seed(&runner, seed, &command, &observe, &attach)?;
-    let finished = inert::check(&options.input, &runner, finished);
+    let finished = finished.with_inert_faults();
     interrupt::listen();
 
     let violated = finished.violated().or(finished.checks.iter().find(|check| !check.holds()));

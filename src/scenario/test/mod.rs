@@ -73,7 +73,8 @@ impl Scenario {
         }
     }
 
-    /// Adds a fault, like `--fault`: `"crash acceptor-0 at 1s for 2s"`.
+    /// Adds a fault, like `--fault`: `"crash acceptor-0 at 1s for 2s"`. It counts as an entry of the scenario's `[[faults]]`, so the test
+    /// fails if no fault of its kind has [an effect](netsplit::guide::faults#faults-and-keys-without-an-effect).
     pub fn fault(self, fault: &str) -> Self {
         self.with_setting(&format!("{ADD_FAULT}{fault}"))
     }

@@ -106,6 +106,7 @@ impl Plan {
                 }
                 _ => error,
             })?;
+            let runner = runner.with_added_faults(input.set.added_faults());
             let runner = if self.only_measures { runner.without_checks() } else { runner };
             let scenario = &runner.scenario;
             let content = &scenario.content;

@@ -175,7 +175,8 @@ impl Sweep<'_> {
         let may_lack_operations =
             |name: &str| replay::is_generated() && needs_operations(name) && !tally.may_hide_violation(name);
         let is_required = |name: &str| !may_lack_operations(name) && !self.experiment.is_optional(name);
-        let mut verdicts = tally.verdicts(&Policy { is_required: &is_required, allowed: &allowed }, extent);
+        let policy = Policy { is_required: &is_required, allowed: &allowed, may_be_inert: &[] };
+        let mut verdicts = tally.verdicts(&policy, extent);
 
         if tally.seeds < SEEDS_FOR_ALL_KINDS {
             // Random faults may miss so few seeds, which gets a warning. Scripted ones must happen, unless the sweep is one of many,

@@ -10,6 +10,8 @@ pub struct Policy<'p> {
     /// Returns whether the user has asked for the check with this name.
     pub is_required: &'p dyn Fn(&str) -> bool,
     pub allowed: &'p [Allowed],
+    /// The kinds of fault that need no effect.
+    pub may_be_inert: &'p [&'p str],
 }
 
 /// A kind of [`Gap`] that the user accepts.
@@ -141,6 +143,7 @@ impl Tally {
         gaps.extend(unmatched.map(|(target, _)| Gap::UnmatchedTarget { target }));
         let has_effect = self.faults.values().any(|(_, had_effect)| *had_effect > 0);
         let inert = self.inert_kinds().filter(|kind| !(has_effect && self.optional.contains(*kind)));
+        let inert = inert.filter(|kind| !policy.may_be_inert.contains(kind));
         gaps.extend(inert.map(|kind| Gap::InertFaults { kind }));
         gaps
     }
