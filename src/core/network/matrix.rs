@@ -14,7 +14,8 @@ const LONGEST: f64 = 1e15;
 const DEFAULT_UNIT: u64 = 1_000_000;
 
 const UNIQUE: &str = "expected a name that is not empty and not repeated";
-const AS_LIST: &str = "a list of pairs needs a header such as from,to,ms, or the key `columns`";
+const AS_LIST: &str =
+    "a list of pairs needs a header such as from,to,ms; the key `columns` chooses among other names";
 
 /// The round-trip times between regions.
 #[derive(Debug)]

@@ -43,6 +43,10 @@ pub(super) fn columns(table: &Table) -> Result<Option<[usize; 3]>, Flaw> {
     prefer(&mut times, |column| has_word(header.cell(*column), &TYPICAL));
 
     let [time] = times[..] else {
+        if header.cells.is_empty() {
+            let problem = "cannot tell which column has the round-trip times without a header: add one, such as from,to,ms";
+            return Err((header.line, problem.to_string()));
+        }
         let names = table.header.cells.join(", ");
         let advice = "set `columns` to those of both regions and the time, or use the header from,to,ms";
         return Err((

@@ -5,6 +5,7 @@ use super::names::time_unit;
 use super::reading::Reading;
 use crate::base::time::parse_span;
 use std::borrow::Cow;
+use std::net::{IpAddr, SocketAddr};
 
 /// How spreadsheets, databases, Python and R write a missing value.
 const MISSING: [&str; 14] =
@@ -19,7 +20,13 @@ pub(crate) fn is_missing(cell: &str) -> bool {
 
 /// Returns whether a cell begins like a number or is a date. A misspelt value must not pass as a name.
 pub(crate) fn is_value(cell: &str) -> bool {
-    cell.trim_start_matches(['+', '-', '.', '[']).starts_with(char::is_numeric) || is_date(cell)
+    let begins_like_number = cell.trim_start_matches(['+', '-', '.', '[']).starts_with(char::is_numeric);
+    (begins_like_number || is_date(cell)) && !is_address(cell)
+}
+
+/// Returns whether a cell is an IP address, with or without a port. It is a name, although it begins with a digit.
+pub(super) fn is_address(cell: &str) -> bool {
+    cell.parse::<IpAddr>().is_ok() || cell.parse::<SocketAddr>().is_ok()
 }
 
 pub(crate) fn is_text(cell: &str) -> bool {

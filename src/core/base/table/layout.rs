@@ -1,6 +1,8 @@
 //! Divides the rows of a file into titles, header, units, data and remarks.
 
-use super::cells::{duration, has_decimal_comma, is_date, is_grouped, is_missing, is_text, is_value};
+use super::cells::{
+    duration, has_decimal_comma, is_address, is_date, is_grouped, is_missing, is_text, is_value,
+};
 use super::names::{self, Unit, is_total, is_unit, stem, symbol, unit_of_name, unit_of_title, unit_of_word};
 use super::reading::{Flaw, Reading};
 use super::split::{Row, SAMPLE, rows_and_separator};
@@ -345,7 +347,8 @@ fn split_at_spaces(rows: &mut [Row]) {
 /// Tells `3 20.5` from a date or a duration that has spaces.
 fn is_spaced(line: &str) -> bool {
     let ends_with_value = line.rsplit_once(' ').is_some_and(|(_, last)| is_value(last));
-    ends_with_value && !line.contains(':') && !is_date(line) && duration(line).is_none()
+    let has_colon = line.split_whitespace().any(|word| word.contains(':') && !is_address(word));
+    ends_with_value && !has_colon && !is_date(line) && duration(line).is_none()
 }
 
 fn is_comment(row: &Row) -> bool {
