@@ -3,7 +3,6 @@
 use crate::system::terminal::{quoted, warn_once};
 use clap::error::ErrorKind;
 use clap::{ArgMatches, Args, Command, Error, FromArgMatches};
-use netsplit::page::Parameter;
 use netsplit::time::parse_span;
 use netsplit_scenario::file::overrides::{ADD_FAULT, Text, path_of};
 use netsplit_scenario::file::{Content, Scenario};
@@ -102,6 +101,10 @@ pub(crate) fn flags(settings: &[String]) -> String {
 
 /// Warns of the settings over which other keys of the scenario take precedence.
 pub(crate) fn warn_of_overridden(Scenario { text, content, setup, .. }: &Scenario) {
+    for (earlier, later) in &text.superseded {
+        warn_once(&format!("{earlier} has no effect: {later} replaces it"));
+    }
+
     let mut faults = (0..).map_while(|index: usize| text.find(&["faults", &index.to_string()]));
     if content.no_faults
         && (is_set(text, &["nemesis", "kinds"]) || faults.any(|entry| text.is_set(entry.start)))
@@ -133,7 +136,7 @@ pub(crate) fn warn_of_overridden(Scenario { text, content, setup, .. }: &Scenari
     }
 }
 
-/// Warns of the settings that miss a parameter of the model, or change more of it than they name.
+/// Warns of the settings that miss a parameter of the model.
 pub(crate) fn warn_of_parameters(model: &dyn AnyModel, scenario: &Scenario) -> anyhow::Result<()> {
     let keys = Content::names();
     for default in model.parameters(None)? {
@@ -145,34 +148,8 @@ pub(crate) fn warn_of_parameters(model: &dyn AnyModel, scenario: &Scenario) -> a
                 model.name()
             ));
         }
-
-        let changes = unnamed_changes(model, scenario, &default).unwrap_or_default();
-        if !changes.is_empty() {
-            warn_once(&format!(
-                "setting a key of {name} resets its other keys; to keep the defaults of {}, add{}",
-                model.name(),
-                flags(&changes)
-            ));
-        }
     }
     Ok(())
-}
-
-/// Returns the settings that restore the defaults of `client` which a scenario changes by omitting them.
-fn unnamed_changes(model: &dyn AnyModel, scenario: &Scenario, default: &Parameter) -> Option<Vec<String>> {
-    let name = &default.name;
-    if name != "client" || model.merges_client() {
-        return None;
-    }
-
-    let given = scenario.content.parameters.get(name)?;
-    let actual = model.parameters(Some(scenario)).ok()?.into_iter().find(|it| it.name == *name)?;
-    let actual: toml::Value = actual.value.parse().ok()?;
-    let defaults: toml::Value = default.value.parse().ok()?;
-
-    let omitted = defaults.as_table()?.iter().filter(|(key, _)| given.get(key).is_none());
-    let changed = omitted.filter(|(key, value)| actual.get(key) != Some(value));
-    Some(changed.map(|(key, value)| format!("{name}.{key}={value}")).collect())
 }
 
 /// Returns whether a flag or a chosen set gives a key its value.

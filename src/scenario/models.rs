@@ -129,10 +129,6 @@ pub trait AnyModel: Send + Sync {
     fn offered_load(&self, _: &Scenario) -> Option<f64> {
         None
     }
-    /// Returns whether the keys that `parameters.client` omits keep the model's defaults. See [`ClientTable`].
-    fn merges_client(&self) -> bool {
-        false
-    }
     /// Returns whether the nodes are real programs, which cannot be copied.
     fn runs_programs(&self) -> bool {
         false
@@ -333,9 +329,6 @@ impl<M: Model> AnyModel for M {
     }
     fn parameters(&self, scenario: Option<&Scenario>) -> Result<Vec<Parameter>> {
         Ok(Values::<M>::read(scenario)?.fields().into_iter().map(Field::describe).collect())
-    }
-    fn merges_client(&self) -> bool {
-        M::CLIENT_TABLE.is_some()
     }
     fn targets(&self) -> Vec<(&'static str, Target)> {
         Model::targets(self)

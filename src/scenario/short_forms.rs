@@ -6,6 +6,7 @@ use crate::file::{Scenario, shipped};
 use crate::models::Models;
 use anyhow::Result;
 use std::path::Path;
+use std::sync::Arc;
 
 /// The length of the run of a model without a scenario.
 const DURATION: &str = "10s";
@@ -13,8 +14,22 @@ const DURATION: &str = "10s";
 /// The keys for which `--set` and `--vary` also take the name of their flag, unless the model has such a parameter.
 pub const SHORT_KEYS: [(&str, &str); 2] = [("loss", "network.loss_probability"), ("delay", "network.delay")];
 
-/// Reads a scenario. If its settings have [short keys](SHORT_KEYS) that are no parameters or variables, reads it again with the long ones.
+/// Reads a scenario with settings that can have [short keys](SHORT_KEYS). Each changes only the effective value that it names.
 pub fn with_short_keys(
+    models: &Models,
+    settings: &[Setting],
+    read: &dyn Fn(&[Setting]) -> Result<Scenario>,
+) -> Result<Scenario> {
+    let shared = Arc::new(models.clone());
+    let settings = Vec::from_iter(settings.iter().map(|setting| setting.among(&shared)));
+    with_short_keys_as_written(models, &settings, read)
+}
+
+/// Like [`with_short_keys`], but a key inside a parameter resets the other keys to the defaults of their type, as in a file.
+/// Saved sweeps of earlier releases need this.
+///
+/// If the settings have [short keys](SHORT_KEYS) that are no parameters or variables, reads the scenario again with the long ones.
+pub fn with_short_keys_as_written(
     models: &Models,
     settings: &[Setting],
     read: &dyn Fn(&[Setting]) -> Result<Scenario>,

@@ -150,14 +150,10 @@ fn queued_messages_are_marked_when_they_are_processed() {
 }
 
 #[test]
-fn a_setting_that_misses_or_resets_a_parameter_gets_a_warning() {
+fn a_setting_that_misses_a_parameter_gets_a_warning() {
     let directory = empty_directory("surprises");
     let warnings = |flags: &str| netsplit_line(&directory, &format!("run --duration 100ms {flags}")).stderr;
 
     assert!(warnings("calls --set deadline=1s").contains("set parameters.deadline"));
     assert!(!warnings("calls --set parameters.deadline=1s").contains("set parameters.deadline"));
-
-    let reset = warnings("3pc --set client.timeout=1s");
-    assert!(reset.contains("--set client.attempts=2") && !reset.contains("client.timeout"), "{reset}");
-    assert!(!warnings("2pc --set client.attempts=3 --set think_time=7ms").contains("resets"));
 }

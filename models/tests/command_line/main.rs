@@ -22,6 +22,7 @@ mod inputs;
 mod junit;
 #[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
 mod kept_inputs;
+mod keys;
 mod lab;
 mod labels;
 mod lazy_nodes;

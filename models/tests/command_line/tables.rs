@@ -211,8 +211,8 @@ fn columns_and_units_are_found_as_published() {
             "1 row; `src_os`, `dst_os`",
         ),
         (TOPOLOGY, "", "1,2,8\n", "no times"),
-        (TOPOLOGY, "", "u,v,rtt\n1,2,8\n1,3,9\n", "or the key `columns`"),
-        (TOPOLOGY, "", "probe,address,rtt\n1,10.0.0.2,8\n", "or the key `columns`"),
+        (TOPOLOGY, "", "u,v,rtt\n1,2,8\n1,3,9\n", "the key `columns`"),
+        (TOPOLOGY, "", "probe,address,rtt\n1,10.0.0.2,8\n1,10.0.0.3,9\n", "the key `columns`"),
         (TOPOLOGY, "", "from,to,duration,unit,rtt,unit\nA,B,10,s,8,ms\n", "contradictory units"),
         (TOPOLOGY, "", "from,to,rtt_cs\nA,B,8\n", "unknown unit of time in `rtt_cs`"),
         (TOPOLOGY, "", "from,to,rtt,unit\nA,B,8,0.1ms\n", "unknown unit of time in `0.1ms`"),
@@ -242,6 +242,35 @@ fn further_columns_are_not_taken_for_the_regions_of_a_list() {
         let report = report(&directory, TOPOLOGY, table).expect(table);
         assert!(report.contains(expected) && report.ends_with('\n'), "{table}{report}");
     }
+}
+
+#[test]
+fn addresses_are_names_like_any_other() {
+    let directory = empty_directory("addresses");
+    let tables =
+        ["A B 40ms\nA C 60ms\nB C 90ms\n", "A,B,40\nA,C,60\nB,C,90\n", "rtt,A,B\nA,1,40\nB,40,1\nC,9,9\n"];
+
+    for table in tables {
+        let expected = report(&directory, TOPOLOGY, table).expect(table);
+        for address in ["10.0.0.N", "192.168.100.10N", "10.0.0.N:7000", "2001:db8::N", "[::N]:80"] {
+            let rename = |text: &str| {
+                let names =
+                    [("A", "1"), ("B", "2"), ("C", "3")].map(|(name, n)| (name, address.replace('N', n)));
+                names.iter().fold(text.to_string(), |text, (name, address)| text.replace(name, address))
+            };
+            assert_eq!(report(&directory, TOPOLOGY, rename(table)), Ok(rename(&expected)));
+        }
+    }
+
+    let error = report(&directory, TOPOLOGY, "A B 40 7\nA C 60 8\n").expect_err("two columns of times");
+    assert!(error.contains("without a header: add one"), "{error}");
+}
+
+#[test]
+fn a_condition_can_be_a_number() {
+    let keys = format!("{REQUESTS}where = {{ status = 200 }}\n");
+    let scenario = read(&empty_directory("number"), &keys, "time,status\n1s,200\n2s,500\n3s,200\n");
+    assert_eq!(scenario.map(|scenario| scenario.requests.len()), Ok(2));
 }
 
 #[test]

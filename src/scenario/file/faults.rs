@@ -374,7 +374,12 @@ impl Scenario {
                 continue;
             }
             let (name, most) = match name.split_once(':') {
-                Some((role, part)) => (role, self.part(names, part, world.role(role).count())?),
+                Some((role, part)) if world.role(role).next().is_some() => {
+                    (role, self.part(names, role, part, world.role(role).count())?)
+                }
+                Some((role, _)) => {
+                    return Err(self.error(names.span(), unknown("role", role, &roles_of(world))));
+                }
                 None => (name.as_str(), usize::MAX),
             };
             let of_role: Vec<NodeId> = world.role(name).take(most).collect();
@@ -403,18 +408,19 @@ impl Scenario {
         }))
     }
 
-    /// Returns how many of `count` nodes `2` or `40%` are.
-    fn part(&self, names: &Names, part: &str, count: usize) -> Result<usize> {
-        let parsed = match part.strip_suffix('%') {
-            Some(share) => {
-                share.parse().ok().filter(|share| *share <= 100).map(|share: usize| count * share / 100)
+    /// Returns how many of the `count` nodes of a role `2` or `40%` are.
+    fn part(&self, names: &Names, role: &str, part: &str, count: usize) -> Result<usize> {
+        let percent = part.strip_suffix('%').and_then(|percent| percent.parse::<usize>().ok());
+        let problem = match (percent, part.parse()) {
+            (Some(percent @ 1..=100), _) if count * percent >= 100 => return Ok(count * percent / 100),
+            (_, Ok(number)) if (1..=count).contains(&number) => return Ok(number),
+            (Some(1..=100), _) => {
+                format!("{part} of {count} rounds down to no node; add nodes, or write {role}:1")
             }
-            None => part.parse().ok().filter(|number| *number <= count),
+            _ => format!("expected a number from 1 to {count} or a fraction such as 50% after the colon"),
         };
-        let problem = || {
-            format!("expected a number up to {count} or a fraction such as 40% after the colon, not {part:?}")
-        };
-        parsed.filter(|number| *number > 0).ok_or_else(|| self.error(names.span(), problem()))
+        let key = super::errors::key_at(&self.text.text, names.span().start).unwrap_or_default();
+        Err(self.error(names.span(), format!("{key}: \"{role}:{part}\": {problem}")))
     }
 
     /// Returns the kinds of the faults of the file that must have an effect under some seed of a sweep, such as `crash`.

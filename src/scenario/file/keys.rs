@@ -64,12 +64,12 @@ pub(super) fn one_or_more<'de, D: Deserializer<'de>>(deserializer: D) -> Result<
     })
 }
 
-/// Deserializes environment variables. Fractions need quotes, since `1.10` would become `1.1`.
+/// Deserializes texts by their names, such as environment variables. Fractions need quotes, since `1.10` would become `1.1`.
 pub(super) fn variables<'de, D: Deserializer<'de>>(
     deserializer: D,
 ) -> Result<BTreeMap<String, String>, D::Error> {
     #[derive(Deserialize)]
-    #[serde(untagged, expecting = "expected text in quotes, a whole number, true or false for a variable")]
+    #[serde(untagged, expecting = "expected text in quotes, a whole number, true or false")]
     enum Value {
         Text(String),
         Number(i64),

@@ -3,6 +3,7 @@
 pub mod command_line;
 mod content;
 pub mod dotenv;
+mod effective;
 mod entries;
 mod errors;
 mod failures;
@@ -50,7 +51,7 @@ use crate::parameters::Field;
 use crate::trust::Boundary;
 use anyhow::{Context, Result, anyhow, bail};
 use content::{LinksEntry, NetworkEntry, StorageEntry};
-use errors::{in_plain_words, lookalike, misplaced};
+use errors::{lookalike, misplaced};
 use netsplit::client::ClientOptions;
 use netsplit::network::{Link, Probability};
 use netsplit::simulation::Engine;
@@ -313,7 +314,8 @@ impl Scenario {
             }
             field.value.read(value.clone().into()).map_err(|error| {
                 let at = error.span().unwrap_or(value.span());
-                self.error(at, format!("{}: {}", field.name, in_plain_words(error.message())))
+                let key = errors::key_at(text, at.start).unwrap_or(field.name.to_string());
+                errors::of_value(&self.text.place(&self.file, at.start), Some(&key), error.message())
             })?;
         }
         Ok(())
@@ -392,13 +394,6 @@ impl Scenario {
     /// Returns whether all links keep order.
     pub fn is_ordered(&self) -> bool {
         self.content.network.ordered
-    }
-
-    /// Returns the kind of message that has the highest mean delay in `delay_of`, with that delay.
-    #[doc(hidden)]
-    pub fn slowest_kind(&self) -> Option<(&str, Duration)> {
-        let delays = self.content.network.delay_of.iter().map(|(kind, delay)| (kind.as_str(), delay.mean()));
-        delays.max_by_key(|(_, delay)| *delay)
     }
 
     /// Applies the keys `ordered` and `delay_of` to a simulation that has its nodes.
@@ -558,10 +553,19 @@ fn composed(text: &str) -> Cow<'_, str> {
 fn parse<T: DeserializeOwned>(text: &Text, file: &str) -> Result<T> {
     toml::from_str(&text.text).map_err(|error| {
         let at = error.span().map_or(0, |span| span.start);
-        let problem = lookalike(text.text.get(at..).unwrap_or_default())
-            .or_else(|| misplaced(error.message(), &Content::names()))
-            .unwrap_or_else(|| in_plain_words(error.message()));
-        anyhow!("{}: {problem}", text.place(file, at))
+        let (place, message) = (text.place(file, at), error.message());
+        let known = lookalike(text.text.get(at..).unwrap_or_default());
+        if let Some(problem) = known.or_else(|| misplaced(message, &Content::names())) {
+            return anyhow!("{place}: {problem}");
+        }
+        if DeTable::parse(&text.text).is_err() {
+            return anyhow!("{place}: {}", errors::of_syntax(&text.text, &error));
+        }
+
+        // The key is left out where the message or the flag has it.
+        let mut key = errors::key_at(&text.text, at);
+        key.take_if(|key| errors::names_key(message) || place.contains(&format!(" {key}=")));
+        errors::of_value(&place, key.as_deref(), message)
     })
 }
 

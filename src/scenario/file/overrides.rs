@@ -2,11 +2,13 @@
 //!
 //! So flags are parsed and checked like the rest of the file. Errors name the line of the file, or the flag.
 
-use super::FaultLine;
 use super::time_scale::TimeScale;
+use super::{FaultLine, effective};
+use crate::models::{AnyModel, Models};
 use crate::shell;
 use anyhow::{Context, Result, anyhow, bail};
 use std::ops::Range;
+use std::sync::Arc;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
@@ -18,10 +20,18 @@ const RENAMED: [[&str; 2]; 3] =
 pub const ADD_FAULT: &str = "faults+=";
 
 /// `KEY=VALUE` and its source.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug)]
 pub struct Setting {
     source: Source,
     text: String,
+    /// Tell the types and defaults of parameters. Without them, a key inside a parameter is written as in a file.
+    pub(super) models: Option<Arc<Models>>,
+}
+
+impl PartialEq for Setting {
+    fn eq(&self, other: &Setting) -> bool {
+        self.source == other.source && self.text == other.text
+    }
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -33,11 +43,16 @@ enum Source {
 
 impl Setting {
     pub fn new(flag: &'static str, text: &str) -> Setting {
-        Setting { source: Source::Flag(flag), text: text.to_string() }
+        Setting { source: Source::Flag(flag), text: text.to_string(), models: None }
     }
 
     pub(super) fn of_file(place: String, text: String) -> Setting {
-        Setting { source: Source::File(place), text }
+        Setting { source: Source::File(place), text, models: None }
+    }
+
+    /// Returns the setting for a scenario of one of `models`. It changes the effective value, which can be the model's default.
+    pub fn among(&self, models: &Arc<Models>) -> Setting {
+        Setting { models: Some(models.clone()), ..self.clone() }
     }
 
     pub(super) fn is_flag(&self) -> bool {
@@ -65,7 +80,7 @@ impl Setting {
     /// Returns the setting of the same value under another key.
     pub fn with_key(&self, key: &str) -> Setting {
         let value = self.text.find('=').map_or("", |at| &self.text[at..]);
-        Setting { source: self.source.clone(), text: format!("{key}{value}") }
+        Setting { text: format!("{key}{value}"), ..self.clone() }
     }
 
     /// Returns the settings of `--set`.
@@ -89,6 +104,12 @@ pub struct Text {
     pub(super) choices: Vec<(String, Vec<String>)>,
     /// The variables that no formula of a key uses.
     pub(super) unused_variables: Vec<String>,
+    /// The path of each key that a flag has set, with that flag.
+    flags: Vec<(Vec<String>, String)>,
+    /// The flags whose values were replaced by another form, each with the flag that did so.
+    pub superseded: Vec<(String, String)>,
+    /// The paths of the defaults that were copied into the text, and that no setting has changed since.
+    defaults: Vec<Vec<String>>,
     /// The meaning of `times_follow`, which the text no longer has.
     pub time_scale: TimeScale,
 }
@@ -124,6 +145,9 @@ impl Text {
             is_changed: false,
             choices: Vec::new(),
             unused_variables: Vec::new(),
+            flags: Vec::new(),
+            superseded: Vec::new(),
+            defaults: Vec::new(),
             time_scale: TimeScale::default(),
         }
     }
@@ -165,8 +189,31 @@ impl Text {
         find(DeTable::parse(&self.text).ok()?.get_ref(), path).map(|value| value.span())
     }
 
+    /// Returns the value of the key at `path`.
+    pub(super) fn value(&self, path: &[&str]) -> Option<toml::Value> {
+        let document = DeTable::parse(&self.text).ok()?;
+        let value = find(document.get_ref(), path)?.clone();
+        serde::Deserialize::deserialize(toml::de::ValueDeserializer::from(value)).ok()
+    }
+
+    /// Returns whether the file or a setting has chosen the key at `path`. The text can also have a copy of its default.
+    pub fn states(&self, path: &[&str]) -> bool {
+        let is_default = self.defaults.iter().any(|default| owned(path).starts_with(default));
+        self.find(path).is_some() && !is_default
+    }
+
     /// Applies a setting. `keys` are the top-level keys of a scenario.
     pub fn set(&mut self, setting: &Setting, keys: &[&str]) -> Result<()> {
+        self.set_for(None, setting, keys)
+    }
+
+    /// Like [`Text::set`], for a scenario of `model`.
+    pub(super) fn set_for(
+        &mut self,
+        model: Option<&dyn AnyModel>,
+        setting: &Setting,
+        keys: &[&str],
+    ) -> Result<()> {
         if let Some(line) = setting.text.strip_prefix(ADD_FAULT) {
             let flag = format!("--fault {}", shell::quoted(line));
             return self.add_fault(line, &flag).context(flag);
@@ -211,7 +258,7 @@ impl Text {
                     path[0]
                 )
             }
-            [list] if self.find(&path).is_some_and(|range| self.is_header(range.start)) => {
+            [list] | [list, _] if self.has_sections(list) => {
                 bail!("{flag}: {list} has sections; set a key of one of them, such as {list}.0.at")
             }
             [section] if SECTIONS.contains(&section) && !value.starts_with('{') => {
@@ -222,26 +269,68 @@ impl Text {
             }
             _ => {}
         }
-        let well_formed = |part: &&str| {
-            !part.is_empty() && part.chars().all(|c| c.is_ascii_alphanumeric() || c == '_' || c == '-')
-        };
-        if !path.iter().all(well_formed) {
+        if !path.iter().all(|key| is_bare(key)) {
             bail!("{flag}: expected a key such as replicas or network.delay before the =");
         }
-        let document = DeTable::parse(&self.text).map_err(|error| anyhow!("{}", error.message()))?;
-        let mut replaced = Vec::new();
-        match find(document.get_ref(), &path) {
-            Some(old) if is_spread(old, &self.text) => add_entries(old, &self.text, &mut replaced),
-            Some(old) => {
-                let range = old.span();
-                self.splice(range, &value, &flag);
-                return Ok(());
-            }
-            None => {}
+
+        if setting.models.is_some() && value != "false" {
+            effective::remove_rivals(self, &path, &flag);
         }
-        self.remove_lines(replaced);
-        self.insert(&path, &value, &flag);
+        effective::prepare(self, &path, &flag, model)?;
+        match (&path[..], value.parse()) {
+            (["faults", _, "partition"], Ok(toml::Value::String(words))) => {
+                self.write_partition(&path[..2], &words, &flag)?;
+            }
+            _ => self.write(&path, &value, &flag),
+        }
+
+        let path = owned(&path);
+        self.defaults.retain(|default| !default.starts_with(&path) && !path.starts_with(default));
+        if setting.is_flag() {
+            self.flags.push((path, flag));
+        }
         Ok(())
+    }
+
+    /// Gives the key at `path` a value in TOML. No scalar may be on the path.
+    pub(super) fn write(&mut self, path: &[&str], value: &str, flag: &str) {
+        let document = DeTable::parse(&self.text).ok();
+        match document.as_ref().and_then(|document| find(document.get_ref(), path)) {
+            Some(old) if !is_spread(old, &self.text) && !is_sections(old, &self.text) => {
+                self.splice(old.span(), value, flag);
+            }
+            _ => {
+                self.remove_at(path, flag);
+                self.insert(path, value, flag);
+            }
+        }
+    }
+
+    /// Copies a default into the text.
+    pub(super) fn write_default(&mut self, path: &[&str], value: &toml::Value, flag: &str) {
+        self.write(path, &value.to_string(), flag);
+        self.defaults.push(owned(path));
+    }
+
+    /// Gives the fault at `entry` the sides that `--fault 'partition WORDS'` describes.
+    fn write_partition(&mut self, entry: &[&str], words: &str, flag: &str) -> Result<()> {
+        let expected = || anyhow!("{flag}: expected two sides, such as 'replica-0 replica-1 | the rest'");
+        let keys = FaultLine::parse(&format!("partition {words} at 0s")).map_err(|_| expected())?.entry();
+        if keys.contains_key("when") || keys.contains_key("for") {
+            return Err(expected());
+        }
+
+        for (key, value) in keys.iter().filter(|(key, _)| *key != "at") {
+            self.write(&[entry, &[key]].concat(), &value.to_string(), flag);
+        }
+        Ok(())
+    }
+
+    /// Records that `flag` undoes the flags that have set the value at `path`, or a part of it.
+    pub(super) fn supersede(&mut self, path: &[&str], flag: &str) {
+        let path = owned(path);
+        let undone = self.flags.extract_if(.., |(earlier, _)| earlier.starts_with(&path));
+        self.superseded.extend(undone.map(|(_, earlier)| (earlier, flag.to_string())));
     }
 
     /// Adds an entry after those of `faults`, in the style of the file.
@@ -277,15 +366,38 @@ impl Text {
 
     /// Removes a top-level key with all that it contains.
     pub fn remove(&mut self, key: &str) {
-        let mut ranges = Vec::new();
-        if let Ok(document) = DeTable::parse(&self.text) {
-            match find(document.get_ref(), &[key]) {
-                Some(old) if is_spread(old, &self.text) => add_entries(old, &self.text, &mut ranges),
-                old => ranges.extend(old.map(Spanned::span)),
-            }
-        }
         self.end_line();
-        self.remove_lines(ranges);
+        self.remove_at(&[key], "");
+    }
+
+    /// Removes the key at `path` with all that it contains. If it is in braces, their line then originates from `flag`.
+    pub(super) fn remove_at(&mut self, path: &[&str], flag: &str) {
+        let Ok(document) = DeTable::parse(&self.text) else { return };
+        let Some(old) = find(document.get_ref(), path) else { return };
+
+        let Some((depth, braces)) = self.innermost_braces(path) else {
+            let mut ranges = Vec::new();
+            add_entries(old, &self.text, &mut ranges);
+            return self.remove_lines(ranges);
+        };
+
+        let Some(mut table) = self.value(&path[..depth]) else { return };
+        let last = path.len() - 1;
+        let parent = path[depth..last].iter().try_fold(&mut table, |table, key| table.get_mut(key));
+        if let Some(toml::Value::Table(parent)) = parent {
+            parent.remove(path[last]);
+        }
+        self.splice(braces, &table.to_string(), flag);
+    }
+
+    /// Returns the depth and the range of the innermost table in braces around the key at `path`.
+    fn innermost_braces(&self, path: &[&str]) -> Option<(usize, Range<usize>)> {
+        self.tables_around(path).into_iter().rfind(|(_, range)| self.text[range.start..].starts_with('{'))
+    }
+
+    /// Returns the depth and the range of each table around the key at `path` that exists, from the outermost one.
+    fn tables_around(&self, path: &[&str]) -> Vec<(usize, Range<usize>)> {
+        (1..path.len()).map_while(|depth| Some((depth, self.find(&path[..depth])?))).collect()
     }
 
     /// Adds a line at the start. Errors in it name `place`.
@@ -305,9 +417,10 @@ impl Text {
         }
     }
 
-    /// Returns whether a header such as `[[moments]]` begins at `offset`.
-    fn is_header(&self, offset: usize) -> bool {
-        self.line_start(offset) == offset && self.text[offset..].starts_with("[[")
+    /// Returns whether a top-level key has headers such as `[[moments]]`.
+    fn has_sections(&self, key: &str) -> bool {
+        let Ok(document) = DeTable::parse(&self.text) else { return false };
+        document.get_ref().get(key).is_some_and(|list| is_sections(list, &self.text))
     }
 
     /// Replaces a range of the text, or inserts whole lines. All affected lines then originate from `flag`.
@@ -339,16 +452,9 @@ impl Text {
         if !self.text.ends_with('\n') {
             self.text.push('\n');
         }
-        let (mut depth, mut range) = (0, 0..0);
-        while let Some(inner) = self.find(&path[..=depth])
-            && depth + 1 < path.len()
-        {
-            (depth, range) = (depth + 1, inner);
-            if self.text[range.start..].starts_with('{') {
-                break;
-            }
-        }
-        let (table, key) = (path[..depth].join("."), path[depth..].join("."));
+        let innermost = self.innermost_braces(path).or_else(|| self.tables_around(path).pop());
+        let (depth, range) = innermost.unwrap_or_default();
+        let (table, key) = (dotted(&path[..depth]), dotted(&path[depth..]));
         let (begin, line_start) = (&self.text[range.start..], self.line_start(range.start));
         let (at, text) = if depth == 0 {
             (0, format!("{key} = {value}\n"))
@@ -385,16 +491,38 @@ pub(super) fn is_spread(value: &Spanned<DeValue<'_>>, text: &str) -> bool {
     matches!(value.get_ref(), DeValue::Table(_)) && !text[value.span().start..].starts_with('{')
 }
 
-/// Adds the ranges of all headers and entries of a table that [is spread](is_spread).
-fn add_entries(table: &Spanned<DeValue<'_>>, text: &str, ranges: &mut Vec<Range<usize>>) {
-    let DeValue::Table(entries) = table.get_ref() else { return };
-    ranges.extend(Some(table.span()).filter(|range| text[range.start..].starts_with('[')));
-    for (key, value) in entries {
-        match is_spread(value, text) {
-            true => add_entries(value, text, ranges),
-            false => ranges.push(key.span().start..value.span().end),
+/// Returns whether a value is a list of tables with headers such as `[[faults]]`.
+fn is_sections(value: &Spanned<DeValue<'_>>, text: &str) -> bool {
+    matches!(value.get_ref(), DeValue::Array(items) if items.iter().any(|item| is_spread(item, text)))
+}
+
+/// Adds the ranges of all headers and entries of a value that is not in braces.
+fn add_entries(value: &Spanned<DeValue<'_>>, text: &str, ranges: &mut Vec<Range<usize>>) {
+    match value.get_ref() {
+        DeValue::Table(entries) if is_spread(value, text) => {
+            if text[value.span().start..].starts_with('[') {
+                ranges.push(value.span());
+            }
+            entries.values().for_each(|entry| add_entries(entry, text, ranges));
         }
+        DeValue::Array(items) if is_sections(value, text) => {
+            items.iter().for_each(|item| add_entries(item, text, ranges));
+        }
+        _ => ranges.push(value.span()),
     }
+}
+
+fn is_bare(key: &str) -> bool {
+    !key.is_empty() && key.chars().all(|c| c.is_ascii_alphanumeric() || c == '_' || c == '-')
+}
+
+/// Returns a path as a key of TOML.
+fn dotted(path: &[&str]) -> String {
+    Vec::from_iter(path.iter().map(|key| if is_bare(key) { key.to_string() } else { quoted(key) })).join(".")
+}
+
+fn owned(path: &[&str]) -> Vec<String> {
+    path.iter().map(|key| key.to_string()).collect()
 }
 
 /// Returns the path of a key. A key that does not start with one of `keys` is a parameter of the model.

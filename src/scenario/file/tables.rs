@@ -9,7 +9,17 @@ use std::collections::BTreeMap;
 use toml::Spanned;
 
 /// The key `where`: the text that a row must have in each of some columns.
-pub(super) type Conditions = BTreeMap<String, String>;
+#[derive(Default, serde::Deserialize)]
+#[serde(transparent)]
+pub(super) struct Conditions(#[serde(deserialize_with = "super::keys::variables")] BTreeMap<String, String>);
+
+impl std::ops::Deref for Conditions {
+    type Target = BTreeMap<String, String>;
+
+    fn deref(&self) -> &Self::Target {
+        &self.0
+    }
+}
 
 /// The key `unit`.
 #[derive(Clone, Copy, serde::Deserialize)]

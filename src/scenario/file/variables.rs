@@ -6,6 +6,7 @@
 use super::Content;
 use super::overrides::{Setting, Text, is_spread, path_of};
 use crate::did_you_mean::unknown;
+use crate::short_forms::is_same;
 use anyhow::{Result, anyhow, bail, ensure};
 use netsplit::time::{Duration, format_span};
 use netsplit::variables::{Amount, FormulaError, Values, Variables, names_in};
@@ -61,7 +62,9 @@ pub(super) fn apply(text: &mut Text, file: &str, settings: &[Setting]) -> Result
 
     // Flags take precedence over the default sets.
     let chosen = Vec::from_iter(all.choices.iter().flat_map(|choice| choice.settings().to_vec()));
-    for setting in chosen.iter().chain(others) {
+    let ordered = Vec::from_iter(chosen.iter().chain(others));
+    let model_name = final_model(text, &ordered);
+    for setting in ordered {
         // A choice can have the name of the parameter that its sets give a value.
         let is_named =
             |choice: &&Choice| choice.name == name_of(setting) && !choice.settings().contains(setting);
@@ -73,7 +76,8 @@ pub(super) fn apply(text: &mut Text, file: &str, settings: &[Setting]) -> Result
             );
         }
         if !all.define(setting)? {
-            text.set(setting, &keys)?;
+            let mut models = setting.models.iter().flat_map(|models| models.iter());
+            text.set_for(models.find(|model| is_same(model.name(), &model_name)), setting, &keys)?;
         }
     }
 
@@ -87,6 +91,13 @@ pub(super) fn apply(text: &mut Text, file: &str, settings: &[Setting]) -> Result
         }
     }
     Ok(())
+}
+
+/// Returns the name of the model that the scenario has after all `settings`.
+fn final_model(text: &Text, settings: &[&Setting]) -> String {
+    let set = settings.iter().rfind(|setting| setting.key() == "model").map(|setting| setting.value());
+    let own = text.find(&["model"]).map(|name| &text.text[name]);
+    set.or(own).unwrap_or_default().trim().trim_matches(['"', '\'']).to_string()
 }
 
 /// Returns the variable that a setting would set.

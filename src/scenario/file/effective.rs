@@ -1,0 +1,171 @@
+//! Prepares the text of a scenario for a dotted key, so that the key changes only what it names.
+//!
+//! The meaning of a text is fixed, because stored files depend on it: a table has the defaults of its type, not those of
+//! the model. So the differing defaults are copied into the text, and the values that the key replaces are removed.
+
+use super::errors::NotOneForm;
+use super::overrides::Text;
+use super::{Content, Scenario, parse};
+use crate::models::AnyModel;
+use anyhow::{Result, anyhow, bail};
+use netsplit::distribution::Distribution;
+use toml::{Table, Value};
+
+/// The keys that say what an entry of `[[faults]]` does.
+const ACTIONS: &str = "crash kill terminate reset silence readdress dns threads throttle restart pause resume isolate \
+                       partition clock set_clock slow loss duplication drop delay duplicate disk heal";
+
+/// The keys that say what fails in an entry of `[[failures]]`.
+const FAILING: &str = "crash kill pause links";
+
+/// Makes room for the key at `path`, which `flag` sets. Without a `model`, the types and defaults of parameters are unknown.
+pub(super) fn prepare(
+    text: &mut Text,
+    path: &[&str],
+    flag: &str,
+    model: Option<&dyn AnyModel>,
+) -> Result<()> {
+    // The effective value of the table at the current depth, if the text lacks that table.
+    let mut default: Option<Value> = None;
+
+    for depth in 1..path.len() {
+        let (table, key) = (&path[..depth], path[depth]);
+        let is_index = key.parse::<usize>().is_ok();
+
+        match (text.value(table), &default) {
+            (None, Some(list @ Value::Array(_))) if is_index => {
+                text.write_default(table, list, flag);
+                default = None;
+            }
+            (None | Some(Value::Table(_) | Value::Array(_)), _) => {}
+            (Some(scalar), _) => open_scalar(text, table, scalar, flag),
+        }
+
+        let entries = match text.value(table) {
+            Some(Value::Array(items)) if key.parse().is_ok_and(|index: usize| index < items.len()) => {
+                continue;
+            }
+            Some(Value::Array(items)) => {
+                let (list, length) = (shown(table), items.len());
+                bail!("{flag}: {list} is a list of length {length}: expected an index below that, not {key}")
+            }
+            Some(Value::Table(entries)) if entries.contains_key(key) => continue,
+            Some(Value::Table(entries)) => Some(entries),
+            _ => None,
+        };
+
+        // The keys of a section are independent, and reading the model takes time.
+        if path.len() == 2 {
+            break;
+        }
+
+        let omitted = when_empty(text, table, model);
+        let is_choice = omitted.as_ref().is_err_and(|error| error.is::<NotOneForm>());
+        let omitted = omitted.ok().flatten();
+
+        match (entries, &default) {
+            (Some(entries), _) if is_choice && !entries.is_empty() => {
+                text.supersede(table, flag);
+                text.write(table, "{}", flag);
+            }
+            (None, Some(Value::Table(defaults))) if !is_choice => {
+                for (name, value) in defaults.iter().filter(|(name, _)| *name != key) {
+                    if omitted.as_ref().and_then(|omitted| omitted.get(name)) != Some(value) {
+                        text.write_default(&[table, &[name]].concat(), value, flag);
+                    }
+                }
+            }
+            _ => {}
+        }
+        default = default.or(omitted).and_then(|table| table.get(key).cloned());
+    }
+    Ok(())
+}
+
+/// Removes the keys of a fault that exclude the one at `path`.
+pub(super) fn remove_rivals(text: &mut Text, path: &[&str], flag: &str) {
+    for depth in 2..path.len() {
+        let (table, key) = (&path[..depth], path[depth]);
+        let rivals = match (table, key) {
+            // A time would take precedence.
+            (["faults", _], "when") => "when at",
+            (["faults", _], _) => ACTIONS,
+            (["faults", _, _], _) => "node between",
+            (["failures", _], _) => FAILING,
+            _ => continue,
+        };
+        if !rivals.split(' ').any(|rival| rival == key) {
+            continue;
+        }
+
+        for rival in rivals.split(' ').filter(|rival| *rival != key) {
+            let rival = [table, &[rival]].concat();
+            if text.find(&rival).is_some() {
+                text.supersede(&rival, flag);
+                text.remove_at(&rival, flag);
+            }
+        }
+    }
+}
+
+/// Replaces a scalar by the table that it is short for, or else by an empty one.
+fn open_scalar(text: &mut Text, path: &[&str], scalar: Value, flag: &str) {
+    let long_form = match path {
+        ["faults", _, "loss" | "duplication"] => Some(nested("probability", scalar)),
+        _ => scalar.try_into::<Distribution>().ok().and_then(|it| Value::try_from(it).ok()),
+    };
+    match long_form {
+        Some(table @ Value::Table(_)) => text.write(path, &table.to_string(), flag),
+        _ => {
+            text.supersede(path, flag);
+            text.write(path, "{}", flag);
+        }
+    }
+}
+
+/// Returns the defaults of the table at `path`, by reading a scenario in which it is empty. Fails if it must not be empty.
+fn when_empty(text: &Text, path: &[&str], model: Option<&dyn AnyModel>) -> Result<Option<Value>> {
+    let mut inner = Value::from(Table::new());
+    for depth in (1..path.len()).rev() {
+        inner = match text.value(&path[..depth]) {
+            Some(Value::Array(_)) => Value::from(vec![inner]),
+            _ => nested(path[depth], inner),
+        };
+    }
+    let mut probe = toml::toml! { model = "" duration = "1s" };
+    probe.insert(path[0].to_string(), inner);
+    let probe = probe.to_string();
+
+    match (path, model) {
+        (["network"], Some(model)) => {
+            Ok(Some(nested("delay", Value::try_from(model.setup(None).link.delay)?)))
+        }
+        (["parameters", inside @ ..], Some(model)) => {
+            let no_file = |named: &str| Err(anyhow!("parameters cannot use the file {named}"));
+            let scenario = Scenario::parse(String::new(), String::new(), probe, &[], no_file)?;
+
+            let parameters = model.parameters(Some(&scenario))?.into_iter();
+            let values =
+                Table::from_iter(parameters.filter_map(|it| Some((it.name, it.value.parse().ok()?))));
+            Ok(inside.iter().try_fold(&Value::from(values), child).cloned())
+        }
+        _ => parse::<Content>(&Text::new(probe), "").map(|_| None),
+    }
+}
+
+/// Returns the value of a key, or the first item of a list, which is the only one in a probe.
+fn child<'v>(parent: &'v Value, key: &&str) -> Option<&'v Value> {
+    parent.get(key).or(parent.get(0))
+}
+
+fn nested(key: &str, value: Value) -> Value {
+    Table::from_iter([(key.to_string(), value)]).into()
+}
+
+/// Returns a path as `--set` takes it.
+pub(super) fn shown(path: &[&str]) -> String {
+    match path {
+        ["parameters", inside @ ..] if !inside.is_empty() => inside.join("."),
+        _ => path.join("."),
+    }
+}
