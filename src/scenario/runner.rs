@@ -491,6 +491,8 @@ impl Runner {
         if self.model.runs_programs() {
             folding.metrics.set_planned(ready..ready + self.scenario.content.duration);
         }
+        let faults = finished.entries.iter().filter(|entry| entry.kind.is_some());
+        folding.metrics.set_scheduled(faults.map(|entry| entry.at).collect());
         if let Some(wanted) = observe.fold {
             finished.folded = folding.finish(wanted, ready - Time::ZERO, &finished.counts)?;
         }

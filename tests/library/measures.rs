@@ -210,13 +210,21 @@ fn overload_is_reported_even_if_clients_give_up() {
 }
 
 #[test]
-fn an_empty_start_is_reported_and_few_samples_leave_p99_open() {
-    let sweep = Sweep::over("load", [(85, 60_000)]).run_parallel(0..20, seconds(4), queue);
+fn an_empty_start_is_reported_for_the_measures_that_it_moves() {
+    let sweep = Sweep::over("load", [(85, 60_000)]).run_parallel(0..300, milliseconds(500), queue);
     assert_eq!(sweep.settings[0].warnings(), [Warning::StartBias]);
+    let warns =
+        |plot: &str| sweep.draw(&plot.parse().expect("a plot")).expect("a figure").svg().contains("warm_up");
+    assert_eq!(["y=mean", "y=availability"].map(warns), [true, false]);
+}
+
+#[test]
+fn few_samples_leave_p99_open() {
+    let sweep = Sweep::over("load", [(85, 60_000)]).run_parallel(0..20, seconds(4), queue);
     let high = |measure| sweep.settings[0].value(&measure).expect("a latency").range().1;
     assert!(high(Measure::P50) < OverSeeds::OPEN && high(Measure::P99) == OverSeeds::OPEN);
     let figure = sweep.draw(&"y=p99".parse().expect("a plot")).expect("a figure");
-    assert!(figure.svg().contains("warm_up") && figure.svg().contains("no upper bound"));
+    assert!(figure.svg().contains("no upper bound"));
 }
 
 #[test]

@@ -10,6 +10,7 @@ mod station;
 #[path = "../support/mod.rs"]
 mod support;
 mod sweep;
+mod warnings;
 
 use forms::{FORMS, Sampler};
 use netsplit_tests::sample;
@@ -99,7 +100,7 @@ fn coordinators_that_store_nothing_have_conflicts() {
 /// The tests of bands read JSON, which saves the time to draw.
 #[test]
 fn json_has_the_estimates_and_warnings_of_the_csv() {
-    let cases = [forms::busy_server(0.9, 0)];
+    let cases = [forms::busy_server(1.2, 0)];
     let sweep = Sweep::new("json", &cases);
     let (json, table) = (sweep.json(0..8), sweep.csv(0..8));
 
@@ -107,7 +108,7 @@ fn json_has_the_estimates_and_warnings_of_the_csv() {
         assert_eq!(json.estimate(truth.column), table[0].estimate(truth.column), "{}", truth.column);
     }
     assert_eq!(json.estimate("p99_ms").high, f64::INFINITY);
-    assert!(json.warns_of("start-bias") && table[0].warns_of("start-bias"));
+    assert!(json.warns_of("overload") && table[0].warns_of("overload"));
 }
 
 /// The request takes one delay and the query two. The coordinator then stores the value, and the two others one delay later.

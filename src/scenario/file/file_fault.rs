@@ -27,7 +27,7 @@ pub struct FileFault {
     /// Whether its size is zero, so that a lack of effect needs no warning.
     pub(crate) is_zero: bool,
     /// Zero for an entry with an event, until it is [placed](place) in a run.
-    pub(super) at: Time,
+    pub(crate) at: Time,
     pub(super) until: Option<Time>,
     /// Empty if the entry is aimed at a target.
     pub(super) faults: Vec<Fault>,

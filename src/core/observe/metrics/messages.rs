@@ -20,8 +20,10 @@ type ByKind = BTreeMap<String, u64>;
 pub(super) struct Messages {
     /// The end of the warm-up. Earlier messages count only for `undelivered`.
     pub start: Time,
-    /// The number of all messages that are under way, or wait for a busy node.
+    /// The number of messages that are under way or wait for a busy node, except those to nodes under a fault.
     pub undelivered: u32,
+    /// Indexed by node.
+    inboxes: Vec<Inbox>,
     kinds: Kinds,
     sent: Counts,
     delivered: u64,
@@ -30,6 +32,12 @@ pub(super) struct Messages {
     /// The messages delivered to each node, including those from clients. Indexed by node; a client has `None`.
     received: Vec<Option<Counts>>,
     named: OnceLock<Named>,
+}
+
+#[derive(Clone, Debug, Default)]
+struct Inbox {
+    undelivered: u32,
+    is_under_fault: bool,
 }
 
 /// The counts as readers get them. It is computed on demand.
@@ -47,7 +55,7 @@ impl Messages {
     }
 
     pub(super) fn sent(&mut self, time: Time, address: Address, message: &dyn AnyValue) {
-        self.undelivered += 1;
+        self.count_undelivered(address.to, 1);
         if self.is_counted(time, address) {
             *self.sent.entry(self.kinds.number(message)).or_default() += 1;
             self.named.take();
@@ -55,7 +63,7 @@ impl Messages {
     }
 
     pub(super) fn delivered(&mut self, time: Time, address: Address, message: &dyn AnyValue) {
-        self.undelivered = self.undelivered.saturating_sub(1);
+        self.count_undelivered(address.to, -1);
         self.delivered += u64::from(self.is_counted(time, address));
         if time >= self.start
             && let Some(Some(counts)) = self.received.get_mut(address.to.index())
@@ -66,13 +74,32 @@ impl Messages {
     }
 
     pub(super) fn dropped(&mut self, time: Time, address: Address) {
-        self.undelivered = self.undelivered.saturating_sub(1);
+        self.count_undelivered(address.to, -1);
         self.dropped += u64::from(self.is_counted(time, address));
     }
 
     pub(super) fn duplicated(&mut self, time: Time, address: Address) {
-        self.undelivered += 1;
+        self.count_undelivered(address.to, 1);
         self.duplicated += u64::from(self.is_counted(time, address));
+    }
+
+    #[inline]
+    fn count_undelivered(&mut self, to: NodeId, change: i32) {
+        let inbox = slot(&mut self.inboxes, to.index());
+        inbox.undelivered = inbox.undelivered.saturating_add_signed(change);
+        if !inbox.is_under_fault {
+            self.undelivered = self.undelivered.saturating_add_signed(change);
+        }
+    }
+
+    pub(super) fn set_under_fault(&mut self, node: NodeId, is_under_fault: bool) {
+        let inbox = slot(&mut self.inboxes, node.index());
+        self.undelivered = match (inbox.is_under_fault, is_under_fault) {
+            (false, true) => self.undelivered.saturating_sub(inbox.undelivered),
+            (true, false) => self.undelivered + inbox.undelivered,
+            _ => self.undelivered,
+        };
+        inbox.is_under_fault = is_under_fault;
     }
 
     /// Returns whether the warm-up is over, and neither end is a client.

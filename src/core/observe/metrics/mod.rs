@@ -13,6 +13,8 @@ mod messages;
 mod operations;
 mod prediction;
 mod probe;
+#[cfg_attr(not(feature = "plot"), allow(dead_code))]
+mod scheduled;
 mod selection;
 #[cfg(feature = "plot")]
 mod settled;
@@ -162,6 +164,8 @@ pub struct Metrics {
     selected_types: Option<Vec<String>>,
     limits: Vec<Limit>,
     bands: Vec<Band>,
+    /// The times of the faults that a scenario has scheduled, if they are known.
+    scheduled: Option<Vec<Time>>,
     leaders: Vec<Band>,
     /// The faults in force, with their indices in `bands`.
     in_force: InForce<usize>,
@@ -515,6 +519,9 @@ impl Metrics {
         }
         let begins = fault.kind().and_then(|_| self.label(fault));
         let ended = self.in_force.happen(fault, self.bands.len());
+        if let Some(node) = fault.node() {
+            self.messages.set_under_fault(node, self.in_force.of(Some(node)).next().is_some());
+        }
         if let Fault::Partition(links) = fault
             && !links.one_way
             && begins.is_some()

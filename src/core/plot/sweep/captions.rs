@@ -3,7 +3,7 @@
 use super::compare::lacks_latencies;
 use super::data::SweepData;
 use super::runs::Runs;
-use super::trend::Warning;
+use super::warning::Warning;
 use crate::base::units::in_words;
 use crate::plot::basis::Basis;
 use crate::plot::chart::Caption;
@@ -18,9 +18,13 @@ const MAX_NAMED: usize = 4;
 impl SweepData<'_> {
     /// Returns each warning once, with the settings that have it unless all do.
     pub fn warnings(&self) -> Vec<(Warning, String)> {
+        self.describe(&Runs::warnings)
+    }
+
+    fn describe(&self, warnings_of: &dyn Fn(&Runs) -> Vec<Warning>) -> Vec<(Warning, String)> {
         let mut all: Vec<(Warning, Vec<String>)> = Vec::new();
         for runs in &self.settings {
-            for warning in runs.warnings() {
+            for warning in warnings_of(runs) {
                 match all.iter_mut().find(|(known, _)| *known == warning) {
                     Some((_, labels)) => labels.push(self.label(runs, None)),
                     None => all.push((warning, vec![self.label(runs, None)])),
@@ -139,11 +143,10 @@ impl SweepData<'_> {
         Some(Caption::Warning(format!("Times are lower bounds: {counts} had not ended.")))
     }
 
-    /// Returns the warnings that concern a figure. One over time shows the start for what it is.
+    /// Returns the warnings that concern a figure.
     pub(in crate::plot) fn cautions(&self, it: &Complete) -> impl Iterator<Item = Caption> {
-        let warnings = self.warnings().into_iter();
-        let relevant = warnings.filter(|(warning, _)| *warning != Warning::StartBias || !it.is_over_time());
-        relevant.map(|(_, text)| Caption::Warning(format!("Warning: {text}.")))
+        let warnings = self.describe(&|runs| runs.warnings_for(it));
+        warnings.into_iter().map(|(_, text)| Caption::Warning(format!("Warning: {text}.")))
     }
 
     /// Describes the windows of a figure over time, if any setting has widened them, or all have only one.

@@ -135,6 +135,21 @@ impl Durations {
         Some(OverSeeds { median: steps[index].0, band: Some(band) })
     }
 
+    /// Returns the percentile at `rank` without the values of `part`, which must be among its own.
+    pub fn percentile_without(&self, part: &Durations, rank: f64) -> Option<u64> {
+        let wanted = (rank * (self.mean.whole() - part.mean.whole())).ceil().max(1.0) as u64;
+        let mut left_out = part.counts().peekable();
+        let mut below = 0;
+        for (value, count) in self.counts() {
+            let same = left_out.next_if(|(other, _)| *other == value);
+            below += count.saturating_sub(same.map_or(0, |(_, count)| count));
+            if below >= wanted {
+                return Some(value);
+            }
+        }
+        None
+    }
+
     pub fn mean(&self) -> Option<OverSeeds> {
         let count = self.mean.whole();
         let band = self.mean.mean_band(self.mean.value()? * unseen(count));

@@ -23,8 +23,10 @@ mod pool;
 mod pooled;
 mod ratio;
 mod runs;
+mod shift;
 mod theory;
 mod trend;
+mod warning;
 mod words;
 
 pub use crate::base::csv::csv_cell;
@@ -33,7 +35,7 @@ pub use data::{Key, SweepData};
 #[doc(hidden)]
 pub use defaults::{against_key, sets_load, suitable, suitable_with_load};
 pub use runs::Runs;
-pub use trend::Warning;
+pub use warning::Warning;
 #[doc(hidden)]
 pub use {
     super::basis::Basis, super::spot::Datum, super::spot::Spot, super::windows::default_window,

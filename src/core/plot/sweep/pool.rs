@@ -3,6 +3,7 @@
 use super::counts::{OverSeeds, coarse, rounded};
 use super::durations::Durations;
 use super::ratio::{Ratio, unseen};
+use super::shift::Start;
 use crate::base::time::{Duration, Time, nanoseconds_of, seconds};
 use crate::observe::metrics::{Counted, Measures};
 use crate::plot::measure::Measure;
@@ -39,11 +40,9 @@ pub(super) struct Sums {
 }
 
 impl Sums {
-    fn of_run(counted: &mut Counted, round: impl Fn(u64) -> u64) -> Sums {
+    /// Counts the time served in a `unit` of so many nanoseconds.
+    fn of_run(counted: &mut Counted, unit: u128, round: impl Fn(u64) -> u64) -> Sums {
         counted.latencies.sort_unstable();
-
-        // In nanoseconds, the squares of long runs would overflow.
-        let unit = if counted.measures.duration > seconds(86_400) { 1_000_000 } else { 1 };
         let run = &Measures { time_served: counted.time_served(unit), ..counted.measures.clone() };
 
         let terms = RATIOS.map(|measure| measure.terms(run).unwrap_or_default());
@@ -56,12 +55,16 @@ impl Sums {
         }
     }
 
-    fn merge(&mut self, others: &Sums) {
+    pub fn merge(&mut self, others: &Sums) {
         self.ratios.iter_mut().zip(&others.ratios).for_each(|(ratio, others)| ratio.merge(others));
         self.latencies.merge(&others.latencies);
         self.invoked += others.invoked;
         self.probes += others.probes;
         self.closed_loops += others.closed_loops;
+    }
+
+    pub fn runs(&self) -> u64 {
+        self.ratios[0].runs()
     }
 
     /// Returns the sums behind a measure.
@@ -94,6 +97,26 @@ impl Sums {
             _ => ratio.estimate(ratio.fraction_band(unseen), 1e9),
         }
     }
+
+    /// Returns a measure in billionths, without a `part` of the interval.
+    pub fn value_without(&self, part: &Sums, measure: &Measure) -> Option<u64> {
+        let scale = match measure {
+            Measure::Latency => return self.latencies.percentile_without(&part.latencies, 0.5),
+            Measure::Percentile(rank) => {
+                return self.latencies.percentile_without(&part.latencies, rank / 100.0);
+            }
+            Measure::Mean => 1.0,
+            Measure::Load | Measure::Throughput => 1e18,
+            _ => 1e9,
+        };
+        let rest = self.ratio(measure)?.value_without(part.ratio(measure)?)?;
+        Some((rest * scale).round() as u64)
+    }
+}
+
+/// Returns the unit of time served. In nanoseconds, the squares of long runs would overflow.
+fn unit_of(counted: &Counted) -> u128 {
+    if counted.measures.duration > seconds(86_400) { 1_000_000 } else { 1 }
 }
 
 /// The sums of all operations, or of one group of them.
@@ -101,6 +124,8 @@ impl Sums {
 #[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
 pub(super) struct Pool {
     pub whole: Sums,
+    #[cfg_attr(feature = "data", serde(default))]
+    pub start: Start,
     windows: Vec<Sums>,
     /// The longest outage of each run.
     outages: Ratio,
@@ -120,16 +145,28 @@ pub(super) struct Pool {
 }
 
 impl Pool {
-    pub fn of_run(mut whole: Counted, windows: Vec<Counted>, recoveries: &[Recovery]) -> Pool {
+    /// Returns the sums of a run, given its measured interval and the first quarter of that.
+    pub fn of_run(
+        [mut whole, mut quarter]: [Counted; 2],
+        windows: Vec<Counted>,
+        recoveries: &[Recovery],
+        start: Start,
+    ) -> Pool {
         let results = Vec::from_iter(recoveries.iter().map(|(_, result)| *result));
         let mut recovered = Vec::from_iter(results.iter().flatten().copied().map(nanoseconds_of));
         recovered.sort_unstable();
         let downtime: Duration = results.iter().map(|(Ok(time) | Err(time))| *time).sum();
 
+        let unit = unit_of(&whole);
         let measures = whole.measures.clone();
+        let window_sums = |mut window: Counted| {
+            let unit = unit_of(&window);
+            Sums::of_run(&mut window, unit, coarse)
+        };
         Pool {
-            whole: Sums::of_run(&mut whole, rounded),
-            windows: windows.into_iter().map(|mut window| Sums::of_run(&mut window, coarse)).collect(),
+            whole: Sums::of_run(&mut whole, unit, rounded),
+            start: Start { quarter: Sums::of_run(&mut quarter, unit, rounded), ..start },
+            windows: windows.into_iter().map(window_sums).collect(),
             outages: Ratio::of_run(whole.longest_outage, u64::from(measures.probes > 0)),
             recoveries: Durations::of_run(&recovered, rounded),
             unrecovered: (results.len() - recovered.len()) as u64,
@@ -145,6 +182,7 @@ impl Pool {
 
     pub fn merge(&mut self, others: &Pool) {
         self.whole.merge(&others.whole);
+        self.start.merge(&others.start);
         self.windows.resize(self.windows.len().max(others.windows.len()), Sums::default());
         self.windows.iter_mut().zip(&others.windows).for_each(|(sums, others)| sums.merge(others));
         self.outages.merge(&others.outages);
@@ -170,7 +208,8 @@ impl Pool {
 
     /// Lets the rates of a group count the time of `all` runs, also of those in which the group has no operation.
     pub fn spread_over(&mut self, all: &Pool) {
-        for (sums, all) in self.windows.iter_mut().zip(&all.windows).chain([(&mut self.whole, &all.whole)]) {
+        let measured = [(&mut self.whole, &all.whole), (&mut self.start.quarter, &all.start.quarter)];
+        for (sums, all) in self.windows.iter_mut().zip(&all.windows).chain(measured) {
             for place in (0..RATIOS.len()).filter(|place| RATIOS[*place].quantity() == "rate") {
                 sums.ratios[place] = sums.ratios[place].within(all.ratios[place]);
             }
@@ -179,7 +218,7 @@ impl Pool {
 
     /// Returns by how many operations a count can be off: the edges of the measured interval cut one of each closed loop.
     pub fn cut_operations(&self) -> f64 {
-        self.whole.closed_loops.max(self.whole.ratios[0].runs()) as f64
+        self.whole.closed_loops.max(self.whole.runs()) as f64
     }
 
     /// Returns the index, the estimate and the number of runs of each window that has a value.
@@ -199,6 +238,11 @@ impl Pool {
 
     /// Estimates a measure over the measured interval, in billionths.
     pub fn value(&self, measure: &Measure, random_faults: Option<u64>) -> Option<OverSeeds> {
+        Some(self.with_small_bias(measure, self.estimate(measure, random_faults)?))
+    }
+
+    /// Like [`value`](Self::value), with a band that allows only for chance.
+    pub fn estimate(&self, measure: &Measure, random_faults: Option<u64>) -> Option<OverSeeds> {
         match measure {
             Measure::LongestOutage => self.outages.mean(),
             Measure::Recovery if self.unrecovered > 0 => {

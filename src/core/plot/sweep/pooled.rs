@@ -1,13 +1,14 @@
 //! Everything that is added up over the runs of a setting to estimate its measures.
 
 use super::counts::OverSeeds;
-use super::groups::{Groups, SIDES, STAGES};
+use super::groups::{Groups, LATENCY, SIDES, STAGES};
 use super::pool::Pool;
 use super::ratio::Ratio;
-use super::trend::{Trend, Warning};
+use super::trend::Trend;
 use crate::base::sorted::Map;
 use crate::base::time::{Duration, Time};
 use crate::observe::metrics::Metrics;
+use crate::plot::bands::kind;
 use crate::plot::grouping::Grouping;
 use crate::plot::measure::Measure;
 
@@ -56,6 +57,11 @@ pub(super) struct Pooled {
     pub has_single_operations: bool,
     /// The message of a panic in a drain.
     pub panic: Option<String>,
+    /// The time and the kind of the first scheduled fault that is over before the warm-up ends.
+    #[cfg_attr(feature = "data", serde(default, skip_serializing_if = "Option::is_none"))]
+    pub hidden_fault: Option<(Time, String)>,
+    #[cfg_attr(feature = "data", serde(default, skip_serializing_if = "std::ops::Not::not"))]
+    pub has_unscheduled_faults: bool,
 }
 
 impl Pooled {
@@ -77,6 +83,8 @@ impl Pooled {
             faults: metrics.bands().len() as u64,
             ignored_calls: metrics.ignored_calls,
             panic: metrics.drain.as_ref().and_then(|drain| drain.panic.clone()),
+            hidden_fault: metrics.hidden_fault().map(|band| (band.from, kind(&band.label).to_string())),
+            has_unscheduled_faults: metrics.has_unscheduled_faults(),
             ..Pooled::default()
         };
         // A message does not say which operation it serves.
@@ -113,11 +121,23 @@ impl Pooled {
         self.is_estimated |= others.is_estimated;
         self.has_single_operations &= others.has_single_operations;
         self.panic = self.panic.take().into_iter().chain(others.panic.clone()).min();
+        self.hidden_fault = self.hidden_fault.take().into_iter().chain(others.hidden_fault.clone()).min();
+        self.has_unscheduled_faults |= others.has_unscheduled_faults;
     }
 
     /// Returns the sums of each named duration.
     pub fn durations(&self) -> &Groups {
         &self.groups[Grouping::Stage as usize]
+    }
+
+    /// Returns the name and the sums of each group, or `None` if there are too many.
+    pub fn named_pools(&self, grouping: Grouping) -> Option<Vec<(&str, &Pool)>> {
+        let mut groups = self.groups[grouping as usize].each(&self.all)?;
+        if grouping == Grouping::Stage && !groups.is_empty() {
+            let is_queue = groups.iter().any(|(name, _)| *name == STAGES[1]);
+            groups.insert(0, (if is_queue { STAGES[0] } else { LATENCY }, &self.all));
+        }
+        Some(groups)
     }
 
     /// Returns the sums that a measure is taken from, and which measure of these it is.
@@ -144,41 +164,5 @@ impl Pooled {
             (_, Measure::Syncs) => per_operation(self.syncs),
             (pool, measure) => pool.value(measure, has_random_faults.then_some(self.faults)),
         }
-    }
-
-    /// Returns the warnings for runs that last `duration`.
-    pub fn warnings(&self, duration: Duration) -> Vec<Warning> {
-        let measured = duration.saturating_sub(self.method.warm_up);
-        let is_biased = |(trend, pool): (&Trend, &Pool)| {
-            let (latencies, runs) = (&pool.whole.latencies, self.runs as f64);
-            // Few seeds can show clusters of two among independent operations.
-            let cluster = Some(latencies.cluster_size()).filter(|size| *size > 2.0).unwrap_or(0.0);
-            let memory = measured.mul_f64((cluster * runs / latencies.mean.whole().max(1.0)).min(1.0));
-            trend.is_biased(self.method.warm_up, measured, memory)
-        };
-
-        let mut warnings = Vec::new();
-        if self.trends.iter().any(Trend::is_overloaded) {
-            warnings.push(Warning::Overload);
-        } else if self
-            .trends
-            .iter()
-            .zip([&self.all].into_iter().chain(self.durations().get(STAGES[1])))
-            .any(is_biased)
-        {
-            warnings.push(Warning::StartBias);
-        }
-        warnings.retain(|_| !self.method.shows_overload);
-        warnings.extend(self.is_estimated.then_some(Warning::Estimated));
-        warnings.extend(self.panic.clone().map(Warning::PanicInDrain));
-        if (1..self.runs).contains(&self.runs_by_deadline) {
-            warnings.push(Warning::MixedVersions);
-        }
-        match (self.all.whole.invoked, self.trends[0].operations, self.ignored_calls) {
-            (0, 1.., _) => warnings.push(Warning::OnlyWarmUp),
-            (0, 0, 1..) => warnings.push(Warning::OnlyServerCalls),
-            _ => {}
-        }
-        warnings
     }
 }

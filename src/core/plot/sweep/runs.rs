@@ -8,7 +8,6 @@ use super::pool::Pool;
 use super::pooled::Pooled;
 use super::ratio::Ratio;
 use super::theory::Theory;
-use super::trend::Warning;
 use crate::base::csv::csv_cell;
 use crate::base::sort::ColdSort;
 use crate::base::sorted::Map;
@@ -340,7 +339,7 @@ impl Runs {
         self.pooled.method.prices.contains(gauge) && !self.gauges.contains_key(gauge)
     }
 
-    fn has_random_faults(&self) -> bool {
+    pub(super) fn has_random_faults(&self) -> bool {
         self.pooled.faults > self.count * self.bands().len() as u64
     }
 
@@ -418,19 +417,10 @@ impl Runs {
         Some(self.pooled.method.latency.as_str()).filter(|label| self.pooled.runs > 0 && !label.is_empty())
     }
 
-    /// Returns the reasons to distrust the measures.
-    pub fn warnings(&self) -> Vec<Warning> {
-        if self.is_earlier() { vec![Warning::EarlierVersion] } else { self.pooled.warnings(self.duration) }
-    }
-
     /// Returns a summary for each group of operations, with its name as the last value. Returns `None` if there are too many.
     pub(super) fn groups(&self, grouping: Grouping) -> Option<Vec<Runs>> {
         let Pooled { runs, all, faults, .. } = &self.pooled;
-        let mut groups = self.pooled.groups[grouping as usize].each(all)?;
-        if grouping == Grouping::Stage && !groups.is_empty() {
-            let is_queue = groups.iter().any(|(name, _)| *name == STAGES[1]);
-            groups.insert(0, (if is_queue { STAGES[0] } else { LATENCY }, all));
-        }
+        let groups = self.pooled.named_pools(grouping)?;
         let group = |(name, pool_of_group): (&str, &Pool)| {
             let mut pool = pool_of_group.clone();
             let mut method = self.pooled.method.clone();

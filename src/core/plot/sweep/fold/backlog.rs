@@ -1,7 +1,7 @@
-//! Accumulates the facts from which a [`Trend`] tells whether a run is steady.
+//! Accumulates the facts from which a [`Trend`] tells whether a backlog grows.
 
 use crate::base::time::Time;
-use crate::observe::metrics::{Answer, Metrics, Probe, slot};
+use crate::observe::metrics::{Probe, slot};
 use crate::plot::sweep::levels::Levels;
 use crate::plot::sweep::trend::Trend;
 use std::ops::Range;
@@ -14,15 +14,11 @@ pub(super) fn parts(end: Time) -> [Range<Time>; 4] {
 
 #[derive(Default)]
 pub(super) struct Backlog {
-    /// The end of the warm-up.
-    start: Time,
     parts: [Part; 4],
     /// For each client, the operations without an outcome that no later one has overtaken. Others are lost rather than waiting.
     waiting: Vec<Vec<Probe>>,
     operations: u64,
     pub has_success: bool,
-    /// Whether each measured operation was served.
-    served: Vec<bool>,
 }
 
 #[derive(Default)]
@@ -36,17 +32,14 @@ struct Part {
 }
 
 impl Backlog {
-    pub fn new(measured: &Range<Time>) -> Backlog {
-        let parts = parts(measured.end).map(|interval| Part { interval, ..Part::default() });
-        Backlog { start: measured.start, parts, ..Backlog::default() }
+    pub fn new(end: Time) -> Backlog {
+        let parts = parts(end).map(|interval| Part { interval, ..Part::default() });
+        Backlog { parts, ..Backlog::default() }
     }
 
     pub fn add(&mut self, probe: &Probe) {
         self.operations += 1;
         self.has_success |= probe.latency().is_some();
-        if probe.invoked >= self.start && probe.answer != Answer::Pending {
-            self.served.push(probe.is_served());
-        }
 
         let waiting = slot(&mut self.waiting, probe.client.index());
         if probe.outcome.is_none() {
@@ -67,8 +60,7 @@ impl Backlog {
         }
     }
 
-    /// `latencies` are in the order of invocation.
-    pub fn finish(mut self, latencies: &[u64], levels: &Levels, metrics: &Metrics) -> Trend {
+    pub fn finish(mut self, levels: &Levels) -> Trend {
         std::mem::take(&mut self.waiting).iter().flatten().for_each(|probe| self.count(probe));
 
         // The backlog is the number of open operations, of undelivered messages or in a queue, whichever is largest: work piles up
@@ -80,11 +72,6 @@ impl Backlog {
         for queue in levels.queues() {
             backlog.iter_mut().zip(queue.levels()).for_each(|(mean, level)| *mean = mean.max(level.mean));
         }
-
-        // With faults, the ends of a run are expected to differ.
-        if metrics.bands().iter().any(|band| band.to.unwrap_or(band.from) > self.start) {
-            return Trend::of_run(backlog, self.operations, &[], &[]);
-        }
-        Trend::of_run(backlog, self.operations, latencies, &self.served)
+        Trend::of_run(backlog, self.operations)
     }
 }

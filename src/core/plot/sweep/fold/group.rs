@@ -6,6 +6,8 @@ use crate::base::time::{Duration, Time};
 use crate::observe::metrics::{Cover, Metrics, Probe, Timeline, Windows};
 use crate::plot::sweep::groups::{Groups, MAX_GROUPS};
 use crate::plot::sweep::pool::Pool;
+use crate::plot::sweep::shift::{Start, first_quarter};
+use crate::plot::sweep::trend::Contrast;
 use std::ops::Range;
 
 #[derive(Clone)]
@@ -13,7 +15,10 @@ pub(super) struct Group {
     pub timeline: Timeline,
     pub recoveries: Recoveries,
     whole: Windows,
+    first_quarter: Windows,
     over_time: Option<Windows>,
+    /// The first latencies against the later ones, once they are sorted.
+    contrast: Option<Contrast>,
 }
 
 impl Group {
@@ -22,8 +27,10 @@ impl Group {
         Group {
             timeline: Timeline::default(),
             recoveries: Recoveries::new(end),
+            first_quarter: Windows::single(first_quarter(&interval), end),
             whole: Windows::single(interval, end),
             over_time: window.map(|width| Windows::new(Time::ZERO..end, width, end)),
+            contrast: None,
         }
     }
 
@@ -34,6 +41,7 @@ impl Group {
 
         let cover = self.timeline.add(probe, metrics)?;
         self.whole.add_time(&cover);
+        self.first_quarter.add_time(&cover);
         if let Some(windows) = &mut self.over_time {
             windows.add_time(&cover);
         }
@@ -45,23 +53,35 @@ impl Group {
     pub fn add_duration(&mut self, probe: &Probe, metrics: &Metrics) {
         self.recoveries.add(probe, metrics.bands());
         self.whole.add(probe);
+        self.first_quarter.add(probe);
         if let Some(windows) = &mut self.over_time {
             windows.add(probe);
         }
     }
 
-    /// Returns the measured latencies, in the order of invocation.
-    pub fn latencies(&mut self) -> &mut [u64] {
-        &mut self.whole.counted[0].latencies
+    /// Sorts the measured latencies, after the last operation has been added.
+    pub fn sort_latencies(&mut self) {
+        let latencies = &mut self.whole.counted[0].latencies;
+        self.contrast.get_or_insert_with(|| Contrast::of_start(latencies));
+        latencies.sort_unstable();
     }
 
-    pub fn finish(self, metrics: &Metrics) -> Pool {
+    pub fn latencies(&self) -> &[u64] {
+        &self.whole.counted[0].latencies
+    }
+
+    pub fn finish(mut self, metrics: &Metrics) -> Pool {
+        self.sort_latencies();
         let recoveries = self.recoveries.of_faults(metrics.bands(), &self.whole.interval);
+        let start = self.whole.interval.start;
+        let has_faults = metrics.bands().iter().any(|band| band.to.unwrap_or(band.from) > start);
+
         let finish = |windows: Windows| windows.finish(&self.timeline, metrics);
         Pool::of_run(
-            finish(self.whole).remove(0),
+            [self.whole, self.first_quarter].map(|windows| finish(windows).remove(0)),
             self.over_time.map(finish).unwrap_or_default(),
             &recoveries,
+            Start { latency: self.contrast.unwrap_or_default(), has_faults, ..Start::default() },
         )
     }
 }

@@ -176,11 +176,11 @@ impl Fold {
             examples.add_levels(frame.seed, &levels.totals, counts);
         }
 
-        // Trends need the latencies before they are sorted. A log without consumers has no backlog.
+        // A log without consumers has no backlog.
         let consumed = processing.as_mut().filter(|stage| stage.backlog.has_success);
-        let trends = [Some(&mut all), consumed]
-            .map(|stage| stage.map(|it| it.trend(&levels, metrics)).unwrap_or_default());
-        all.group.latencies().sort_unstable();
+        let trends =
+            [Some(&mut all), consumed].map(|stage| stage.map(|it| it.trend(&levels)).unwrap_or_default());
+        all.group.sort_latencies();
         let percentiles = [0.5, 0.9, 0.99].map(|rank| percentile(all.group.latencies(), rank));
 
         let mut stages = BTreeMap::new();
@@ -219,7 +219,11 @@ struct Stage {
 
 impl Stage {
     fn new(frame: &Frame) -> Stage {
-        Stage { group: frame.group(), backlog: Backlog::new(&frame.measured), candidates: frame.candidates() }
+        Stage {
+            group: frame.group(),
+            backlog: Backlog::new(frame.measured.end),
+            candidates: frame.candidates(),
+        }
     }
 
     fn add(&mut self, probe: &Probe, frame: &Frame, metrics: &Metrics) {
@@ -240,8 +244,8 @@ impl Stage {
         }
     }
 
-    fn trend(&mut self, levels: &Levels, metrics: &Metrics) -> Trend {
-        std::mem::take(&mut self.backlog).finish(self.group.latencies(), levels, metrics)
+    fn trend(&mut self, levels: &Levels) -> Trend {
+        std::mem::take(&mut self.backlog).finish(levels)
     }
 
     fn finish(self, name: &str, examples: &mut Examples, frame: &Frame, metrics: &Metrics) -> Pool {

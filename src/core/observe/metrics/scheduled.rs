@@ -1,0 +1,37 @@
+//! Tells the faults that a scenario has scheduled from random ones, and finds those that the warm-up hides.
+
+use super::{Band, Metrics};
+use crate::base::time::Time;
+
+impl Metrics {
+    /// Says when the scheduled faults of the run begin.
+    #[doc(hidden)]
+    pub fn set_scheduled(&mut self, mut times: Vec<Time>) {
+        times.sort_unstable();
+        self.scheduled = Some(times);
+    }
+
+    /// Returns `None` if the schedule is not known.
+    fn is_scheduled(&self, fault: &Band) -> Option<bool> {
+        Some(self.scheduled.as_ref()?.binary_search(&fault.from).is_ok())
+    }
+
+    pub(crate) fn has_unscheduled_faults(&self) -> bool {
+        self.bands.iter().any(|fault| self.is_scheduled(fault) == Some(false))
+    }
+
+    /// Returns the first scheduled fault that is over before the measured time.
+    pub(crate) fn hidden_fault(&self) -> Option<&Band> {
+        // A request, as for a new member, takes no time but has a lasting effect.
+        let is_over = |fault: &Band| {
+            fault.to.is_some_and(|to| to <= self.start) && !fault.label.starts_with("request ")
+        };
+
+        // Simultaneous faults, such as a crash and the wipe of its disk, count as one.
+        let groups = self.bands.chunk_by(|one, other| one.from == other.from);
+        let mut early = groups.take_while(|faults| faults[0].from < self.start);
+        early
+            .find(|faults| self.is_scheduled(&faults[0]) == Some(true) && faults.iter().all(is_over))?
+            .first()
+    }
+}

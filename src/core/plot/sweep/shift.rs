@@ -1,0 +1,122 @@
+//! Estimates how far a longer warm-up or a longer run would move a measure, by comparing the first quarter of the measured time
+//! with the rest.
+//!
+//! The rest is exactly what the same seeds measure after a longer warm-up. In a steady state, it differs from the whole by 0.58
+//! standard errors, so chance hardly ever moves it out of a band of two.
+
+use super::counts::{BAND_FROM, OverSeeds};
+use super::pool::{Pool, Sums};
+use super::runs::billionths;
+use super::trend::Contrast;
+use crate::base::time::Time;
+use crate::plot::measure::Measure;
+use std::ops::Range;
+
+/// A measure that moves by no more than this fraction of its value gets no warning.
+const TOLERANCE: f64 = 0.05;
+/// If a measure changes at a constant pace, a run that is five times as long moves it by this multiple of the difference between
+/// the first quarter and the rest.
+const EXTRAPOLATION: f64 = 4.0;
+
+pub(super) fn first_quarter(Range { start, end }: &Range<Time>) -> Range<Time> {
+    *start..*start + end.since(*start) / 4
+}
+
+/// The start of the measured time.
+#[derive(Clone, Debug, Default, PartialEq)]
+#[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
+pub(super) struct Start {
+    pub quarter: Sums,
+    /// The first latencies against the later ones.
+    pub latency: Contrast,
+    /// Whether a fault begins or ends in the measured time of any run. Then its start is expected to differ from the rest.
+    pub has_faults: bool,
+}
+
+impl Start {
+    pub fn merge(&mut self, others: &Start) {
+        self.quarter.merge(&others.quarter);
+        self.latency.0.merge(&others.latency.0);
+        self.has_faults |= others.has_faults;
+    }
+}
+
+impl Pool {
+    /// Returns whether a longer warm-up moves a measure out of its band, and by more than the tolerance.
+    pub fn is_biased(&self, measure: &Measure, random_faults: Option<u64>) -> bool {
+        let Some(value) = self.estimate(measure, random_faults) else { return false };
+        self.after_warm_up(measure).is_some_and(|later| is_far(value, later))
+    }
+
+    /// Widens a band by a bias that is too small for a warning. Otherwise, many seeds would narrow it until it misses the true value.
+    pub fn with_small_bias(&self, measure: &Measure, value: OverSeeds) -> OverSeeds {
+        let Some(((low, high), later)) = value.band.zip(self.after_warm_up(measure)) else { return value };
+        let is_real = self.start.latency.value().is_some() || !(low..=high).contains(&later);
+        if !is_real || is_far(value, later) {
+            return value;
+        }
+
+        // The band also covers that of the rest, which is wider because it has fewer operations.
+        let max = if measure.quantity() == "fraction" { billionths(1.0) } else { OverSeeds::OPEN };
+        let wider = |end: u64| end.abs_diff(value.median).saturating_add(end.abs_diff(value.median) / 3);
+        let low = low.min(later.saturating_sub(wider(low)));
+        let high = high.max(later.saturating_add(wider(high))).min(max);
+        OverSeeds { band: Some((low, high)), ..value }
+    }
+
+    /// Returns whether a longer run makes a measure worse by more than its band and the tolerance, given that the backlog keeps
+    /// growing.
+    pub fn worsens(&self, measure: &Measure, random_faults: Option<u64>) -> bool {
+        // Runs that an earlier version saved have only their backlog to go by.
+        if !self.has_start() {
+            return true;
+        }
+
+        let Some((value, later)) = self.estimate(measure, random_faults).zip(self.rest(measure)) else {
+            // Latency has no bound if nothing succeeds any more.
+            return measure.quantity() == "latency" && self.whole.invoked > self.start.quarter.invoked;
+        };
+
+        // Latency goes on rising with the backlog, and ever more answers are late. A rate stays at the capacity.
+        let mut longer = later;
+        if self.start.latency.rises()
+            && measure.quantity() != "rate"
+            && let Some(first) = self.start.quarter.value_without(&Sums::default(), measure)
+        {
+            longer = (value.median as f64 + EXTRAPOLATION * (later as f64 - first as f64)) as u64;
+        }
+
+        // A backlog often leaves the upper bound of latency open.
+        let (low, high) = value.range();
+        let high =
+            if high == OverSeeds::OPEN { value.median.saturating_add(value.median - low) } else { high };
+        let is_worse = (longer < value.median) == measure.is_good();
+        is_worse && is_far(OverSeeds { band: Some((low, high)), ..value }, longer)
+    }
+
+    /// Returns a measure after a longer warm-up, unless there are faults, too few seeds, or only the few operations of a script.
+    fn after_warm_up(&self, measure: &Measure) -> Option<u64> {
+        if self.start.has_faults || self.start.latency.0.runs() < BAND_FROM {
+            return None;
+        }
+        self.rest(measure)
+    }
+
+    /// Returns a measure without the first quarter, unless all operations were invoked in it.
+    fn rest(&self, measure: &Measure) -> Option<u64> {
+        if !self.has_start() || self.whole.invoked <= self.start.quarter.invoked {
+            return None;
+        }
+        self.whole.value_without(&self.start.quarter, measure)
+    }
+
+    fn has_start(&self) -> bool {
+        self.start.quarter.runs() == self.whole.runs()
+    }
+}
+
+/// Returns whether `other` is outside the band of a value, and beyond the tolerance.
+fn is_far(value: OverSeeds, other: u64) -> bool {
+    let (low, high) = value.range();
+    !(low..=high).contains(&other) && other.abs_diff(value.median) as f64 > TOLERANCE * value.median as f64
+}
