@@ -7,7 +7,7 @@
 use super::counts::{BAND_FROM, OverSeeds};
 use super::pool::{Pool, Sums};
 use super::runs::billionths;
-use super::trend::Contrast;
+use super::trend::{Contrast, LIKELY, SIGNIFICANT};
 use crate::base::time::Time;
 use crate::plot::measure::Measure;
 use std::ops::Range;
@@ -51,7 +51,7 @@ impl Pool {
     /// Widens a band by a bias that is too small for a warning. Otherwise, many seeds would narrow it until it misses the true value.
     pub fn with_small_bias(&self, measure: &Measure, value: OverSeeds) -> OverSeeds {
         let Some(((low, high), later)) = value.band.zip(self.after_warm_up(measure)) else { return value };
-        let is_real = self.start.latency.value().is_some() || !(low..=high).contains(&later);
+        let is_real = self.start.latency.beyond(SIGNIFICANT).is_some() || !(low..=high).contains(&later);
         if !is_real || is_far(value, later) {
             return value;
         }
@@ -79,7 +79,7 @@ impl Pool {
 
         // Latency goes on rising with the backlog, and ever more answers are late. A rate stays at the capacity.
         let mut longer = later;
-        if self.start.latency.rises()
+        if self.start.latency.rises(LIKELY)
             && measure.quantity() != "rate"
             && let Some(first) = self.start.quarter.value_without(&Sums::default(), measure)
         {

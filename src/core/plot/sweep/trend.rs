@@ -3,7 +3,9 @@
 use super::ratio::Ratio;
 
 /// The normal quantile of a one-sided test at 1 %.
-const SIGNIFICANT: f64 = 2.33;
+pub(super) const SIGNIFICANT: f64 = 2.33;
+/// The same at 5 %, for a test that only confirms another one.
+pub(super) const LIKELY: f64 = 1.645;
 /// A smaller contrast counts as none.
 const MIN_CONTRAST: f64 = 0.05;
 /// The first of this many equal parts of a run's latencies is compared with the others.
@@ -36,16 +38,15 @@ impl Contrast {
         Contrast::of_run(sums[0], &sums[1..])
     }
 
-    /// Returns the contrast, unless it is small or may be chance. Fewer than three runs cannot tell chance.
-    pub fn value(self) -> Option<f64> {
+    /// Returns the contrast, unless it is small or the normal quantile `z` allows it by chance. Fewer than three runs cannot tell chance.
+    pub fn beyond(self, z: f64) -> Option<f64> {
         let contrast = self.0.value()? - 1.0;
-        let chance =
-            if self.is_tested() { self.0.student(SIGNIFICANT) * self.0.variance()?.sqrt() } else { 0.0 };
+        let chance = if self.is_tested() { self.0.student(z) * self.0.variance()?.sqrt() } else { 0.0 };
         (contrast.abs() > MIN_CONTRAST.max(chance)).then_some(contrast)
     }
 
-    pub fn rises(self) -> bool {
-        self.value().is_some_and(|contrast| contrast > 0.0)
+    pub fn rises(self, z: f64) -> bool {
+        self.beyond(z).is_some_and(|contrast| contrast > 0.0)
     }
 
     fn is_tested(self) -> bool {
@@ -88,6 +89,6 @@ impl Trend {
         // At exactly full load, random arrivals and services make a backlog of about the root of their number. This test needs no
         // second seed. An outage that happens to last at the end makes a larger one.
         let exceeds_chance = !has_random_outages && fourth - second > 2.0 * (self.operations as f64).sqrt();
-        is_steep && goes_on && (exceeds_chance || self.growth.is_tested() && self.growth.rises())
+        is_steep && goes_on && (exceeds_chance || self.growth.is_tested() && self.growth.rises(SIGNIFICANT))
     }
 }
