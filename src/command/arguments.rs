@@ -1,7 +1,7 @@
 //! Arguments that several commands share.
 
 use crate::consent::Consent;
-use crate::resolve::{self, Named, resolve};
+use crate::resolve::{self, Named, Rules, resolve};
 use crate::results::failure::watch_seed;
 use crate::settings::{Settings, contradiction, flags, warn_of_overridden, warn_of_parameters};
 use crate::system::progress::preparing;
@@ -33,14 +33,28 @@ pub(crate) struct ScenarioArguments {
     #[arg(skip)]
     #[serde(skip)]
     pub(crate) is_saved: bool,
+    #[arg(skip = Rules::FollowingTimers)]
+    #[serde(default)]
+    pub(crate) rules: Rules,
 }
 
 impl ScenarioArguments {
+    /// Returns the arguments that name a scenario, without flags.
+    pub(crate) fn of(scenario: &Path, consent: &Consent) -> ScenarioArguments {
+        ScenarioArguments {
+            scenario: scenario.to_path_buf(),
+            set: Settings(Vec::new()),
+            consent: consent.clone(),
+            is_saved: false,
+            rules: Rules::FollowingTimers,
+        }
+    }
+
     /// Reads the scenario with `--set` and the values of `--vary`.
     pub(crate) fn read(&self, models: &Models, varied: &[(String, String)]) -> Result<Scenario> {
         let varied = varied.iter().map(|(key, value)| Setting::new("--vary", &format!("{key}={value}")));
         let settings: Vec<Setting> = Setting::all(&self.set.0).into_iter().chain(varied).collect();
-        let scenario = resolve::read(models, &self.scenario, &settings, &self.consent, self.is_saved)?;
+        let scenario = resolve::read(models, self, &settings)?;
 
         // Only the model tells whether a short key is another name of a long one.
         let is_own = |key: &str| {

@@ -1,6 +1,6 @@
 //! Finds what the name on a command line stands for, and reads it as a scenario.
 
-use crate::consent::Consent;
+use crate::arguments::ScenarioArguments;
 use crate::results::failure::replay_line;
 use crate::results::lessons::Lesson;
 use crate::system::terminal::{is_new, say_aside, warn_once};
@@ -8,9 +8,11 @@ use anyhow::{Result, anyhow};
 use netsplit_scenario::Models;
 use netsplit_scenario::did_you_mean::{closest, unknown_for};
 use netsplit_scenario::failure::file::is_failure;
+use netsplit_scenario::file::following::with_following_times;
 use netsplit_scenario::file::overrides::Setting;
 use netsplit_scenario::file::{Scenario, shipped};
-use netsplit_scenario::short_forms::{is_same, of_model, with_short_keys};
+use netsplit_scenario::short_forms::{of_model, with_short_keys, with_short_keys_as_written};
+use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
 
 /// The meaning of a name.
@@ -20,6 +22,17 @@ pub(crate) enum Named {
     Failure(PathBuf),
     /// A model with its defaults.
     Model(&'static str),
+}
+
+/// How settings change a scenario.
+#[derive(Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Rules {
+    /// Those of sweeps that engine 9 or earlier has saved: timers are fixed, and a key of a table resets its other keys.
+    #[default]
+    Released,
+    FixedTimers,
+    FollowingTimers,
 }
 
 /// Looks for a file, a built-in scenario, a model and the subject of a lesson, in this order.
@@ -32,7 +45,7 @@ pub(crate) fn resolve(models: &Models, name: &Path) -> Result<Named> {
     };
 
     let name = name.to_string_lossy();
-    if let Some(model) = models.iter().find(|model| is_same(model.name(), &name)) {
+    if let Some(model) = models.find(&name) {
         return Ok(Named::Model(model.name()));
     }
     if let Some(scenario) = Lesson::find(models, &name).and_then(|lesson| lesson.main_scenario()) {
@@ -62,31 +75,32 @@ fn unknown_name(models: &Models, name: &str) -> anyhow::Error {
 
 /// Reads the scenario that a name stands for, and says which one that is unless it has this name.
 ///
-/// Releases accepted some tables that are refused today. For a failure file or a sweep that `is_saved`, those only get warnings.
-pub(crate) fn read(
-    models: &Models,
-    name: &Path,
-    settings: &[Setting],
-    consent: &Consent,
-    is_saved: bool,
-) -> Result<Scenario> {
+/// Releases accepted some tables that are refused today. For a failure file or a saved sweep, those only get warnings.
+pub(crate) fn read(models: &Models, input: &ScenarioArguments, settings: &[Setting]) -> Result<Scenario> {
+    let name = &input.scenario;
     let named = resolve(models, name)?;
-    let is_saved = is_saved || matches!(named, Named::Failure(_));
+    let is_saved = input.is_saved || matches!(named, Named::Failure(_));
+    let with_settings = match input.rules {
+        Rules::Released => with_short_keys_as_written,
+        Rules::FixedTimers => with_short_keys,
+        Rules::FollowingTimers => with_following_times,
+    };
 
     let typed = name.display().to_string();
     let (scenario, meaning) = match named {
         Named::Scenario(file) => {
-            let scenario = with_short_keys(models, settings, &|settings| read_file(&file, settings))?;
+            let scenario = with_settings(models, settings, &|settings| read_file(&file, settings))?;
             let meaning = format!("the scenario {}", scenario.name);
             (scenario, (file.file_stem() != name.file_stem()).then_some(meaning))
         }
         Named::Model(model) => {
             let meaning =
                 format!("the model with its defaults; `netsplit list {model}` shows them, and its scenarios");
-            (with_short_keys(models, settings, &|settings| of_model(model, settings))?, Some(meaning))
+            (with_settings(models, settings, &|settings| of_model(model, settings))?, Some(meaning))
         }
         Named::Failure(file) => {
-            let saved = consent.open(models, &file)?;
+            // It keeps the timers that it ran with.
+            let saved = input.consent.open(models, &file)?;
             let meaning = format!("its scenario; `{}` runs the failure itself", replay_line(&typed));
             (
                 with_short_keys(models, settings, &|settings| saved.scenario(models, settings, &warn_once))?,

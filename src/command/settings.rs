@@ -1,6 +1,6 @@
 //! The flags that change a scenario. Each is short for a `--set`, and only that form is kept.
 
-use crate::system::terminal::{quoted, warn_once};
+use crate::system::terminal::{is_new, quoted, say_aside, warn_once};
 use clap::error::ErrorKind;
 use clap::{ArgMatches, Args, Command, Error, FromArgMatches};
 use netsplit::time::parse_span;
@@ -104,6 +104,9 @@ pub(crate) fn warn_of_overridden(Scenario { text, content, setup, .. }: &Scenari
     for (earlier, later) in &text.superseded {
         warn_once(&format!("{earlier} has no effect: {later} replaces it"));
     }
+    for (key, owner) in &text.left_out {
+        note_foreign_key(key, owner, content.model.get_ref());
+    }
 
     let mut faults = (0..).map_while(|index: usize| text.find(&["faults", &index.to_string()]));
     if content.no_faults
@@ -133,6 +136,14 @@ pub(crate) fn warn_of_overridden(Scenario { text, content, setup, .. }: &Scenari
         if has_loss && link.loss_probability != setup.link.loss_probability {
             warn("network.loss_probability (--loss)");
         }
+    }
+}
+
+/// Says once that a parameter applies only to some of the compared models.
+pub(crate) fn note_foreign_key(key: &str, owners: &str, others: &str) {
+    let note = format!("note: {key} applies to {owners}; it is no parameter of {others}");
+    if is_new(&note) {
+        say_aside(&note);
     }
 }
 

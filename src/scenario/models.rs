@@ -6,6 +6,7 @@ use crate::file::Scenario;
 use crate::file::overrides::Setting;
 use crate::model::{ClientTable, Count, DEFAULT_LATENCY, Ended, Model, MoreParameters, Setup, Timer};
 use crate::parameters::{Field, Of, Parameters};
+use crate::short_forms::is_same;
 use crate::trust::Resource;
 use anyhow::{Result, anyhow};
 use netsplit::client::ClientOptions;
@@ -232,7 +233,7 @@ impl Models {
     #[track_caller]
     pub fn with_any(mut self, model: Arc<dyn AnyModel>) -> Self {
         let name = model.name();
-        assert!(self.find(name).is_none(), "two models have the name `{name}`");
+        assert!(self.iter().all(|other| other.name() != name), "two models have the name `{name}`");
         self.all.push(model);
         self
     }
@@ -257,9 +258,11 @@ impl Models {
         Some((index, *topic))
     }
 
+    /// Returns the model with this name, which may be [abbreviated](is_same).
     #[doc(hidden)]
     pub fn find(&self, name: &str) -> Option<&Arc<dyn AnyModel>> {
-        self.all.iter().find(|model| model.name() == name)
+        let exact = self.all.iter().find(|model| model.name() == name);
+        exact.or_else(|| self.all.iter().find(|model| is_same(model.name(), name)))
     }
 
     /// Returns the model of a scenario.

@@ -61,7 +61,9 @@ pub fn of_model(model: &str, settings: &[Setting]) -> Result<Scenario> {
         return Scenario::of_text(Path::new(&format!("{model}.toml")), model.to_string(), text);
     }
 
-    let text = format!("model = \"{model}\"\nduration = \"{DURATION}\"\n");
+    let text = format!(
+        "model = \"{model}\"\nduration = \"{DURATION}\"\ntimes_follow = [\"duration\", \"warm_up\"]\n"
+    );
     let text = Scenario::text_with(model, text, settings)?;
     Scenario::of_text(&Path::new(shipped::DIRECTORY).join(format!("{model}.toml")), model.to_string(), text)
 }

@@ -46,3 +46,9 @@ const SCENARIOS: &[(&str, &str)] = netsplit_scenario::scenarios![
     "two_phase_commit_transaction.toml",
     "two_phase_commit_window.toml",
 ];
+
+/// Returns the number of syncs that a request to all participants can wait for. The more participants there are, the more
+/// transactions meet at the slowest one.
+fn queued_syncs(clients: usize, participants: usize) -> usize {
+    clients.saturating_mul(participants).div_ceil(participants.saturating_add(2))
+}

@@ -27,6 +27,7 @@ mod lab;
 mod labels;
 mod lazy_nodes;
 mod measures;
+mod neighbours;
 mod outcomes;
 mod outputs;
 mod own_files;

@@ -114,7 +114,7 @@ const SHRINK_RUNS: u64 = 1_000;
 /// If there is no such bug.
 pub fn exercise_page(models: &Models, number: usize) -> Result<Page> {
     let runner_with =
-        |settings: &[String]| Runner::new(models, exercise(models, number)?.scenario(settings)?);
+        |settings: &[String]| Runner::new(models, exercise(models, number)?.scenario(models, settings)?);
     let runner = runner_with(&[])?;
     let search = Search { runs: SHRINK_RUNS, ..Search::default() };
     let outcome = Driver::new(search.threads, &|| false).find_in(&runner.experiment, 0..MOST_SEEDS);

@@ -11,7 +11,6 @@ use netsplit_scenario::failure::file::{FailureFile, SavedViolation, is_failure};
 use netsplit_scenario::file::{Scenario, shipped};
 use netsplit_scenario::models::{AnyModel, Models};
 use netsplit_scenario::runner::{names, optional_promises};
-use netsplit_scenario::short_forms::is_same;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
@@ -70,7 +69,7 @@ pub(crate) fn list(models: &Models, options: &Options) -> Result<Exit> {
         say_scenarios(&|_| true);
         return Ok(Exit::Success);
     };
-    if let Some(model) = models.iter().find(|model| is_same(model.name(), name)) {
+    if let Some(model) = models.find(name).map(|model| &**model) {
         say_model(model)?;
         say_scenarios(&|listed| listed.model() == model.name());
     } else if is_failure(Path::new(name)) {

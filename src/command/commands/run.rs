@@ -9,7 +9,7 @@ use crate::results::gaps;
 use crate::results::operations::{Operations, QUEUED, percent, rate, rounded, three_digits};
 use crate::results::outcome;
 use crate::results::received::{Per, Received};
-use crate::results::timeouts;
+use crate::results::timers;
 use crate::results::trace::TraceOptions;
 use crate::system::output::{Directory, say_written};
 use crate::system::terminal::{
@@ -26,6 +26,7 @@ use netsplit::metrics::{Band, Gauge, Level, Measures, Metrics, Side, gauge_label
 use netsplit::plot::sweep::{Basis, Runs, Warning};
 use netsplit::plot::{self, Measure};
 use netsplit::process::Outcome;
+use netsplit::property::When;
 use netsplit::simulation::Engine;
 use netsplit::staleness::Staleness;
 use netsplit::time::Time;
@@ -145,6 +146,11 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
     let finished = watch_seed(&runner, seed, &command, &observe, &attach)?;
     let finished = finished.with_inert_faults();
     interrupt::listen();
+    if finished.violated().is_some() || Operations::of(&finished.metrics).has_trouble() {
+        let is_stuck = finished.plan.is_empty()
+            && finished.violated().is_some_and(|it| it.when == When::EventuallyAfterHeal.word());
+        timers::early(&runner, seed, is_stuck).inspect(|warning| warn(warning));
+    }
 
     let violated = finished.violated().or(finished.checks.iter().find(|check| !check.holds()));
     let mut found = violated.map(|violated| Counterexample::of_seed(&runner, seed, &finished, violated));
@@ -173,8 +179,6 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
 
     gaps::warn_of_unused_keys(&[&finished.tally]);
     runs.warnings().iter().for_each(|warning| warn(&gaps::with_advice(warning, &warning.to_string())));
-    let has_trouble = found.is_some() || Operations::of(&finished.metrics).has_trouble();
-    timeouts::too_short(&runner, has_trouble).inspect(|warning| warn(warning));
     let summary = summary_json(&runner, seed, &finished, &runs);
     if options.json {
         let mut summary = summary.clone();
@@ -350,6 +354,9 @@ pub(super) fn summary_json(
             "gauges": gauges,
         },
     });
+    if let Some(factor) = scenario.text.time_scale.factor {
+        json["timer_factor"] = json!(factor);
+    }
     if !finished.outcome.is_empty() {
         json["outcome"] = json!(finished.outcome);
     }

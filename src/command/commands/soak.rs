@@ -6,7 +6,7 @@
 
 use super::list::scenario_files;
 use crate::Exit;
-use crate::arguments::{Jobs, ShrinkOptions, command_line};
+use crate::arguments::{Jobs, ScenarioArguments, ShrinkOptions, command_line};
 use crate::commands::sweep::plan::seeds;
 use crate::consent::Consent;
 use crate::resolve;
@@ -129,7 +129,7 @@ pub(crate) fn soak(models: &Models, options: &Options) -> Result<Exit> {
 
 /// Returns the runner of a scenario, with only the checks that must hold at every moment.
 fn runner(models: &Models, file: &Path, settings: &[String], consent: &Consent) -> Result<Runner> {
-    let scenario = resolve::read(models, file, &Setting::all(settings), consent, false)?;
+    let scenario = resolve::read(models, &ScenarioArguments::of(file, consent), &Setting::all(settings))?;
     let mut runner = Runner::new(models, scenario)?;
     runner.experiment.properties.retain(|property| property.when == When::Always);
     runner.experiment.promises.retain(Promise::holds_before);

@@ -15,6 +15,7 @@ use netsplit_scenario::file::{Content, Matrix, Scenario};
 use netsplit_scenario::models::{AnyModel, Models};
 use netsplit_scenario::page::{add_task_details, changed_tasks, page as page_of, run, rust_test, whole};
 use netsplit_scenario::runner::{Finished, Observe, Runner};
+use netsplit_scenario::short_forms::with_short_keys;
 use serde::Deserialize;
 
 /// A request that never ends is shown for this long, which outlasts the first retries in the runs of lessons.
@@ -219,15 +220,18 @@ impl Portable {
     }
 
     fn runner(&self, models: &Models, settings: &[String]) -> Result<Runner> {
-        Runner::new(&with_programs(models), self.scenario(settings)?)
+        Runner::new(&with_programs(models), self.scenario(models, settings)?)
     }
 
-    pub(crate) fn scenario(&self, settings: &[String]) -> Result<Scenario> {
+    pub(crate) fn scenario(&self, models: &Models, settings: &[String]) -> Result<Scenario> {
         let matrix = |file: &str| {
             let text = self.matrix.clone().ok_or_else(|| anyhow!("{file} is missing"))?;
             Ok(Matrix { file: file.to_string(), text })
         };
         let file = format!("{}.toml", self.name);
-        Scenario::parse(file, self.name.clone(), self.text.clone(), &Setting::all(settings), matrix)
+        let read = |settings: &[Setting]| {
+            Scenario::parse(file.clone(), self.name.clone(), self.text.clone(), settings, matrix)
+        };
+        with_short_keys(models, &Setting::all(settings), &read)
     }
 }

@@ -19,7 +19,7 @@ pub(crate) mod received;
 pub(crate) mod slider;
 #[cfg(not(target_family = "wasm"))]
 pub(crate) mod text;
-pub(crate) mod timeouts;
+pub(crate) mod timers;
 pub(crate) mod trace;
 #[cfg(not(target_family = "wasm"))]
 pub(crate) mod url;

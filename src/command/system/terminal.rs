@@ -5,6 +5,7 @@ use anyhow::anyhow;
 use indicatif::{HumanDuration, ProgressBar, ProgressDrawTarget, ProgressState, ProgressStyle};
 use netsplit::check::report::{Document, terminal};
 use netsplit::simulation::Caveats;
+use netsplit_scenario::file::following::describe_factors;
 use netsplit_scenario::file::{Scenario, format_long};
 pub(crate) use netsplit_scenario::shell::quoted;
 use std::borrow::Cow;
@@ -79,6 +80,13 @@ pub(crate) fn warn(problem: &str) {
 
 /// Prints the first lines of a summary.
 pub(crate) fn say_heading(scenario: &Scenario, models: &str, seeds: &str) {
+    say_title(scenario, models, seeds);
+    say_factors([scenario]);
+    say("");
+}
+
+/// Prints the name, the times and the description of a scenario.
+pub(crate) fn say_title(scenario: &Scenario, models: &str, seeds: &str) {
     let mut duration = format_long(scenario.content.duration);
     if !scenario.content.warm_up.is_zero() {
         duration += &format!(" with a warm-up of {}", format_long(scenario.content.warm_up));
@@ -87,7 +95,13 @@ pub(crate) fn say_heading(scenario: &Scenario, models: &str, seeds: &str) {
     if !scenario.content.description.is_empty() {
         say_fitted(&format!("  {}", scenario.content.description));
     }
-    say("");
+}
+
+/// Prints the factors of the default timers, unless all are 1.
+pub(crate) fn say_factors<'s>(scenarios: impl IntoIterator<Item = &'s Scenario>) {
+    if let Some(factors) = describe_factors(scenarios) {
+        say_fitted(&format!("  {factors}; --set 'times_follow={{}}' turns this off"));
+    }
 }
 
 /// Lists what was not simulated, and what may differ between runs, in all of these runs.

@@ -1,5 +1,7 @@
 //! A scenario with its faults and checks, and the parameters of a run. Sweeps, the command line and the shrinker all call [`Experiment::run`].
 
+pub use crate::observe::early_timers::EarlyTimer;
+
 use super::faults::FaultSchedule;
 use super::shrink::{Case, Failure};
 use crate::base::time::{Duration, Time};

@@ -9,6 +9,7 @@
 #[doc(hidden)]
 #[allow(missing_debug_implementations, reason = "internal")]
 pub mod driver;
+mod early_timers;
 #[doc(hidden)]
 #[allow(missing_debug_implementations, reason = "internal")]
 pub mod experiment;

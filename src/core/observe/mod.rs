@@ -6,6 +6,7 @@
 pub(crate) mod cause;
 pub(crate) mod diagram;
 pub mod digest;
+pub(crate) mod early_timers;
 pub(crate) mod fields;
 pub mod impact;
 pub(crate) mod kinds;

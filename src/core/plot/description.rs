@@ -82,6 +82,8 @@ keys! {
     kind: Kind,
     /// The title; empty for none. Default: the description of the scenario.
     title: String,
+    /// A line below the figure. Default: the factor of the default timers, unless it is 1.
+    note: String,
     /// The whole label of the horizontal axis; empty for none.
     x_label: String,
     /// The whole label of the vertical axis; empty for none.

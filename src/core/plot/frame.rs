@@ -2,7 +2,7 @@
 
 use super::axis::{Axis, Keys};
 use super::canvas::Canvas;
-use super::chart::{Chart, Mark, Panel, Series};
+use super::chart::{Caption, Chart, Mark, Panel, Series};
 use super::colour::GREY;
 use super::curves;
 use super::description::Plot;
@@ -22,6 +22,8 @@ const TYPE_SCALES: [f64; 7] = [1.0, 0.92, 0.85, 0.78, 0.7, 0.6, 0.5];
 
 /// Draws a chart. `title` is the default title.
 pub(super) fn draw(mut chart: Chart, plot: &Plot, name: &str, title: &str) -> Result<Drawing, PlotError> {
+    chart.captions.extend(plot.note.clone().filter(|note| !note.is_empty()).map(Caption::Note));
+
     let mut warnings = Vec::new();
     let mut tables = Vec::new();
     let painted = paint(&mut chart, plot, title, &mut warnings, &mut tables);

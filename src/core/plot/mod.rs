@@ -49,6 +49,8 @@ pub use description::Plot;
 pub use drawing::{Drawing, PlotError};
 pub use measure::Measure;
 pub use presets::NAMES;
+#[doc(hidden)]
+pub use presets::varied_key;
 pub use reference::Reference;
 pub use released::*;
 #[doc(hidden)]

@@ -71,12 +71,27 @@ fn grouping(plot: &Plot, keys: &[(&str, bool)]) -> Result<Option<Grouping>, Plot
     }))
 }
 
+/// Returns the one of `keys` that a name stands for. `delay` is short for `network.delay`, and `replicas` for `parameters.replicas`.
+pub fn varied_key<'k>(name: &str, keys: &[&'k str]) -> Option<&'k str> {
+    fn short(key: &str) -> &str {
+        match key {
+            "network.delay" => "delay",
+            "network.loss_probability" => "loss",
+            _ => key.strip_prefix("parameters.").unwrap_or(key),
+        }
+    }
+    let exact = keys.iter().find(|key| **key == name);
+    exact.or(keys.iter().find(|key| short(key) == short(name))).copied()
+}
+
 /// Completes a description for a sweep over `keys`, each with whether its values are numbers.
 pub(super) fn complete(plot: &Plot, keys: &[(&str, bool)]) -> Result<Complete, PlotError> {
     let invalid = |why: String| Err(PlotError::Invalid(why));
     let mut plot = plot.clone();
     // A varied key hides a measure of the same name.
-    plot.x = plot.x.map(|x| keys.iter().find(|key| key.0 == x.to_string()).map_or(x, |key| key.0.into()));
+    let names = Vec::from_iter(keys.iter().map(|(name, _)| *name));
+    plot.x = plot.x.map(|x| varied_key(&x.to_string(), &names).map_or(x, Measure::from));
+    plot.lines = plot.lines.map(|lines| varied_key(&lines, &names).map_or(lines, String::from));
     let preset = PRESETS.iter().find(|(name, _)| Some(*name) == plot.preset.as_deref());
     if let Some((_, description)) = preset {
         plot = plot.or(&description.parse()?);

@@ -225,10 +225,11 @@ impl FailureFile {
         FailureFile::parse(&path.display().to_string(), &read_text(path, "the failure file")?)
     }
 
-    /// Returns the text of its scenario, with its seed.
+    /// Returns the text of its scenario, with its seed and the timers that it ran with.
     pub fn scenario_text(&self) -> Result<String> {
         let seed = Setting::all(&[format!("seed={}", self.seed)]);
-        Ok(Scenario::text_with(&self.scenario, self.text.clone(), &seed)?.text)
+        let text = Scenario::text_with(&self.scenario, self.text.clone(), &seed)?.text;
+        Ok(format!("times_follow = {{}}\n{text}"))
     }
 
     /// Returns the violation that a replay shows.

@@ -92,9 +92,8 @@ section! {
         /// The first part of `duration`, which measures leave out. Default: `"0s"`.
         #[serde(default, with = "span")]
         pub warm_up: Duration,
-        /// A parameter and its default: `{ service_time = "10ms" }`, or `{}` for none. If a flag changes its mean, `duration`, `warm_up` and `availability_window` change in proportion, unless flags set them.
-        #[serde(default)]
-        pub(super) times_follow: BTreeMap<String, Distribution>,
+        /// The keys of this file that follow slower settings, as the model's default timers do: `["duration", "client.timeout"]`. Or a parameter and its default, `{ service_time = "10ms" }`: if a flag changes its mean, `duration`, `warm_up` and `availability_window` change in proportion. With `{}`, no time follows.
+        pub(super) times_follow: Option<toml::Value>,
         /// `true` also measures the calls of nodes that are not clients.
         #[serde(default)]
         pub server_calls: bool,

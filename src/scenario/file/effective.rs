@@ -9,6 +9,8 @@ use super::{Content, Scenario, parse};
 use crate::models::AnyModel;
 use anyhow::{Result, anyhow, bail};
 use netsplit::distribution::Distribution;
+use netsplit::page::Parameter;
+use std::sync::Arc;
 use toml::{Table, Value};
 
 /// The keys that say what an entry of `[[faults]]` does.
@@ -80,6 +82,20 @@ pub(super) fn prepare(
         default = default.or(omitted).and_then(|table| table.get(key).cloned());
     }
     Ok(())
+}
+
+/// Removes the parameters of the file's `own` model that `model`, which takes its place, does not have.
+pub(super) fn leave_out_foreign(text: &mut Text, own: Option<&Arc<dyn AnyModel>>, model: &Arc<dyn AnyModel>) {
+    let Some(own) = own.filter(|own| own.name() != model.name()) else { return };
+    let [theirs, known] = [own, model].map(|model| model.parameters(None).unwrap_or_default());
+
+    for Parameter { name, .. } in theirs {
+        let path = ["parameters", &name];
+        if known.iter().all(|other| other.name != name) && text.find(&path).is_some() {
+            text.remove_at(&path, "--set model");
+            text.left_out.push((name, own.name()));
+        }
+    }
 }
 
 /// Removes the keys of a fault that exclude the one at `path`.

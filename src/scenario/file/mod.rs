@@ -11,6 +11,7 @@ mod fault_line;
 pub mod faults;
 mod figures;
 pub mod file_fault;
+pub mod following;
 pub mod grade;
 pub mod inputs;
 mod keys;
@@ -19,6 +20,7 @@ mod long_times;
 mod nemesis;
 pub mod nodes;
 pub mod overrides;
+mod pace;
 #[cfg(feature = "plot")]
 mod plots;
 pub mod readiness;

@@ -108,6 +108,8 @@ pub struct Text {
     flags: Vec<(Vec<String>, String)>,
     /// The flags whose values were replaced by another form, each with the flag that did so.
     pub superseded: Vec<(String, String)>,
+    /// The parameters of the file that another model does not have, each with the file's own model.
+    pub left_out: Vec<(String, &'static str)>,
     /// The paths of the defaults that were copied into the text, and that no setting has changed since.
     defaults: Vec<Vec<String>>,
     /// The meaning of `times_follow`, which the text no longer has.
@@ -147,6 +149,7 @@ impl Text {
             unused_variables: Vec::new(),
             flags: Vec::new(),
             superseded: Vec::new(),
+            left_out: Vec::new(),
             defaults: Vec::new(),
             time_scale: TimeScale::default(),
         }

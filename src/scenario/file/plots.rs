@@ -1,5 +1,6 @@
 //! The `plots` of a scenario.
 
+use super::following::noted;
 use super::{Content, Scenario, format_long, inputs};
 use crate::did_you_mean::unknown;
 use anyhow::{Context, Result, bail};
@@ -177,14 +178,15 @@ impl Scenario {
     pub fn figures(&self, metrics: &Metrics) -> Vec<Result<Drawing>> {
         let shown = self.shown(metrics);
         let draw = |(place, plot): &(String, Plot)| {
-            plot.draw_with(
-                &shown,
-                self.title(),
-                self.content.duration.max(metrics.end() - netsplit::time::Time::ZERO),
-                self.window()?,
-                &self.variables(),
-            )
-            .context(place.clone())
+            noted(plot, [self])
+                .draw_with(
+                    &shown,
+                    self.title(),
+                    self.content.duration.max(metrics.end() - netsplit::time::Time::ZERO),
+                    self.window()?,
+                    &self.variables(),
+                )
+                .context(place.clone())
         };
         self.plots.listed.iter().filter(|(_, plot)| plot.shows_a_run()).map(draw).collect()
     }

@@ -1,38 +1,108 @@
-//! The key `times_follow`: the duration, the warm-up and the window of a scenario follow one of its parameters.
+//! The key `times_follow`: which times of a scenario follow its settings.
 //!
-//! Like variables, it is resolved in the text. So failure files and pages have plain times.
+//! Like variables, it is resolved in the text. So failure files and pages have plain times. This file reads the key, and lets times
+//! follow one parameter. [`following`](super::following) lets them follow the timers of the model.
 
-use super::overrides::{Setting, Text};
+use super::overrides::{Setting, Text, path_of};
 use super::{Content, format_long, parse};
 use anyhow::{Result, bail};
 use netsplit::distribution::Distribution;
 use netsplit::time::{Duration, parse_span, seconds};
+use std::collections::BTreeMap;
 use std::ops::Range;
 use toml::Spanned;
 
-const KEY: &str = "times_follow";
+pub(super) const KEY: &str = "times_follow";
 /// The longest duration that a scenario can have.
-const LONGEST: Duration = seconds(3_650 * 86_400);
+pub(super) const LONGEST: Duration = seconds(3_650 * 86_400);
 
-/// The meaning of `times_follow`.
+/// The meaning of `times_follow`, and its result.
 #[derive(Clone, Debug, Default)]
-pub struct TimeScale {}
+pub struct TimeScale {
+    /// Whether no time follows.
+    pub(super) is_off: bool,
+    /// The keys whose values in the file count as defaults, and are still unchanged.
+    pub(super) listed: Vec<String>,
+    /// The factor of the default timers, unless it is 1.
+    pub factor: Option<u32>,
+    /// The settings that give the times which have followed the timers.
+    pub settings: Vec<Setting>,
+    /// Whether nobody has chosen the duration.
+    pub has_default_duration: bool,
+    /// Whether nobody has chosen the warm-up.
+    pub has_default_warm_up: bool,
+}
 
-/// Scales the times that no setting has chosen, and removes the key. `original` is the file before all settings.
+/// Reads and removes the key. `original` is the file before all settings.
 pub(super) fn apply(text: &mut Text, file: &str, original: &toml::Table) -> Result<()> {
     let Some(span) = text.find(&[KEY]) else { return Ok(()) };
     let place = text.place(file, span.start);
     let content: Content = parse(text, file)?;
+
+    // Pages show the moments of a scenario only if it is unchanged.
+    let is_changed = text.is_changed;
     text.remove(KEY);
+    text.is_changed = is_changed;
 
-    let (parameter, default) = match Vec::from_iter(&content.times_follow)[..] {
-        [] => return Ok(()),
-        [(parameter, default)] if !default.mean().is_zero() => (parameter, default.mean()),
+    let value = content.times_follow.clone().expect("the text has the key");
+    if let Ok(keys) = value.clone().try_into::<Vec<String>>() {
+        return read_list(text, &place, &content, original, keys);
+    }
+    let parameters = value.try_into::<BTreeMap<String, Distribution>>().map(Vec::from_iter);
+    match parameters.as_deref() {
+        Ok([]) => read_list(text, &place, &content, original, Vec::new()),
+        Ok([(parameter, default)]) if !default.mean().is_zero() => {
+            text.time_scale.has_default_duration = !is_set(text, "duration");
+            text.time_scale.has_default_warm_up = !is_set(text, "warm_up");
+            follow_parameter(text, &place, &content, original, (parameter, default.mean()))
+        }
         _ => bail!(
-            "{place}: {KEY}: expected one parameter with a mean above 0, such as {{ service_time = \"10ms\" }}"
+            "{place}: {KEY}: expected one parameter with a mean above 0, such as {{ service_time = \"10ms\" }}, or a \
+             list of keys, such as [\"duration\", \"client.timeout\"]"
         ),
-    };
+    }
+}
 
+/// Notes the keys whose values count as defaults.
+fn read_list(
+    text: &mut Text,
+    place: &str,
+    content: &Content,
+    original: &toml::Table,
+    keys: Vec<String>,
+) -> Result<()> {
+    text.time_scale.is_off = keys.is_empty();
+
+    // The story of a file would shrink to a small part of a longer run.
+    let has_story = original.contains_key("faults") && !content.no_faults;
+    let names = Content::names();
+    let original = toml::Value::from(original.clone());
+    let current: toml::Value = toml::from_str(&text.text)?;
+    for key in keys {
+        let path = path_of(&key, &names);
+        let own = value_at(&original, &path);
+        if key != "warm_up" && own.and_then(span_of).is_none() {
+            bail!("{place}: {KEY}: expected keys that the scenario sets to a duration, not {key}");
+        }
+
+        match key.as_str() {
+            "duration" => text.time_scale.has_default_duration = !is_set(text, &key) && !has_story,
+            "warm_up" => text.time_scale.has_default_warm_up = !is_set(text, &key),
+            _ if value_at(&current, &path) == own => text.time_scale.listed.push(key),
+            _ => {}
+        }
+    }
+    Ok(())
+}
+
+/// Scales the times that no setting has chosen by the mean of a parameter, which comes with its default.
+fn follow_parameter(
+    text: &mut Text,
+    place: &str,
+    content: &Content,
+    original: &toml::Table,
+    (parameter, default): (&str, Duration),
+) -> Result<()> {
     // The times of a file are written for its own value. The model refuses an invalid one.
     let own = original.get("parameters").and_then(|parameters| parameters.get(parameter));
     let Some(usual) = own.map_or(Some(default), mean_of) else { return Ok(()) };
@@ -42,7 +112,7 @@ pub(super) fn apply(text: &mut Text, file: &str, original: &toml::Table) -> Resu
         Duration::from_nanos(nanoseconds.min(LONGEST.as_nanos()) as u64)
     };
 
-    let (duration, warm_up) = times(text, &content, &scaled);
+    let (duration, warm_up) = times(text, content, &scaled);
     let mut changes = vec![("duration", content.duration, duration), ("warm_up", content.warm_up, warm_up)];
     if let Some(window) = content.availability_window
         && !is_set(text, "availability_window")
@@ -57,7 +127,7 @@ pub(super) fn apply(text: &mut Text, file: &str, original: &toml::Table) -> Resu
 
     for (key, old, new) in changes {
         if new != old {
-            text.set(&Setting::of_file(place.clone(), format!("{key}={}", format_long(new))), &[key])?;
+            text.set(&Setting::of_file(place.to_string(), format!("{key}={}", format_long(new))), &[key])?;
         }
     }
     Ok(())
@@ -84,7 +154,7 @@ fn times(text: &Text, content: &Content, scaled: &dyn Fn(Duration) -> Duration) 
 }
 
 /// Returns the intervals of faults and recorded requests, which do not scale. One that is not known takes all time.
-fn fixed_times(content: &Content) -> Vec<Range<Duration>> {
+pub(super) fn fixed_times(content: &Content) -> Vec<Range<Duration>> {
     const ANY: Range<Duration> = Duration::ZERO..Duration::MAX;
     if content.nemesis.is_some() || content.requests.is_some() {
         return vec![ANY];
@@ -104,4 +174,12 @@ fn mean_of(value: &toml::Value) -> Option<Duration> {
 
 fn is_set(text: &Text, key: &str) -> bool {
     text.find(&[key]).is_some_and(|value| text.is_set(value.start))
+}
+
+pub(super) fn value_at<'v>(table: &'v toml::Value, path: &[&str]) -> Option<&'v toml::Value> {
+    path.iter().try_fold(table, |value, key| value.get(key))
+}
+
+pub(super) fn span_of(value: &toml::Value) -> Option<Duration> {
+    parse_span(value.as_str()?).ok()
 }

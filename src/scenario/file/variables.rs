@@ -4,9 +4,9 @@
 //! durations, for reference curves.
 
 use super::Content;
+use super::effective;
 use super::overrides::{Setting, Text, is_spread, path_of};
 use crate::did_you_mean::unknown;
-use crate::short_forms::is_same;
 use anyhow::{Result, anyhow, bail, ensure};
 use netsplit::time::{Duration, format_span};
 use netsplit::variables::{Amount, FormulaError, Values, Variables, names_in};
@@ -63,7 +63,12 @@ pub(super) fn apply(text: &mut Text, file: &str, settings: &[Setting]) -> Result
     // Flags take precedence over the default sets.
     let chosen = Vec::from_iter(all.choices.iter().flat_map(|choice| choice.settings().to_vec()));
     let ordered = Vec::from_iter(chosen.iter().chain(others));
-    let model_name = final_model(text, &ordered);
+    let models = ordered.iter().find_map(|setting| setting.models.as_ref());
+    let model = models.and_then(|models| models.find(&final_model(text, &ordered)));
+    if let Some((models, model)) = models.zip(model) {
+        effective::leave_out_foreign(text, models.find(&final_model(text, &[])), model);
+    }
+
     for setting in ordered {
         // A choice can have the name of the parameter that its sets give a value.
         let is_named =
@@ -76,8 +81,9 @@ pub(super) fn apply(text: &mut Text, file: &str, settings: &[Setting]) -> Result
             );
         }
         if !all.define(setting)? {
-            let mut models = setting.models.iter().flat_map(|models| models.iter());
-            text.set_for(models.find(|model| is_same(model.name(), &model_name)), setting, &keys)?;
+            // A set of settings has the meaning of a file.
+            let model = setting.models.as_ref().and(model);
+            text.set_for(model.map(|model| &**model), setting, &keys)?;
         }
     }
 

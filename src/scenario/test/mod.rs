@@ -8,6 +8,7 @@ mod subject;
 pub use measured::Measured;
 pub use subject::{Named, Subject};
 
+use crate::file::following::describe_factors;
 use crate::file::overrides::{ADD_FAULT, Setting};
 use crate::model::Model;
 use crate::models::Models;
@@ -150,7 +151,7 @@ impl Scenario {
             settings.push(Setting::new("expect_violation, with", &format!("checks={checks}")));
         }
 
-        let scenario = self.subject.read(&settings)?;
+        let scenario = self.subject.read(&settings, self.case.is_some())?;
         // A test that was printed from a failure has no files, and must run even if a table is refused today.
         if !scenario.inputs.is_empty() {
             scenario.check_tables()?;
@@ -167,6 +168,10 @@ impl Scenario {
         self.must_run.disarm();
         let sets_seed = self.settings.iter().any(|it| it.key() == "seed");
         assert!(!sets_seed, "netsplit: the key `seed` has no effect on a test; call `seeds`");
+
+        if let Some(factors) = describe_factors([&*for_seeds.scenario]) {
+            eprintln!("netsplit: {factors}; set(\"times_follow\", \"{{}}\") turns this off");
+        }
 
         let mut sweep = Sweep::of_source(for_reports.experiment, Box::new(for_seeds));
         if let Some(seeds) = self.seeds {

@@ -1,12 +1,13 @@
 //! The things that a test can run, and how they become scenarios.
 
 use crate::did_you_mean::unknown;
+use crate::file::following::with_following_times;
 use crate::file::overrides::Setting;
 use crate::file::{Scenario, shipped};
 use crate::function::Protocol;
 use crate::model::Model;
 use crate::models::{AnyModel, Models};
-use crate::short_forms::{is_same, of_model, with_short_keys};
+use crate::short_forms::{of_model, with_short_keys};
 use anyhow::{Result, bail};
 use std::path::Path;
 use std::sync::Arc;
@@ -62,27 +63,32 @@ impl Named {
         &self.models
     }
 
-    pub(super) fn read(&self, settings: &[Setting]) -> Result<Scenario> {
+    /// Reads the scenario. A text that comes with a case was printed from a failure, and keeps its timers.
+    pub(super) fn read(&self, settings: &[Setting], has_case: bool) -> Result<Scenario> {
         let Named { name, models, may_be_file, text } = self;
         if let Some(text) = text {
             let read = |settings: &[Setting]| {
                 let no_file = |named: &str| bail!("the text of a scenario cannot use the file {named}");
                 Scenario::parse("scenario".to_string(), name.clone(), text.clone(), settings, no_file)
             };
-            return with_short_keys(models, settings, &read);
+            let with_settings = if has_case { with_short_keys } else { with_following_times };
+            return with_settings(models, settings, &read);
         }
 
         let scenarios = models.scenarios();
         shipped::provide(scenarios.clone());
 
+        // The command finds this subject in its lesson, which a test does not have.
+        let file = shipped::resolve(Path::new(name));
+        let file = if name == "cap" { file.or(shipped::resolve(Path::new("store_partition"))) } else { file };
         if *may_be_file
-            && let Ok(file) = shipped::resolve(Path::new(name))
+            && let Ok(file) = file
             && !file.is_dir()
         {
-            return with_short_keys(models, settings, &|settings| Scenario::read(&file, settings));
+            return with_following_times(models, settings, &|settings| Scenario::read(&file, settings));
         }
-        if let Some(model) = models.iter().find(|model| is_same(model.name(), name)) {
-            return with_short_keys(models, settings, &|settings| of_model(model.name(), settings));
+        if let Some(model) = models.find(name) {
+            return with_following_times(models, settings, &|settings| of_model(model.name(), settings));
         }
 
         let mut known = Vec::from_iter(models.iter().map(AnyModel::name));

@@ -7,7 +7,7 @@ use netsplit::client::ClientOptions;
 use netsplit::prelude::*;
 use netsplit::property::{Phase, Property};
 use netsplit::sorted::{LargeMap, Map, Set};
-use netsplit_scenario::model::{Model, MoreParameters, NewParameters, Setup};
+use netsplit_scenario::model::{Model, MoreParameters, NewParameters, Setup, Timer};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -168,6 +168,14 @@ impl Model for PaxosCommit {
         seed: u64,
     ) -> Result<Simulation<Message>, String> {
         MoreParameters::<Self>::simulation(&Locking::default(), parameters, None, setup, seed)
+    }
+
+    fn timers(&self, _: &Parameters) -> Vec<Timer> {
+        vec![
+            Timer::new("inquiry_interval").messages(4).syncs(3),
+            Timer::new("client.timeout").messages(7).syncs(4),
+            Timer::new("deadline").with("client.timeout"),
+        ]
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

@@ -6,7 +6,7 @@ use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit::sorted::{LargeSet, Map};
 use netsplit::world::Checkpoint;
-use netsplit_scenario::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup, Timer};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
@@ -191,6 +191,10 @@ impl Model for Saga {
             Client::with_workload(Orders, workload, own, parameters.client.clone())
         });
         Ok(sim)
+    }
+
+    fn timers(&self, _: &Parameters) -> Vec<Timer> {
+        vec![Timer::new("client.timeout").messages(6).syncs(7), Timer::new("resend_interval")]
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

@@ -8,7 +8,7 @@ use netsplit::prelude::*;
 use netsplit::promise::Promise;
 use netsplit::property::Property;
 use netsplit::sorted::{LargeMap, Map};
-use netsplit_scenario::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup, Timer};
 
 netsplit_scenario::parameters! {
     /// The parameters of [`SnapshotStore`].
@@ -125,6 +125,10 @@ impl Model for SnapshotStore {
             client
         });
         Ok(sim)
+    }
+
+    fn timers(&self, parameters: &Parameters) -> Vec<Timer> {
+        vec![Timer::new("client.timeout").messages(8).syncs(parameters.clients.saturating_add(2))]
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

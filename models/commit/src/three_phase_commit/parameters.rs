@@ -7,7 +7,7 @@ use netsplit::client::ClientOptions;
 use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit::sorted::{LargeMap, Map, Set};
-use netsplit_scenario::model::{Model, MoreParameters, NewParameters, Setup};
+use netsplit_scenario::model::{Model, MoreParameters, NewParameters, Setup, Timer};
 use std::time::Duration;
 
 netsplit_scenario::parameters! {
@@ -137,6 +137,15 @@ impl Model for ThreePhaseCommit {
         seed: u64,
     ) -> Result<Simulation<Message>, String> {
         Transactions::default().simulation(parameters, None, setup, seed)
+    }
+
+    fn timers(&self, parameters: &Parameters) -> Vec<Timer> {
+        let syncs = crate::queued_syncs(parameters.clients, parameters.participants);
+        vec![
+            Timer::new("answer_timeout").messages(2).syncs(syncs),
+            Timer::new("client.timeout").messages(8).syncs(syncs.saturating_mul(3)),
+            Timer::new("deadline").with("client.timeout"),
+        ]
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

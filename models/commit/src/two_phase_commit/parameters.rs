@@ -9,7 +9,7 @@ use netsplit::client::{Arrivals, ClientOptions};
 use netsplit::node::Handle;
 use netsplit::prelude::*;
 use netsplit::property::Property;
-use netsplit_scenario::model::{ClientTable, Ended, Model, MoreParameters, NewParameters, Setup};
+use netsplit_scenario::model::{ClientTable, Ended, Model, MoreParameters, NewParameters, Setup, Timer};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -208,6 +208,17 @@ impl Model for TwoPhaseCommit {
         seed: u64,
     ) -> Result<Simulation<Message>, String> {
         Self::simulation_with_clients(parameters, &parameters.client_options(), setup, seed)
+    }
+
+    fn timers(&self, parameters: &Parameters) -> Vec<Timer> {
+        let syncs = crate::queued_syncs(parameters.clients, parameters.participants);
+        vec![
+            Timer::new("vote_timeout").messages(2).syncs(syncs),
+            Timer::new("client_timeout").messages(6).syncs(syncs.saturating_mul(2)).with("client.timeout"),
+            // A participant that is asked before it has voted refuses.
+            Timer::new("inquiry_interval").messages(2).syncs(syncs),
+            Timer::new("deadline").with("client_timeout"),
+        ]
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

@@ -5,7 +5,7 @@ use crate::majority;
 use crate::preconditions::can_recover;
 use netsplit::prelude::*;
 use netsplit::property::Property;
-use netsplit_scenario::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup, Timer};
 use std::time::Duration;
 
 /// Replicas without disks; see the [module](super).
@@ -61,6 +61,10 @@ impl Model for Diskless {
         sim.add_quorum(&replicas, majority(replicas.len()));
         sim.add_quorum(&writer, 1);
         Ok(sim)
+    }
+
+    fn timers(&self, _: &Parameters) -> Vec<Timer> {
+        vec![Timer::new("timeout").messages(2)]
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

@@ -5,7 +5,7 @@ use netsplit::prelude::*;
 use netsplit::property::{Phase, Property};
 use netsplit::sorted::Map;
 use netsplit::world::Checkpoint;
-use netsplit_scenario::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup, Timer};
 use std::time::Duration;
 
 /// Fast-HotStuff; see the [module](super).
@@ -100,6 +100,10 @@ impl Model for HotStuff {
         let quorum = sim[replicas[0]].quorum();
         sim.add_quorum(&replicas, quorum);
         Ok(sim)
+    }
+
+    fn timers(&self, parameters: &Parameters) -> Vec<Timer> {
+        vec![Timer::new("timeout").messages(2).syncs(1).work(1, parameters.interval)]
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

@@ -11,7 +11,7 @@ use netsplit::prelude::*;
 use netsplit::promise::Promise;
 use netsplit::property::Property;
 use netsplit::simulation::Target;
-use netsplit_scenario::model::{Ended, Model, MoreParameters, NewParameters, Setup};
+use netsplit_scenario::model::{Ended, Model, MoreParameters, NewParameters, Setup, Timer};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -129,6 +129,18 @@ impl Model for MultiPaxos {
 
     fn promises(&self) -> Vec<Promise<'static>> {
         vec![Promise::linearizable(Store)]
+    }
+
+    fn timers(&self, _: &Parameters) -> Vec<Timer> {
+        vec![
+            Timer::new("client.timeout").messages(4).syncs(3),
+            Timer::new("election_timeout").messages(2).syncs(2),
+            Timer::new("heartbeat_interval").within("election_timeout"),
+        ]
+    }
+
+    fn warm_up(&self, parameters: &Parameters) -> Duration {
+        parameters.election_timeout.saturating_mul(4)
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

@@ -8,7 +8,7 @@ use netsplit::promise::Promise;
 use netsplit::property::Property;
 use netsplit::sorted::{Map, Set};
 use netsplit::world::Checkpoint;
-use netsplit_scenario::model::{Ended, Model, MoreParameters, NewParameters, Setup};
+use netsplit_scenario::model::{Ended, Model, MoreParameters, NewParameters, Setup, Timer};
 use std::time::Duration;
 
 /// Single-decree Paxos; see the [module](super).
@@ -96,6 +96,18 @@ impl Model for Paxos {
     fn promises(&self) -> Vec<Promise<'static>> {
         // Proposers invoke the operations, and are not clients.
         vec![Promise::linearizable(Consensus).with_server_calls()]
+    }
+
+    fn timers(&self, parameters: &Parameters) -> Vec<Timer> {
+        // A duel ends when one proposer has a ballot to itself.
+        let rivals = parameters.proposers.clamp(3, netsplit_models_common::MOST_NODES) - 1;
+        vec![
+            Timer::new("timeout").messages(4).syncs(2),
+            // A proposal outlasts the ballots that it loses.
+            Timer::new("deadline").messages(10 * rivals).syncs(13).with("timeout"),
+            Timer::new("backoff_high").messages(rivals),
+            Timer::new("backoff_low").within("backoff_high"),
+        ]
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

@@ -15,8 +15,9 @@ use netsplit::prelude::*;
 use netsplit::promise::Promise;
 use netsplit::property::{Phase, Property};
 use netsplit::simulation::Target;
-use netsplit_scenario::model::{Ended, Model, MoreParameters, NewParameters, Setup};
+use netsplit_scenario::model::{Ended, Model, MoreParameters, NewParameters, Setup, Timer};
 use serde::{Deserialize, Serialize};
+use std::time::Duration;
 
 /// The server that starts the first election.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -119,6 +120,21 @@ impl Model for Raft {
     fn promises(&self) -> Vec<Promise<'static>> {
         // As a part, the store is called by other servers.
         vec![Promise::linearizable(Store).with_server_calls()]
+    }
+
+    fn timers(&self, _: &Parameters) -> Vec<Timer> {
+        vec![
+            Timer::new("client.timeout").messages(4).syncs(2),
+            Timer::new("election_timeout").messages(2).syncs(2),
+            Timer::new("election_timeout_range").with("election_timeout"),
+            Timer::new("heartbeat_interval").within("election_timeout"),
+            Timer::new("change_interval"),
+        ]
+    }
+
+    fn warm_up(&self, parameters: &Parameters) -> Duration {
+        // A vote can be split twice.
+        (parameters.election_timeout + parameters.election_timeout_range).saturating_mul(3)
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

@@ -4,7 +4,7 @@ use super::{Configuration, Message, Role, Server, Term};
 use netsplit::prelude::*;
 use netsplit::property::{Phase, Property};
 use netsplit::sorted::Map;
-use netsplit_scenario::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup, Timer};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -75,6 +75,14 @@ impl Model for Reconfiguration {
             mistake,
         });
         Ok(sim)
+    }
+
+    fn timers(&self, _: &Parameters) -> Vec<Timer> {
+        vec![
+            Timer::new("election_timeout").messages(2).syncs(1),
+            Timer::new("heartbeat_interval").within("election_timeout"),
+            Timer::new("change_interval"),
+        ]
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

@@ -6,7 +6,7 @@ use crate::preconditions::{can_recover, has_no_partial_partition};
 use netsplit::prelude::*;
 use netsplit::property::{Phase, Property};
 use netsplit::sorted::Map;
-use netsplit_scenario::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup, Timer};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -78,6 +78,10 @@ impl Model for Viewstamped {
         });
         sim.add_quorum(&replicas, majority(replicas.len()));
         Ok(sim)
+    }
+
+    fn timers(&self, _: &Parameters) -> Vec<Timer> {
+        vec![Timer::new("timeout").messages(2), Timer::new("interval").within("timeout")]
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

@@ -8,7 +8,7 @@ use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit::sorted::Set;
 use netsplit::world::Checkpoint;
-use netsplit_scenario::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup, Timer};
 
 /// A monitor with heartbeats; see [`heartbeat`].
 #[derive(Clone, Copy, Debug)]
@@ -128,6 +128,10 @@ impl Model for Membership {
         let mut sim = setup.simulation(seed);
         sim.add_group("member", members, |id, all| swim::Member::new(id, all, parameters));
         Ok(sim)
+    }
+
+    fn timers(&self, _: &SwimParameters) -> Vec<Timer> {
+        vec![Timer::new("period").messages(2), Timer::new("ping_timeout").messages(2).within("period")]
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

@@ -12,7 +12,7 @@ use netsplit::fingerprint::fingerprint;
 use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit::simulation::Target;
-use netsplit_scenario::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup, Timer};
 use std::time::Duration;
 
 /// The bully algorithm; see [`bully`].
@@ -69,6 +69,11 @@ impl Model for BullyElection {
         Ok(sim)
     }
 
+    fn timers(&self, parameters: &BullyParameters) -> Vec<Timer> {
+        // A new coordinator halts the others one by one.
+        vec![Timer::new("timeout").messages(2), Timer::new("check_interval").messages(parameters.nodes)]
+    }
+
     fn properties(&self) -> Vec<Property<'static>> {
         let mut properties = properties::<Bully>();
         let name = "all that work have the same coordinator";
@@ -112,6 +117,13 @@ impl Model for RingElection {
         Ok(sim)
     }
 
+    fn timers(&self, parameters: &RingParameters) -> Vec<Timer> {
+        vec![
+            Timer::new("timeout").messages(2),
+            Timer::new("announce_interval").messages(parameters.nodes / 2),
+        ]
+    }
+
     fn properties(&self) -> Vec<Property<'static>> {
         properties::<Ring>()
     }
@@ -146,6 +158,14 @@ impl Model for LeaseElection {
         sim.add_quorum(&nodes, 1);
         sim.add("store", Store::default());
         Ok(sim)
+    }
+
+    fn timers(&self, _: &LeaseParameters) -> Vec<Timer> {
+        vec![
+            Timer::new("lease_duration"),
+            Timer::new("renew_deadline").messages(5).syncs(3).within("lease_duration"),
+            Timer::new("retry_period").within("renew_deadline"),
+        ]
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

@@ -3,7 +3,7 @@
 use super::{Lock, Message, Store, Worker};
 use netsplit::prelude::*;
 use netsplit::property::Property;
-use netsplit_scenario::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup, Timer};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -118,6 +118,10 @@ impl Model for LockService {
         });
         sim.add_quorum(&workers, 1);
         Ok(sim)
+    }
+
+    fn timers(&self, _: &Parameters) -> Vec<Timer> {
+        vec![Timer::new("lease").messages(2).syncs(1), Timer::new("write_interval").within("lease")]
     }
 
     /// The second property holds only while no worker pauses and all clocks run at the same rate.

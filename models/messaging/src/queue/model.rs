@@ -8,7 +8,7 @@ use super::{
 use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit::record::kind_of;
-use netsplit_scenario::model::{Count, Ended, Model, Setup};
+use netsplit_scenario::model::{Count, Ended, Model, Setup, Timer};
 
 impl Model for Queue {
     type Message = Message;
@@ -53,6 +53,23 @@ impl Model for Queue {
     /// The properties depend on the guarantee and the durability.
     fn prices(&self) -> Vec<&'static str> {
         vec![super::LINE]
+    }
+
+    fn timers(&self, parameters: &Parameters) -> Vec<Timer> {
+        // A message waits for those that its consumer has prefetched.
+        let visibility = Timer::new("visibility_timeout").messages(2).syncs(1);
+        let visibility = visibility.work(parameters.prefetch, parameters.service.clone());
+
+        let mut publish = Timer::new("publish_timeout").messages(2).syncs(2);
+        if parameters.confirm == Confirm::Processed {
+            publish = publish.messages(4).work(parameters.prefetch, parameters.service.clone());
+        }
+        vec![
+            visibility,
+            publish,
+            Timer::new("heartbeat_interval"),
+            Timer::new("deadline").with("publish_timeout"),
+        ]
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

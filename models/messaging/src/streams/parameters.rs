@@ -10,7 +10,7 @@ use netsplit::distribution::exponential;
 use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit::time::Time;
-use netsplit_scenario::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup, Timer};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
@@ -189,6 +189,12 @@ impl Model for Streams {
 
     fn prices(&self) -> Vec<&'static str> {
         vec![super::UNREAD]
+    }
+
+    fn timers(&self, parameters: &Parameters) -> Vec<Timer> {
+        // An event is answered after its window, with the next checkpoint.
+        let wait = parameters.window + parameters.watermark_delay + parameters.checkpoint_interval;
+        vec![Timer::new("client.timeout").messages(12).syncs(12).work(1, wait)]
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

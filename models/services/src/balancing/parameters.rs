@@ -8,7 +8,7 @@ use netsplit::distribution::{Decimal, Distribution, exponential};
 use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit::sorted::LargeMap;
-use netsplit_scenario::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup, Timer};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
@@ -134,6 +134,11 @@ impl Model for Balancing {
             Client::new(Rpc, balancers.clone(), options.clone())
         });
         Ok(sim)
+    }
+
+    fn timers(&self, parameters: &Parameters) -> Vec<Timer> {
+        // A request often waits for another one.
+        vec![Timer::new("timeout").messages(2).work(2, parameters.work.clone())]
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

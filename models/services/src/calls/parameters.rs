@@ -7,7 +7,7 @@ use netsplit::node::Handle;
 use netsplit::prelude::*;
 use netsplit::process::station::{Order, Station};
 use netsplit::property::{Phase, Property};
-use netsplit_scenario::model::{Model, MoreParameters, NewParameters, Setup};
+use netsplit_scenario::model::{Model, MoreParameters, NewParameters, Setup, Timer};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -220,6 +220,19 @@ impl Model for Calls {
 
     fn prices(&self) -> Vec<&'static str> {
         vec![super::BACKLOG]
+    }
+
+    fn timers(&self, parameters: &Parameters) -> Vec<Timer> {
+        let messages = parameters.chain.saturating_mul(2);
+        let timeout = Timer::new("timeout").within("parameters.deadline");
+        vec![
+            Timer::new("parameters.deadline"),
+            timeout.clone().messages(messages).work(parameters.chain, parameters.work.clone()),
+            // The first call waits for a handshake.
+            timeout.messages(messages.saturating_mul(2)),
+            Timer::new("max_backoff").with("timeout"),
+            Timer::new("initial_backoff").with("max_backoff"),
+        ]
     }
 
     /// An overload that outlives the faults violates both.

@@ -7,7 +7,7 @@ use netsplit::distribution::{Distribution, constant, exponential};
 use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit::sorted::Map;
-use netsplit_scenario::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup, Timer};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
@@ -111,6 +111,12 @@ impl Model for Serverless {
             client
         });
         Ok(sim)
+    }
+
+    fn timers(&self, parameters: &Parameters) -> Vec<Timer> {
+        let request = Timer::new("timeout").messages(4 + 2 * parameters.queries as usize);
+        let request = request.work(1, parameters.start.clone()).work(1, parameters.work.clone());
+        vec![request, Timer::new("retry_interval").messages(2)]
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

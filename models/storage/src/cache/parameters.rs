@@ -7,7 +7,7 @@ use netsplit::client::{ClientOptions, KeyValueOptions};
 use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit::sorted::Map;
-use netsplit_scenario::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup, Timer};
 use std::time::Duration;
 
 /// Caches beside a database; see the [module](super).
@@ -81,6 +81,14 @@ impl Model for Cache {
         sim.add_quorum(&frontends, 1);
         key_value::add_clients(&mut sim, &Requests, &frontends, *clients, client, workload);
         Ok(sim)
+    }
+
+    fn timers(&self, parameters: &Parameters) -> Vec<Timer> {
+        vec![
+            Timer::new("client.timeout").messages(6).syncs(parameters.clients),
+            // A write that is sent again takes another sync.
+            Timer::new("retry_interval").syncs(parameters.clients - parameters.clients / 4),
+        ]
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

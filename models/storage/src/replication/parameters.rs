@@ -16,7 +16,7 @@ use netsplit::promise::Promise;
 use netsplit::property::Property;
 use netsplit::simulation::Target;
 use netsplit::world::Checkpoint;
-use netsplit_scenario::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup, Timer};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
@@ -173,6 +173,27 @@ impl Model for Replication {
             Promise::keeps(Guarantee::MonotonicReads),
             Promise::converges(Convergence { within: seconds(1), reads: 1 }).allow_inconclusive(),
         ]
+    }
+
+    fn timers(&self, parameters: &Parameters) -> Vec<Timer> {
+        let steps = match parameters.scheme {
+            Scheme::Chain => parameters.replicas.saturating_add(2),
+            Scheme::Synchronous => 5,
+            Scheme::Asynchronous | Scheme::Leaderless => 3,
+        };
+        vec![
+            Timer::new("client.timeout").messages(steps).syncs(steps.max(parameters.clients)),
+            Timer::new("timeout").messages(2),
+            Timer::new("lease").messages(2).within("timeout"),
+            Timer::new("ping_interval").within("lease"),
+            Timer::new("resend_interval"),
+            Timer::new("gossip_interval"),
+        ]
+    }
+
+    fn warm_up(&self, parameters: &Parameters) -> Duration {
+        // Replicas serve clients once the master has given them a lease.
+        parameters.lease
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

@@ -12,7 +12,7 @@ use netsplit::promise::Promise;
 use netsplit::property::Property;
 use netsplit::sorted::Map;
 use netsplit::world::Checkpoint;
-use netsplit_scenario::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup, Timer};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -127,6 +127,14 @@ impl Model for Sharding {
 
     fn promises(&self) -> Vec<Promise<'static>> {
         vec![Promise::linearizable(Store)]
+    }
+
+    fn timers(&self, parameters: &Parameters) -> Vec<Timer> {
+        vec![
+            Timer::new("client.timeout").messages(4).syncs(parameters.clients.saturating_add(1)),
+            Timer::new("resend_interval"),
+            Timer::new("change_interval"),
+        ]
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

@@ -9,7 +9,7 @@ use netsplit::client::{ClientOptions, KeyValueOptions};
 use netsplit::prelude::*;
 use netsplit::promise::Promise;
 use netsplit::property::Property;
-use netsplit_scenario::model::{Ended, Model, Setup};
+use netsplit_scenario::model::{Ended, Model, Setup, Timer};
 use std::time::Duration;
 
 /// The consistent store, which reads and writes at majorities; see the [module](super).
@@ -85,6 +85,16 @@ impl Model for Abd {
 
     fn promises(&self) -> Vec<Promise<'static>> {
         vec![Promise::linearizable(Store)]
+    }
+
+    fn timers(&self, parameters: &AbdParameters) -> Vec<Timer> {
+        // The operations of all clients can wait for the same disk.
+        let client = Timer::new("client.timeout");
+        vec![
+            client.clone().messages(6).syncs(parameters.clients),
+            client.syncs(parameters.clients.saturating_add(1)),
+            Timer::new("resend_interval"),
+        ]
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

@@ -9,7 +9,7 @@ use netsplit::client::{ClientOptions, KeyValueOptions, KeyValueWorkload};
 use netsplit::prelude::*;
 use netsplit::promise::Promise;
 use netsplit::property::{Phase, Property};
-use netsplit_scenario::model::{Ended, Model, MoreParameters, NewParameters, Setup};
+use netsplit_scenario::model::{Ended, Model, MoreParameters, NewParameters, Setup, Timer};
 use std::time::Duration;
 
 /// When replicas that have missed a write have it. Only reads repair them, and a lost message undoes one repair.
@@ -140,6 +140,17 @@ impl Model for Dynamo {
 
     fn optional_promises(&self) -> Vec<Promise<'static>> {
         vec![Promise::linearizable(Store)]
+    }
+
+    fn timers(&self, parameters: &DynamoParameters) -> Vec<Timer> {
+        let asks_others = parameters.read_quorum.max(parameters.write_quorum) > 1
+            || parameters.coordinators > 0
+            || parameters.contact != Contact::All;
+        let messages = if asks_others { 4 } else { 2 };
+
+        // The operations of all clients can wait for the same disk.
+        let client = Timer::new("client.timeout").messages(messages).syncs(parameters.clients);
+        vec![client, Timer::new("resend_interval")]
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

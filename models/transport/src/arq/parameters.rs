@@ -5,7 +5,7 @@ use crate::delivery::Delivery;
 use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit::sorted::{Map, Set};
-use netsplit_scenario::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup, Timer};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -99,6 +99,10 @@ impl Model for Arq {
         );
         sim.add("receiver", Receiver { parameters, delivered: Vec::new(), early: Map::new() });
         Ok(sim)
+    }
+
+    fn timers(&self, _: &Parameters) -> Vec<Timer> {
+        vec![Timer::new("timeout").messages(2), Timer::new("deadline").with("timeout")]
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

@@ -5,7 +5,7 @@ use netsplit::client::{Arrivals, Client, ClientOptions, Protocol, Reply, Request
 use netsplit::distribution::{Distribution, constant, exponential};
 use netsplit::prelude::*;
 use netsplit::property::Property;
-use netsplit_scenario::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup, Timer};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
@@ -121,6 +121,11 @@ impl Model for Http {
         };
         sim.add_clients("client", parameters.clients, |_, _| Client::new(Gets, proxy, options.clone()));
         Ok(sim)
+    }
+
+    fn timers(&self, parameters: &Parameters) -> Vec<Timer> {
+        // The first request of a connection also waits for its handshake.
+        vec![Timer::new("timeout").messages(4).work(1, parameters.work.clone())]
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

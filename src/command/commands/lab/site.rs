@@ -1,5 +1,6 @@
 //! The pages and files of a lab. Nothing else is served or exported.
 
+use crate::arguments::ScenarioArguments;
 use crate::commands::exercises::{exercise, exercise_page};
 use crate::consent::Consent;
 use crate::resolve;
@@ -94,13 +95,25 @@ impl Lab<'_> {
     /// Reads the scenario of a run with the settings of a reader.
     pub(super) fn scenario(&self, run: &Run, changed: &[String]) -> Result<Scenario> {
         let read = |name: &Path, own: &[String]| {
-            let settings = Setting::all(&[own, self.settings, changed].concat());
-            resolve::read(self.models, name, &settings, self.consent, false)
+            let input = ScenarioArguments::of(name, self.consent);
+            let settings = Setting::all(&[own, self.settings].concat());
+            let scenario = resolve::read(self.models, &input, &settings)?;
+            if changed.is_empty() {
+                return Ok(scenario);
+            }
+
+            // A page shows all timers, so none follows a reader's change.
+            let settings = [settings, scenario.text.time_scale.settings, Setting::all(changed)].concat();
+            resolve::read(
+                self.models,
+                &ScenarioArguments { rules: resolve::Rules::FixedTimers, ..input },
+                &settings,
+            )
         };
         match run {
             Run::Named(name) => read(name, &[]),
             Run::OfLesson { name, settings, root } => inputs::within_lesson(root, || read(name, settings)),
-            Run::Exercise(number) => exercise(self.models, *number)?.scenario(changed),
+            Run::Exercise(number) => exercise(self.models, *number)?.scenario(self.models, changed),
         }
     }
 

@@ -48,10 +48,8 @@ fn of_check(sweep: &SweepResults, row: &Row, tally: &CheckTally, gaps: &[Gap<'_>
         format!("{} {}", verdict.word(), detail(row, tally).unwrap_or_else(|| "so far".to_string()));
     if let Some(failure) = row.failure_of(&tally.name) {
         let finding = &failure.found.finding;
-        let replay = failure
-            .replay(&program(), &sweep.plan, row)
-            .map(|line| format!("\nreplay  {line}"))
-            .unwrap_or_default();
+        let replay =
+            failure.replay(&program(), row).map(|line| format!("\nreplay  {line}")).unwrap_or_default();
         let again = sweep.again(row, failure).map(|line| format!("\nagain   {line}")).unwrap_or_default();
         let told = finding.document(false).render(None);
         return Outcome::Failure(format!("{summary} ({}){again}{replay}\n\n{told}", finding.summary()));

@@ -107,7 +107,7 @@ pub(super) fn rescue(results: &mut SweepResults) {
 
 fn command(shared: &Shared, row: usize, seed: u64) -> String {
     let results = shared.lock();
-    results.plan.run_line(&program_name(), seed, &results.rows[row].values)
+    results.rows[row].input.run_line(&program_name(), seed)
 }
 
 /// Traces the failures that the report tells: the main one of each row, or `all` that are shrunk.

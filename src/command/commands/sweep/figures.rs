@@ -10,6 +10,7 @@ use anyhow::{Context, Result, ensure};
 use netsplit::plot::sweep::{self, SweepData};
 use netsplit::plot::{Drawing, Measure, Plot};
 use netsplit::time::Time;
+use netsplit_scenario::file::following::noted;
 use std::collections::BTreeSet;
 use std::path::Path;
 
@@ -91,7 +92,7 @@ pub(crate) fn draw(plan: &Plan, rows: &mut [Row]) -> Figures {
 
     let mut figures: Vec<Drawing> = Vec::new();
     for (place, plot) in chosen.chain(scenario.plots.listed.clone()) {
-        match draw(&plot).context(place) {
+        match draw(&noted(&plot, rows.iter().map(|row| &*row.runner.scenario))).context(place) {
             // A preset or a listed figure can have the name of a figure against the key, and then takes its place.
             Ok(figure) => match figures.iter_mut().find(|earlier| earlier.name == figure.name) {
                 Some(earlier) => *earlier = figure,

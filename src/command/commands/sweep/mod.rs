@@ -5,6 +5,7 @@
 
 mod cases;
 mod choice;
+mod comparison;
 mod failures;
 pub(crate) mod figures;
 mod measured;
@@ -68,8 +69,13 @@ pub(crate) struct Options {
 
 pub(crate) fn sweep(models: &Models, options: &Options) -> Result<Exit> {
     let Options { plan, part, resume, report, .. } = options;
-    let plan = &plan.with_all_sets(models)?;
     let out = report.out.as_deref();
+    let mut plan = plan.with_all_sets(models)?;
+    // A sweep goes on with the timers that it began with.
+    if *resume && let Some(earlier) = out.and_then(Progress::any_in) {
+        plan.input.rules = earlier.plan().input.rules;
+    }
+    let plan = &plan;
     let time = options.time.map(|limit| TimeLimit::start(limit, !report.shrink.no_shrink));
     let figures = match (out, part) {
         (None, _) => Figures::None,

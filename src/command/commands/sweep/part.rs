@@ -144,6 +144,11 @@ impl Progress {
         parse(path, &line?).map(Some)
     }
 
+    /// Reads the first line of some part in a directory.
+    pub(crate) fn any_in(directory: &Path) -> Option<Progress> {
+        parts_in(directory).ok()?.iter().find_map(|path| Progress::read(path).ok()?)
+    }
+
     /// Warns if another engine has run a part.
     pub(crate) fn warn_of_engine(&self, path: &Path) {
         let (path, then, now) = (path.display(), self.sweep.engine, netsplit::ENGINE);
@@ -169,7 +174,7 @@ impl Progress {
                 .contains(&&self.sweep.meaning_fingerprint);
         let [this, other] = [self, other].map(|progress| json!(progress.sweep));
         let differs = |key: &&String| match key.as_str() {
-            "scenario" | "others" | "set" | "meaning_fingerprint" | "netsplit" | "engine" => false,
+            "scenario" | "others" | "set" | "meaning_fingerprint" | "netsplit" | "engine" | "rules" => false,
             "scenario_fingerprint" if has_same_meaning => false,
             key => this[key] != other[key],
         };

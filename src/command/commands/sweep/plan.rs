@@ -1,5 +1,6 @@
 //! What `netsplit sweep` runs: a scenario, its seeds, and the values of the varied keys.
 
+use super::comparison::RowInput;
 use crate::arguments::{ScenarioArguments, command_line};
 use crate::consent::Consent;
 use crate::system::terminal::{quoted, warn_once};
@@ -7,6 +8,7 @@ use crate::varied::{EXPECTED_VALUES, vary};
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use clap::builder::ArgPredicate;
 use netsplit::plot::sweep::Key;
+use netsplit::plot::varied_key;
 use netsplit_scenario::did_you_mean::unknown;
 use netsplit_scenario::models::Models;
 use serde::{Deserialize, Serialize};
@@ -55,7 +57,8 @@ impl Plan {
         plan
     }
 
-    /// Returns the plan in which each key without values has all the sets of its variable.
+    /// Returns the plan in which each key without values has all the sets of its variable, and `--together` has the names of
+    /// `--vary`.
     pub(super) fn with_all_sets(&self, models: &Models) -> Result<Plan> {
         let mut plan = self.clone();
         for Key { name, values } in plan.vary.iter_mut().filter(|key| key.values.is_empty()) {
@@ -64,6 +67,12 @@ impl Plan {
                 format!("--vary {name}: {EXPECTED_VALUES}; only a variable with named sets needs no values")
             })?;
             *values = sets.to_vec();
+        }
+
+        let keys = Vec::from_iter(self.vary.iter().map(|key| key.name.as_str()));
+        for list in &mut plan.together {
+            let names = list.split(',').map(|name| varied_key(name.trim(), &keys).unwrap_or(name));
+            *list = Vec::from_iter(names).join(",");
         }
         Ok(plan)
     }
@@ -183,16 +192,13 @@ impl Plan {
     }
 
     /// Returns the scenario of the row with these values, and the values that change it.
-    pub(crate) fn input_of<'v>(
-        &self,
-        values: &'v [(String, String)],
-    ) -> (ScenarioArguments, &'v [(String, String)]) {
+    pub(super) fn input_of(&self, values: &[(String, String)]) -> RowInput {
         let ((varied, scenario), mut input) = (values.split_at(self.vary.len()), self.input.clone());
         let names = self.keys().pop().map_or(Vec::new(), |key| key.values);
         let other =
             names.iter().skip(1).zip(&self.others).find(|(name, _)| scenario.iter().any(|it| it.1 == **name));
         other.into_iter().for_each(|(_, path)| input.scenario.clone_from(path));
-        (input, varied)
+        RowInput { input, varied: varied.to_vec() }
     }
 
     /// Returns the command that measures all its runs again.
@@ -207,12 +213,6 @@ impl Plan {
         }
         flags.extend(self.together.iter().map(|keys| format!("--together {}", quoted(keys))));
         command_line(program, "plot", &self.input.scenario, &flags.join(" "))
-    }
-
-    /// Returns the command that runs a seed of a row again.
-    pub(crate) fn run_line(&self, program: &str, seed: u64, values: &[(String, String)]) -> String {
-        let (input, varied) = self.input_of(values);
-        input.run_line_with(program, seed, varied)
     }
 }
 

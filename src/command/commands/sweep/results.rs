@@ -8,7 +8,7 @@ use super::state::{Shared, SweepResults};
 use super::{cases, failures, figures, summary};
 use crate::Exit;
 use crate::arguments::{Jobs, PlotOptions, ShrinkOptions};
-use crate::results::{gaps, junit, timeouts};
+use crate::results::{gaps, junit, timers};
 use crate::system::interrupt;
 use crate::system::output::Directory;
 use crate::system::terminal::{report, say, warn};
@@ -69,6 +69,8 @@ impl ReportOptions {
 
     /// Makes the further runs that the output needs, and begins the `page`. An error in them costs no other result.
     pub(crate) fn prepare(&self, shared: &Shared, page: &OnceLock<SweepPage>) {
+        warn_of_early_timers(shared);
+
         let has_page = self.out.is_some();
         report(failures::examine(shared, self.shrink.search(&self.jobs), has_page));
 
@@ -106,7 +108,6 @@ impl ReportOptions {
             let sweep = SweepData { title: "", keys: &results.plan.free_keys(), settings };
             sweep.warnings().iter().for_each(|(warning, text)| warn(&gaps::with_advice(warning, text)));
         }
-        warn_of_timeouts(&results.rows);
 
         report(self.junit.as_deref().map(|path| junit::write(path, &cases::suites(results))).transpose());
         if let Some(directory) = results.directory.take() {
@@ -152,17 +153,28 @@ impl ReportOptions {
     }
 }
 
-/// Names the timeouts that are too short for the delays. Of several rows, the first ones stand for the rest.
-fn warn_of_timeouts(rows: &[Row]) {
+/// Names the timers that fire too early. Of several rows, the first ones stand for the rest.
+fn warn_of_early_timers(shared: &Shared) {
     const MAX_WARNINGS: usize = 3;
-    let has_trouble = |row: &Row| !row.failures.is_empty() || row.measured.operations.has_trouble();
-    let mut warnings = rows
-        .iter()
-        .filter_map(|row| Some((row.settings(), timeouts::too_short(row.runner, has_trouble(row))?)));
+    let results = shared.lock();
+    let first_seed = results.plan.seeds.start;
+    let mut troubled = Vec::new();
+    for row in &results.rows {
+        if !row.failures.is_empty() || row.measured.operations.has_trouble() {
+            let seed =
+                row.failures.iter().find_map(|failure| failure.found.finding.seed_stuck_without_faults());
+            troubled.push((row.settings(), row.runner, seed));
+        }
+    }
+    drop(results);
+
+    let mut warnings = troubled.into_iter().filter_map(|(settings, runner, seed)| {
+        Some((settings, timers::early(runner, seed.unwrap_or(first_seed), seed.is_some())?))
+    });
     for (settings, warning) in warnings.by_ref().take(MAX_WARNINGS) {
-        warn(&if settings.is_empty() { warning } else { format!("with {settings}, {warning}") });
+        warn(&if settings.is_empty() { warning } else { format!("{settings}: {warning}") });
     }
     if let more @ 1.. = warnings.count() {
-        warn(&format!("timeouts are also too short in {more} other rows"));
+        warn(&format!("timers also fire too early in {more} other rows"));
     }
 }

@@ -1,5 +1,6 @@
 //! A row of a sweep: one combination of the values of `--vary`, with its results.
 
+use super::comparison::{self, RowInput};
 use super::measured::Measured;
 use super::plan::Plan;
 use super::{choice, theory};
@@ -29,6 +30,7 @@ use std::collections::BTreeMap;
 pub(crate) struct Row {
     /// Keys and values.
     pub(crate) values: Vec<(String, String)>,
+    pub(super) input: RowInput,
     /// It lives as long as the command. Threads can share a runner, but cannot own it in turn.
     pub(crate) runner: &'static Runner,
     pub(crate) tally: Tally,
@@ -92,21 +94,20 @@ impl Plan {
         // The first row has the figures of all.
         let is_over_time = OnceCell::new();
         let zeros = OnceCell::new();
-        let row = |index: usize, values: Vec<(String, String)>| -> Result<Row> {
-            let (input, changes) = self.input_of(&values);
-            let mut scenario = plots.apply(input.read(models, changes)?)?;
-            if input.scenario != self.input.scenario {
+        let row = |index: usize, values: Vec<(String, String)>, input: RowInput| -> Result<Row> {
+            let mut scenario = plots.apply(input.read(models)?)?;
+            if input.input.scenario != self.input.scenario {
                 scenario.plots.listed.clear();
             }
             choice::fit(self, &mut scenario, &free, has_figures);
             scenario.plots.check(Some(&free))?;
             let runner = Runner::new(models, scenario).map_err(|error| match error.downcast_ref::<UnknownRole>() {
-                Some(text) if changes.iter().any(|(key, _)| key == "model") => {
+                Some(text) if values.iter().any(|(key, _)| key == "model") => {
                     anyhow!("{text}; to compare models with different roles, sweep a scenario for each: a.toml b.toml")
                 }
                 _ => error,
             })?;
-            let runner = runner.with_added_faults(input.set.added_faults());
+            let runner = runner.with_added_faults(input.input.set.added_faults());
             let runner = if self.only_measures { runner.without_checks() } else { runner };
             let scenario = &runner.scenario;
             let content = &scenario.content;
@@ -125,6 +126,7 @@ impl Plan {
             }
             Ok(Row {
                 values,
+                input,
                 tally: runner.tally(),
                 measured: Measured::new(runs, has_figures && !scenario.shown_types().is_empty()),
                 examples: period.map(|period| Examples::new(content.duration, period)),
@@ -143,10 +145,11 @@ impl Plan {
         // Rows that differ from the first in one key come first, so that a bad value is refused before the combinations.
         let all = self.combinations()?;
         let differences =
-            |index: &usize| all[*index].iter().zip(&all[0]).filter(|(one, other)| one != other).count();
-        let mut order = Vec::from_iter(0..all.len());
-        order.sort_by_cached_key(differences);
-        let rows = order.into_iter().map(|index| Ok((index, row(index, all[index].clone())?)));
+            |index: usize| all[index].iter().zip(&all[0]).filter(|(one, other)| one != other).count();
+        let mut order = Vec::from_iter(comparison::inputs(self, models, &all)?.into_iter().enumerate());
+        order.sort_by_cached_key(|(index, _)| differences(*index));
+        let rows =
+            order.into_iter().map(|(index, input)| Ok((index, row(index, all[index].clone(), input)?)));
         let mut rows = Vec::from_iter(rows.collect::<Result<BTreeMap<_, _>>>()?.into_values());
 
         for row in rows.iter_mut().filter(|_| has_figures) {
@@ -300,11 +303,11 @@ impl Row {
 
 impl Failure {
     /// Returns the command that shows it again: from its file, or else from its seed.
-    pub(super) fn replay(&self, program: &str, plan: &Plan, row: &Row) -> Option<String> {
+    pub(super) fn replay(&self, program: &str, row: &Row) -> Option<String> {
         let seed = self.found.finding.seed().filter(|_| !row.has_other_engine);
         match &self.file {
             Some(file) => Some(format!("{program} replay {}", quoted(file))),
-            None => Some(plan.run_line(program, seed?, &row.values)),
+            None => Some(row.input.run_line(program, seed?)),
         }
     }
 }

@@ -141,7 +141,7 @@ impl Watcher {
 
         if !self.has_announced
             && self.log.seconds() >= SHORT
-            && let Some(failure) = results.rows.iter().find_map(|row| first_failure(results, row))
+            && let Some(failure) = results.rows.iter().find_map(|row| first_failure(row))
         {
             say_aside(&format!("netsplit: first failure: {failure}"));
             self.has_announced = true;
@@ -157,12 +157,9 @@ impl Watcher {
 }
 
 /// Describes a failure of a row in one line, even if its run has not ended.
-fn first_failure(results: &SweepResults, row: &Row) -> Option<String> {
+fn first_failure(row: &Row) -> Option<String> {
     let of_seed = |check: &str, seed| {
-        format!(
-            "`{check}`, found under seed {seed}: {}",
-            results.plan.run_line(&program(), seed, &row.values)
-        )
+        format!("`{check}`, found under seed {seed}: {}", row.input.run_line(&program(), seed))
     };
     let Some(finding) = row.failures.first().map(|failure| &failure.found.finding) else {
         let (seed, violations) = row.pending.first_key_value()?;

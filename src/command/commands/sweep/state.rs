@@ -1,5 +1,6 @@
 //! The results of a sweep so far. They can be reported at any moment, also while a run is stuck.
 
+use super::comparison::RowInput;
 use super::part::Progress;
 use super::plan::Plan;
 use super::row::{Failure, Row};
@@ -62,9 +63,9 @@ impl SweepResults {
     /// Returns the command that finds a failure of a row without its file: the run of its seed, or else the same search.
     pub(super) fn again_line(&self, row: &Row, seed: Option<u64>) -> String {
         if let Some(seed) = seed {
-            return self.plan.run_line(&program(), seed, &row.values);
+            return row.input.run_line(&program(), seed);
         }
-        let (input, varied) = self.plan.input_of(&row.values);
+        let RowInput { input, varied } = &row.input;
         let flags = self.search_flags.join(" ") + &input.flags(varied);
         command_line(&program(), "sweep", &input.scenario, &flags)
     }

@@ -11,7 +11,7 @@ use crate::results::gaps;
 use crate::results::operations::{QUEUED, rate, rounded, three_digits};
 use crate::results::received::Per;
 use crate::system::output::say_written;
-use crate::system::terminal::{program, say, say_caveats, say_heading, say_under};
+use crate::system::terminal::{program, say, say_caveats, say_factors, say_title, say_under};
 use netsplit::check::finding::Finding;
 use netsplit::check::tally::{CheckTally, Extent, Gap, Verdict};
 use netsplit::metrics::gauge_label;
@@ -163,10 +163,10 @@ fn check_json(sweep: &SweepResults, row: &Row, check: &CheckTally) -> Json {
     let failures = row.failures.iter().filter(|failure| failure.found.finding.check() == check.name);
     if let Some(failure) = failures.max_by_key(|failure| failure.found.finding.seed()) {
         let finding = &failure.found.finding;
-        let of_seed = finding.seed().map(|seed| sweep.plan.run_line(&program(), seed, &row.values));
+        let of_seed = finding.seed().map(|seed| row.input.run_line(&program(), seed));
         json["lowest_failing_seed"] = json!(finding.seed());
         json["reason"] = json!(reason(finding));
-        json["replay"] = json!(of_seed.or_else(|| failure.replay(&program(), &sweep.plan, row)));
+        json["replay"] = json!(of_seed.or_else(|| failure.replay(&program(), row)));
         if finding.seed().is_none() {
             json["again"] = json!(sweep.again(row, failure));
         }
@@ -313,11 +313,13 @@ pub(crate) fn print(sweep: &SweepResults, is_verbose: bool) {
     let times = |row: &Row| (row.runner.scenario.content.duration, row.runner.scenario.content.warm_up);
     match names[..] {
         [_] if rows.iter().all(|row| times(row) == times(&rows[0])) => {
-            say_heading(&rows[0].runner.scenario, &models(rows).join(", "), &seeds)
+            say_title(&rows[0].runner.scenario, &models(rows).join(", "), &seeds)
         }
         // The rows have their own durations or descriptions.
-        _ => say(&format!("{}  ({seeds}, engine {})\n", names.join(", "), netsplit::ENGINE)),
+        _ => say(&format!("{}  ({seeds}, engine {})", names.join(", "), netsplit::ENGINE)),
     }
+    say_factors(rows.iter().map(|row| &*row.runner.scenario));
+    say("");
 
     let mut told: Vec<&Failure> = Vec::new();
     for row in rows.iter().filter(|row| is_verbose || row.values.is_empty()) {

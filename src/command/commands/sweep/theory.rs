@@ -28,8 +28,7 @@ pub(super) fn of(
         for (number, value) in key.values_after(&values[place].1) {
             let mut values = values.to_vec();
             values[place].1 = value;
-            let (input, changes) = plan.input_of(&values);
-            if let Ok(scenario) = input.read(models, changes) {
+            if let Ok(scenario) = plan.input_of(&values).read(models) {
                 theory.onward.push((key.name.clone(), number, model.theory(&scenario)));
             }
         }

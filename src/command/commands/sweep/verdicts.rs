@@ -66,7 +66,7 @@ fn of_row(sweep: &SweepResults, row: &Row, told: &[&Failure], is_verbose: bool) 
                 last_again = Some(again);
             }
             failure
-                .replay(&program(), &sweep.plan, row)
+                .replay(&program(), row)
                 .iter()
                 .for_each(|line| document.command(format!("{DETAIL}replay  "), line));
         }

@@ -9,7 +9,6 @@ use netsplit::page::Parameter;
 use netsplit_scenario::failure::file::FailureFile;
 use netsplit_scenario::file::{TEMPLATE, read_text, shipped};
 use netsplit_scenario::models::{AnyModel, Models};
-use netsplit_scenario::short_forms::is_same;
 use std::path::Path;
 
 /// The max number of parameters in the template of a model.
@@ -42,9 +41,9 @@ fn text_of(models: &Models, name: &Path) -> Result<String> {
     let name = name.to_string_lossy();
     let built_in =
         |name: &str| shipped::text(&Path::new(shipped::DIRECTORY).join(name).with_extension("toml"));
-    let text = match (built_in(&name), models.iter().find(|model| is_same(model.name(), &name))) {
+    let text = match (built_in(&name), models.find(&name)) {
         (Some(text), _) => Some(text),
-        (None, Some(model)) => return of_model(model),
+        (None, Some(model)) => return of_model(&**model),
         (None, None) => Lesson::find(models, &name).and_then(|lesson| built_in(lesson.main_scenario()?)),
     };
     text.map(str::to_string).with_context(|| format!("{name}: the scenario is empty"))

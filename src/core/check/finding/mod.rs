@@ -25,6 +25,7 @@ use crate::check::experiment::{Experiment, Stop, Trial};
 use crate::check::report::Cause;
 use crate::check::shrink::{Case, Failure, Redraw, Shrinking, Shrunk};
 use crate::judging::judge::Checked;
+use crate::judging::property::When;
 use crate::simulation::programs::Programs;
 use crate::simulation::{Caveats, Engine};
 
@@ -102,6 +103,15 @@ impl Finding {
     /// Returns the seed, if its own run has the violation.
     pub fn seed(&self) -> Option<u64> {
         (self.way == Some(Way::Seed)).then_some(self.case.seed)
+    }
+
+    /// Returns the seed, if its run violates a liveness check without any fault.
+    pub fn seed_stuck_without_faults(&self) -> Option<u64> {
+        if self.case.faults.is_empty() && self.violated.when == When::EventuallyAfterHeal.word() {
+            self.seed()
+        } else {
+            None
+        }
     }
 
     /// Returns the run as it was found.

@@ -21,10 +21,12 @@ mod warnings;
 use crate::base::warning::warn;
 use crate::check::Sweep;
 use crate::check::driver::{Driver, FailFast, TimeLimit};
+use crate::check::finding::Finding;
 use crate::check::report::{Document, terminal};
 use crate::check::seeds::Part;
 use crate::check::tally::{Allowed, Extent, Gap, Policy, Tally, Verdicts};
 use crate::faults::nemesis::table::SEEDS_FOR_ALL_KINDS;
+use crate::observe::early_timers::EarlyTimer;
 pub(super) use hangs::hang_reporter;
 use place::Place;
 use replay::{Replay, Requested};
@@ -90,6 +92,9 @@ impl Sweep<'_> {
         }
 
         let Swept { tally, finding, remarks, stuck } = self.sweep(&driver);
+        if finding.is_some() || stuck.is_some() || !self.verdicts(&tally, extent).gaps.is_empty() {
+            self.warn_of_early_timers(finding.as_ref());
+        }
         if let Some(finding) = finding {
             self.fail(finding, place, driver.time);
         }
@@ -109,6 +114,19 @@ impl Sweep<'_> {
         }
         if extent == Extent::Whole {
             terminal::say(&self.summary(&tally, &remarks));
+        }
+    }
+
+    /// Names the timers that keep the system from serving its clients. A script holds messages back on purpose.
+    fn warn_of_early_timers(&self, finding: Option<&Finding>) {
+        if self.has_script {
+            return;
+        }
+
+        let seed = finding.and_then(Finding::seed_stuck_without_faults);
+        let timers = self.experiment.early_timers(seed.unwrap_or(self.seeds.start), seed.is_some());
+        if !timers.is_empty() {
+            terminal::say(&format!("netsplit: warning: {}", EarlyTimer::describe(&timers)).into());
         }
     }
 

@@ -126,7 +126,7 @@ impl SweepPage {
         for (index, point @ Point { example, .. }) in self.points.iter().enumerate() {
             let row = &results.rows[point.row];
             let run = *indices.entry((point.row, example.seed)).or_insert_with(|| {
-                let replay = results.plan.run_line(&program_name(), example.seed, &row.values);
+                let replay = row.input.run_line(&program_name(), example.seed);
                 runs.push(json!({"setting": row.settings(), "replay": replay}));
                 runs.len() - 1
             });
@@ -173,7 +173,7 @@ fn failures(results: &SweepResults) -> (Vec<Value>, Vec<(String, String)>) {
 
         let checks = row.tally.checks.iter().filter_map(|check| row.failure_of(&check.name)).map(|failure| {
             let finding = &failure.found.finding;
-            let replay = failure.replay(&program_name(), &results.plan, row);
+            let replay = failure.replay(&program_name(), row);
             json!({"name": finding.check(), "how": finding.summary(), "replay": replay})
         });
         failures.push(json!({"setting": row.settings(), "checks": Vec::from_iter(checks), "runs": runs}));

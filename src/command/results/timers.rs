@@ -1,0 +1,70 @@
+//! Names the timers that fire too early, and the parameters that set them.
+
+use anyhow::{Context, Result};
+use netsplit::check::experiment::EarlyTimer;
+use netsplit::time::{Duration, format_span, microseconds, parse_span};
+use netsplit_scenario::Models;
+use netsplit_scenario::file::Scenario;
+use netsplit_scenario::file::overrides::Setting;
+use netsplit_scenario::runner::Runner;
+use netsplit_scenario::short_forms::with_short_keys;
+
+/// A parameter sets a timer if this change of it, which leaves the run as it is, moves the timer by about as much.
+const NUDGE: Duration = microseconds(1);
+
+/// Returns a warning about the timers that fire before their answers come. See `Experiment::early_timers`.
+pub(crate) fn early(runner: &Runner, seed: u64, is_stuck: bool) -> Option<String> {
+    if runner.model.runs_programs() || runner.scenario.content.overload {
+        return None;
+    }
+    let mut timers = runner.experiment.early_timers(seed, is_stuck);
+    let longest = timers.first()?.after;
+
+    for (key, value) in durations(runner) {
+        if value <= NUDGE || value > longest {
+            continue;
+        }
+        // The model may refuse the value.
+        let Ok(nudged) = with_value(runner, &key, value - NUDGE) else { continue };
+        for other in nudged.experiment.early_timers(seed, is_stuck) {
+            let same = timers.iter_mut().find(|timer| timer.role == other.role && timer.kind == other.kind);
+            if let Some(timer) = same
+                && (NUDGE / 2..=10 * NUDGE).contains(&timer.after.saturating_sub(other.after))
+            {
+                timer.keys.push(key.clone());
+            }
+        }
+    }
+    Some(EarlyTimer::describe(&timers))
+}
+
+/// Returns the parameters that are durations, with those inside tables.
+fn durations(runner: &Runner) -> Vec<(String, Duration)> {
+    let mut values = Vec::new();
+    for parameter in runner.model.parameters(Some(&runner.scenario)).unwrap_or_default() {
+        match parameter.value.parse() {
+            Ok(toml::Value::Table(table)) => {
+                values.extend(
+                    table.into_iter().map(|(key, value)| (format!("{}.{key}", parameter.name), value)),
+                );
+            }
+            Ok(value) => values.push((parameter.name, value)),
+            Err(_) => {}
+        }
+    }
+    values.into_iter().filter_map(|(key, value)| Some((key, parse_span(value.as_str()?).ok()?))).collect()
+}
+
+/// Returns the runner of the same scenario with another value of one parameter.
+fn with_value(runner: &Runner, key: &str, value: Duration) -> Result<Runner> {
+    let own = &runner.scenario;
+    let read = |settings: &[Setting]| {
+        let text = own.text_with_requests(str::to_string);
+        let matrix = |_: &str| own.matrix.clone().context("the scenario has no table");
+        Scenario::parse(own.file.clone(), own.name.clone(), text, settings, matrix)
+    };
+
+    let models = Models::default().with_any(runner.model.clone());
+    let settings = Setting::all(&[format!("parameters.{key}={}", format_span(value))]);
+    Runner::new(&models, with_short_keys(&models, &settings, &read)?)
+}

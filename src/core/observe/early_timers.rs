@@ -1,0 +1,287 @@
+//! Finds the timers that fire before their answers come.
+//!
+//! A handler that sets a timer and sends a message asks a question. The timer is early if a message that follows from the question
+//! arrives after it has fired. Such a message to the same node is the answer.
+
+use super::record::{Observer, Record, What, is_name, kind_of};
+use crate::base::names::role_of;
+use crate::base::node::NodeId;
+use crate::base::time::{Duration, Time, format_span};
+use crate::network::Address;
+use crate::protocol::client::RequestId;
+use crate::protocol::process::{AnyValue, Mark, Outcome};
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::fmt;
+
+/// The max number of handlers between a question and its answer.
+const LONGEST_CHAIN: usize = 32;
+/// Operations that fail count if they are more than one of so many, and then so do early timers.
+const RARE: u64 = 100;
+
+/// The timers of one kind and role that have fired before their answers came.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct EarlyTimer {
+    /// The role of their nodes.
+    pub role: String,
+    /// The name of their type or variant, if they have one.
+    pub kind: String,
+    /// Their median duration.
+    pub after: Duration,
+    /// The time that its answer took, if one came.
+    pub answer: Option<Duration>,
+    /// The parameters that set it, if they are known.
+    pub keys: Vec<String>,
+}
+
+impl EarlyTimer {
+    /// Returns one sentence about all of them.
+    pub fn describe(timers: &[EarlyTimer]) -> String {
+        let timers = Vec::from_iter(timers.iter().map(EarlyTimer::to_string));
+        format!("without faults, timers fire before their answers come: {}", timers.join("; "))
+    }
+}
+
+impl fmt::Display for EarlyTimer {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.kind.is_empty() {
+            write!(f, "the timer of {}", self.role)?;
+        } else {
+            write!(f, "`{}` of {}", self.kind, self.role)?;
+        }
+        write!(f, " after {}", three_digits(self.after))?;
+        if !self.keys.is_empty() {
+            write!(f, " ({})", self.keys.join(", "))?;
+        }
+
+        match self.answer {
+            Some(answer) => write!(f, ", its answer after {}", three_digits(answer)),
+            None => f.write_str(", with its request still under way"),
+        }
+    }
+}
+
+fn three_digits(time: Duration) -> String {
+    let grain = 10u128.pow(time.as_nanos().max(1).ilog10().saturating_sub(2));
+    format_span(Duration::from_nanos(((time.as_nanos() + grain / 2) / grain * grain) as u64))
+}
+
+/// The handling of an event, with what follows its syncs.
+#[derive(Clone)]
+struct Handler {
+    node: NodeId,
+    /// The handler that has sent its message, or set its timer.
+    parent: Option<usize>,
+    /// The timer that it handles.
+    fired: Option<usize>,
+    timers: Vec<usize>,
+    has_sent: bool,
+    has_invoked: bool,
+    has_responded: bool,
+}
+
+#[derive(Clone)]
+struct Timer {
+    kind: String,
+    set_by: usize,
+    set_at: Time,
+    after: Duration,
+    fired_in: Option<usize>,
+    /// Whether it only puts off a message, as work does: its handler has sent nothing.
+    is_work: bool,
+    is_early: bool,
+    /// The time until the first answer after it has fired.
+    answer: Option<Duration>,
+}
+
+/// An observer that follows the causes of all messages. Its memory grows with the run.
+#[derive(Clone, Default)]
+pub(crate) struct EarlyTimers {
+    names: BTreeMap<NodeId, String>,
+    handlers: Vec<Handler>,
+    timers: Vec<Timer>,
+    /// The latest handler of each node.
+    latest: BTreeMap<NodeId, usize>,
+    senders: BTreeMap<Address, usize>,
+    /// The timers that were set last, by their node and their hash.
+    pending: BTreeMap<(NodeId, u128), usize>,
+    /// The operations that have neither succeeded, nor been refused by the application's rules.
+    unserved: BTreeMap<(NodeId, u64), Option<Outcome>>,
+    served: u64,
+    has_faults: bool,
+}
+
+impl EarlyTimers {
+    /// Returns the early timers, longest first, if the run has no faults and they can explain why it went wrong.
+    pub(crate) fn found(&self, is_stuck: bool) -> Vec<EarlyTimer> {
+        let failed = self.unserved.values().flatten().count() as u64;
+        let is_failing = failed * RARE > self.served || self.served == 0 && !self.unserved.is_empty();
+        if self.has_faults || !is_failing && !is_stuck {
+            return Vec::new();
+        }
+
+        let mut kinds: BTreeMap<(&str, &str), Vec<&Timer>> = BTreeMap::new();
+        for timer in self.timers.iter().filter(|timer| !timer.is_work && !self.makes_load(timer)) {
+            let name = &self.names[&self.handlers[timer.set_by].node];
+            kinds.entry((role_of(name), &timer.kind)).or_default().push(timer);
+        }
+
+        let mut found = Vec::new();
+        for ((role, kind), timers) in kinds {
+            let mut early = Vec::from_iter(timers.iter().filter(|timer| timer.is_early));
+            let is_usual = 2 * early.len() > timers.len();
+            let is_frequent = early.len() as u64 * RARE > timers.len() as u64;
+
+            // Heartbeats that are more frequent than their answers do not explain a few failures.
+            let is_periodic =
+                10 * timers.iter().filter(|timer| self.repeats(timer)).count() > 9 * timers.len();
+            let can_fail = is_failing && is_frequent && (self.served == 0 || !is_periodic);
+            if !can_fail && !(is_stuck && is_usual) {
+                continue;
+            }
+
+            if early.iter().any(|timer| timer.answer.is_some()) {
+                early.retain(|timer| timer.answer.is_some());
+            }
+            early.sort_by_key(|timer| timer.after);
+            let Timer { after, answer, .. } = **early[early.len() / 2];
+            found.push(EarlyTimer { role: role.into(), kind: kind.into(), after, answer, keys: Vec::new() });
+        }
+        found.sort_by_key(|timer| Reverse(timer.after));
+        found
+    }
+
+    /// Returns whether a timer only begins the next operation of an open loop.
+    fn makes_load(&self, timer: &Timer) -> bool {
+        let handler = timer.fired_in.map(|handler| &self.handlers[handler]);
+        handler.is_some_and(|handler| handler.has_invoked && !handler.has_responded)
+    }
+
+    /// Returns whether a timer was set when one of its kind fired.
+    fn repeats(&self, timer: &Timer) -> bool {
+        self.handlers[timer.set_by].fired.is_some_and(|fired| self.timers[fired].kind == timer.kind)
+    }
+
+    fn begin(&mut self, node: NodeId, parent: Option<usize>, fired: Option<usize>) {
+        self.latest.insert(node, self.handlers.len());
+        self.handlers.push(Handler {
+            node,
+            parent,
+            fired,
+            timers: Vec::new(),
+            has_sent: false,
+            has_invoked: false,
+            has_responded: false,
+        });
+    }
+
+    fn fire(&mut self, node: NodeId, timer: &dyn AnyValue) {
+        let fired = self.pending.remove(&(node, timer.fingerprint()));
+        let Some(fired) = fired else { return self.begin(node, None, None) };
+
+        // A timer without a duration continues its handler, as when a transport flushes its buffers.
+        let timer = &mut self.timers[fired];
+        let set_by = timer.set_by;
+        if timer.after.is_zero() {
+            self.latest.insert(node, set_by);
+            return;
+        }
+
+        timer.fired_in = Some(self.handlers.len());
+        timer.is_work = !self.handlers[set_by].has_sent;
+        self.begin(node, Some(set_by), Some(fired));
+    }
+
+    /// Notes a message in the fired timers of the handlers that led to it.
+    fn arrive(&mut self, address: Address, now: Time) {
+        let mut next = self.senders.get(&address).copied();
+        for _ in 0..LONGEST_CHAIN {
+            let Some(handler) = next.map(|next| &self.handlers[next]) else { return };
+            for timer in &handler.timers {
+                let timer = &mut self.timers[*timer];
+                timer.is_early |= timer.fired_in.is_some() && !timer.is_work;
+                if timer.is_early && handler.node == address.to {
+                    timer.answer.get_or_insert(now - timer.set_at);
+                }
+            }
+
+            // An operation or a timeout begins a new question.
+            if handler.has_invoked || handler.fired.is_some_and(|timer| !self.timers[timer].is_work) {
+                return;
+            }
+            next = handler.parent;
+        }
+    }
+
+    fn serve(&mut self, client: NodeId, operation: u64) {
+        self.served += u64::from(self.unserved.remove(&(client, operation)).is_some());
+    }
+
+    fn handler_of(&mut self, node: NodeId) -> usize {
+        if !self.latest.contains_key(&node) {
+            self.begin(node, None, None);
+        }
+        self.latest[&node]
+    }
+}
+
+impl Observer for EarlyTimers {
+    fn observe(&mut self, Record { time, what }: Record<'_>) {
+        match what {
+            What::Added { node, name, .. } => _ = self.names.insert(node, name.to_string()),
+            What::Fired { node, timer } => self.fire(node, timer),
+            What::Delivered { address, .. } => {
+                self.arrive(address, time);
+                self.begin(address.to, self.senders.get(&address).copied(), None);
+            }
+            What::Sent { address, .. } => {
+                let handler = self.handler_of(address.from);
+                self.handlers[handler].has_sent = true;
+                self.senders.insert(address, handler);
+            }
+            What::Set { node, timer, after } => {
+                let set_by = self.handler_of(node);
+                self.handlers[set_by].timers.push(self.timers.len());
+                self.pending.insert((node, timer.fingerprint()), self.timers.len());
+                let kind = Some(kind_of(timer)).filter(|kind| is_name(kind)).unwrap_or_default();
+                self.timers.push(Timer {
+                    kind,
+                    set_by,
+                    set_at: time,
+                    after,
+                    fired_in: None,
+                    is_work: false,
+                    is_early: false,
+                    answer: None,
+                });
+            }
+            What::Invoked { client, operation, .. } => {
+                self.unserved.insert((client, operation), None);
+                let handler = self.handler_of(client);
+                self.handlers[handler].has_invoked = true;
+            }
+            What::Responded { client, operation, outcome, .. } => {
+                let handler = self.handler_of(client);
+                self.handlers[handler].has_responded = true;
+                if outcome == Outcome::Ok {
+                    self.serve(client, operation);
+                } else if let Some(unserved) = self.unserved.get_mut(&(client, operation)) {
+                    *unserved = Some(outcome);
+                }
+            }
+            What::Fault { .. } => self.has_faults = true,
+            _ => {}
+        }
+    }
+
+    fn observe_mark(&mut self, _: Time, id: RequestId, mark: Mark) {
+        if mark == Mark::Refused {
+            self.serve(id.client, id.operation);
+        }
+    }
+
+    fn wants_states(&self) -> bool {
+        true
+    }
+}
