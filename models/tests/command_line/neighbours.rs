@@ -51,8 +51,9 @@ fn correct_models_work_one_step_from_their_defaults() {
 /// Returns the duty of each neighbour, and how it has missed it.
 fn try_neighbours(directory: &Path, subject: &Subject) -> Vec<(Duty, Option<String>)> {
     // Some scenarios show an overload, or lose messages.
-    let is_healthy =
-        flaw(&run(directory, subject, &[]), Duty::Works).is_none() && !FRAGILE.contains(&&*subject.name);
+    let is_healthy = flaw(&run(directory, subject, &[]), Duty::Works).is_none()
+        && !subject.is_overloaded
+        && !FRAGILE.contains(&&*subject.name);
 
     let mut random = ChaCha8Rng::seed_from_u64(fingerprint(&subject.name) as u64);
     let mut results = Vec::new();

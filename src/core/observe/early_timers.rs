@@ -11,7 +11,7 @@ use crate::network::Address;
 use crate::protocol::client::RequestId;
 use crate::protocol::process::{AnyValue, Mark, Outcome};
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 /// The max number of handlers between a question and its answer.
@@ -67,6 +67,10 @@ fn three_digits(time: Duration) -> String {
     format_span(Duration::from_nanos(((time.as_nanos() + grain / 2) / grain * grain) as u64))
 }
 
+/// The fact that the timer which a node has just set is the end of its work.
+#[derive(Clone, Debug, Hash)]
+pub(crate) struct IsWork;
+
 /// The handling of an event, with what follows its syncs.
 #[derive(Clone)]
 struct Handler {
@@ -88,11 +92,24 @@ struct Timer {
     set_at: Time,
     after: Duration,
     fired_in: Option<usize>,
-    /// Whether it only puts off a message, as work does: its handler has sent nothing.
+    /// Whether it only puts off a message: it is the end of work, or its handler has sent nothing.
     is_work: bool,
-    is_early: bool,
+    /// The last time at which a message or some work that follows from its question ends.
+    busy_until: Time,
+    is_answered: bool,
     /// The time until the first answer after it has fired.
-    answer: Option<Duration>,
+    late_answer: Option<Duration>,
+}
+
+impl Timer {
+    fn is_early(&self) -> bool {
+        self.fired_in.is_some() && self.busy_until >= self.set_at + self.after
+    }
+
+    /// Returns whether it was cancelled or answered before its end.
+    fn is_long_enough(&self) -> bool {
+        !self.is_early() && (self.fired_in.is_none() || self.is_answered)
+    }
 }
 
 /// An observer that follows the causes of all messages. Its memory grows with the run.
@@ -106,56 +123,60 @@ pub(crate) struct EarlyTimers {
     senders: BTreeMap<Address, usize>,
     /// The timers that were set last, by their node and their hash.
     pending: BTreeMap<(NodeId, u128), usize>,
-    /// The operations that have neither succeeded, nor been refused by the application's rules.
-    unserved: BTreeMap<(NodeId, u64), Option<Outcome>>,
+    open: BTreeSet<(NodeId, u64)>,
+    failed: u64,
+    /// The number of operations that have succeeded, or that the application has refused by its rules.
     served: u64,
     has_faults: bool,
+    now: Time,
 }
 
 impl EarlyTimers {
     /// Returns the early timers, longest first, if the run has no faults and they can explain why it went wrong.
     pub(crate) fn found(&self, is_stuck: bool) -> Vec<EarlyTimer> {
-        let failed = self.unserved.values().flatten().count() as u64;
-        let is_failing = failed * RARE > self.served || self.served == 0 && !self.unserved.is_empty();
+        let is_failing = self.failed * RARE > self.served || self.served == 0 && !self.open.is_empty();
         if self.has_faults || !is_failing && !is_stuck {
             return Vec::new();
         }
 
         let mut kinds: BTreeMap<(&str, &str), Vec<&Timer>> = BTreeMap::new();
-        for timer in self.timers.iter().filter(|timer| !timer.is_work && !self.makes_load(timer)) {
+        for timer in self.timers.iter().filter(|timer| self.has_waited(timer)) {
             let name = &self.names[&self.handlers[timer.set_by].node];
             kinds.entry((role_of(name), &timer.kind)).or_default().push(timer);
         }
 
         let mut found = Vec::new();
         for ((role, kind), timers) in kinds {
-            let mut early = Vec::from_iter(timers.iter().filter(|timer| timer.is_early));
-            let is_usual = 2 * early.len() > timers.len();
-            let is_frequent = early.len() as u64 * RARE > timers.len() as u64;
+            let mut early = Vec::from_iter(timers.iter().filter(|timer| timer.is_early()));
+            let is_usual = early.len() > timers.iter().filter(|timer| timer.is_long_enough()).count();
+            let answered = early.iter().filter(|timer| timer.late_answer.is_some()).count();
 
             // Heartbeats that are more frequent than their answers do not explain a few failures.
             let is_periodic =
                 10 * timers.iter().filter(|timer| self.repeats(timer)).count() > 9 * timers.len();
-            let can_fail = is_failing && is_frequent && (self.served == 0 || !is_periodic);
-            if !can_fail && !(is_stuck && is_usual) {
+            let explains_failures =
+                is_failing && !is_periodic && answered as u64 * RARE > timers.len() as u64;
+            let explains_outage = is_usual && (is_stuck || is_failing && self.served == 0);
+            if !explains_failures && !explains_outage {
                 continue;
             }
 
-            if early.iter().any(|timer| timer.answer.is_some()) {
-                early.retain(|timer| timer.answer.is_some());
-            }
+            early.retain(|timer| answered == 0 || timer.late_answer.is_some());
             early.sort_by_key(|timer| timer.after);
-            let Timer { after, answer, .. } = **early[early.len() / 2];
+            let Timer { after, late_answer: answer, .. } = **early[early.len() / 2];
             found.push(EarlyTimer { role: role.into(), kind: kind.into(), after, answer, keys: Vec::new() });
         }
         found.sort_by_key(|timer| Reverse(timer.after));
         found
     }
 
-    /// Returns whether a timer only begins the next operation of an open loop.
-    fn makes_load(&self, timer: &Timer) -> bool {
+    /// Returns whether a timer has waited for an answer, and is over.
+    fn has_waited(&self, timer: &Timer) -> bool {
+        // In an open loop, a timer that is set with a request only begins the next operation.
         let handler = timer.fired_in.map(|handler| &self.handlers[handler]);
-        handler.is_some_and(|handler| handler.has_invoked && !handler.has_responded)
+        let makes_load = handler.is_some_and(|handler| handler.has_invoked && !handler.has_responded);
+
+        !makes_load && !timer.is_work && !timer.after.is_zero() && timer.set_at + timer.after <= self.now
     }
 
     /// Returns whether a timer was set when one of its kind fired.
@@ -189,20 +210,21 @@ impl EarlyTimers {
         }
 
         timer.fired_in = Some(self.handlers.len());
-        timer.is_work = !self.handlers[set_by].has_sent;
+        timer.is_work |= !self.handlers[set_by].has_sent;
         self.begin(node, Some(set_by), Some(fired));
     }
 
-    /// Notes a message in the fired timers of the handlers that led to it.
-    fn arrive(&mut self, address: Address, now: Time) {
-        let mut next = self.senders.get(&address).copied();
+    /// Tells the timers of the handlers that led to `last` that their question is open until `end`, when `receiver` gets a message.
+    fn extend_questions(&mut self, last: Option<usize>, end: Time, receiver: Option<NodeId>) {
+        let mut next = last;
         for _ in 0..LONGEST_CHAIN {
             let Some(handler) = next.map(|next| &self.handlers[next]) else { return };
             for timer in &handler.timers {
                 let timer = &mut self.timers[*timer];
-                timer.is_early |= timer.fired_in.is_some() && !timer.is_work;
-                if timer.is_early && handler.node == address.to {
-                    timer.answer.get_or_insert(now - timer.set_at);
+                timer.busy_until = timer.busy_until.max(end);
+                timer.is_answered |= receiver == Some(handler.node);
+                if receiver == Some(handler.node) && timer.fired_in.is_some() {
+                    timer.late_answer.get_or_insert(end - timer.set_at);
                 }
             }
 
@@ -214,8 +236,12 @@ impl EarlyTimers {
         }
     }
 
-    fn serve(&mut self, client: NodeId, operation: u64) {
-        self.served += u64::from(self.unserved.remove(&(client, operation)).is_some());
+    /// Counts the first outcome of an operation. A late answer can follow it.
+    fn end(&mut self, client: NodeId, operation: u64, is_served: bool) {
+        if self.open.remove(&(client, operation)) {
+            self.served += u64::from(is_served);
+            self.failed += u64::from(!is_served);
+        }
     }
 
     fn handler_of(&mut self, node: NodeId) -> usize {
@@ -228,12 +254,14 @@ impl EarlyTimers {
 
 impl Observer for EarlyTimers {
     fn observe(&mut self, Record { time, what }: Record<'_>) {
+        self.now = time;
         match what {
             What::Added { node, name, .. } => _ = self.names.insert(node, name.to_string()),
             What::Fired { node, timer } => self.fire(node, timer),
             What::Delivered { address, .. } => {
-                self.arrive(address, time);
-                self.begin(address.to, self.senders.get(&address).copied(), None);
+                let sender = self.senders.get(&address).copied();
+                self.extend_questions(sender, time, Some(address.to));
+                self.begin(address.to, sender, None);
             }
             What::Sent { address, .. } => {
                 let handler = self.handler_of(address.from);
@@ -252,23 +280,20 @@ impl Observer for EarlyTimers {
                     after,
                     fired_in: None,
                     is_work: false,
-                    is_early: false,
-                    answer: None,
+                    busy_until: time,
+                    is_answered: false,
+                    late_answer: None,
                 });
             }
             What::Invoked { client, operation, .. } => {
-                self.unserved.insert((client, operation), None);
+                self.open.insert((client, operation));
                 let handler = self.handler_of(client);
                 self.handlers[handler].has_invoked = true;
             }
             What::Responded { client, operation, outcome, .. } => {
                 let handler = self.handler_of(client);
                 self.handlers[handler].has_responded = true;
-                if outcome == Outcome::Ok {
-                    self.serve(client, operation);
-                } else if let Some(unserved) = self.unserved.get_mut(&(client, operation)) {
-                    *unserved = Some(outcome);
-                }
+                self.end(client, operation, outcome == Outcome::Ok);
             }
             What::Fault { .. } => self.has_faults = true,
             _ => {}
@@ -277,7 +302,18 @@ impl Observer for EarlyTimers {
 
     fn observe_mark(&mut self, _: Time, id: RequestId, mark: Mark) {
         if mark == Mark::Refused {
-            self.serve(id.client, id.operation);
+            self.end(id.client, id.operation, true);
+        }
+    }
+
+    fn observe_fact(&mut self, _: Time, _: NodeId, fact: &dyn AnyValue) {
+        if fact.downcast_ref::<IsWork>().is_some()
+            && let Some(work) = self.timers.last_mut()
+        {
+            work.is_work = true;
+            let end = work.set_at + work.after;
+            let parent = self.handlers[work.set_by].parent;
+            self.extend_questions(parent, end, None);
         }
     }
 

@@ -9,6 +9,7 @@ use crate::base::random::Domain;
 use crate::base::sort::ColdSort;
 use crate::faults::event::Verb;
 use crate::faults::nemesis::Moment;
+use crate::observe::early_timers::IsWork;
 use crate::observe::record::{Record, What};
 use crate::protocol::disk::DiskEvent;
 use crate::protocol::effect::{Effect, Mark, Other};
@@ -191,6 +192,9 @@ impl Engine {
         {
             let what = What::Set { node, timer, after };
             Self::notify(&mut self.observers, Record { time: self.now, what });
+            if is_work {
+                self.record_fact(node, &IsWork);
+            }
         }
         let order = self.timers_set;
         let handle = Some(self.scheduler.schedule(instant, Pending::Fire { node, slot, order, is_work }));

@@ -122,10 +122,12 @@ impl Model for Raft {
         vec![Promise::linearizable(Store).with_server_calls()]
     }
 
-    fn timers(&self, _: &Parameters) -> Vec<Timer> {
+    fn timers(&self, parameters: &Parameters) -> Vec<Timer> {
+        // A transfer of the leadership must end within an election timeout, too.
+        let election = if parameters.transfer_interval.is_zero() { 2 } else { 6 };
         vec![
             Timer::new("client.timeout").messages(4).syncs(2),
-            Timer::new("election_timeout").messages(2).syncs(2),
+            Timer::new("election_timeout").messages(election).syncs(2),
             Timer::new("election_timeout_range").with("election_timeout"),
             Timer::new("heartbeat_interval").within("election_timeout"),
             Timer::new("change_interval"),

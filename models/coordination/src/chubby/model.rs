@@ -9,6 +9,7 @@ use netsplit::property::Property;
 use netsplit::simulation::Target;
 use netsplit_scenario::model::{Model, Setup};
 use std::sync::Arc;
+use std::time::Duration;
 
 impl Model for Chubby {
     type Message = Message<Locks>;
@@ -29,6 +30,11 @@ impl Model for Chubby {
         let store = sim.add("store", Store::default()).id();
         sim.add_group("worker", parameters.workers, |_, _| Worker::new(&replicas, store, options.clone()));
         Ok(sim)
+    }
+
+    fn warm_up(&self, _: &Parameters) -> Duration {
+        // The cell elects its first master.
+        seconds(1)
     }
 
     /// The first one holds only while no worker pauses, and all clocks are steady.

@@ -195,6 +195,11 @@ impl Model for KafkaTransactions {
         vec![super::client::COUNTED_AGAIN]
     }
 
+    fn warm_up(&self, _: &Parameters) -> Duration {
+        // The processors join their group.
+        seconds(1)
+    }
+
     fn properties(&self) -> Vec<Property<'static>> {
         crate::with_optional_liveness([
             Property::always("each input counts once", each_input_counts_once),

@@ -300,6 +300,11 @@ impl Model for RabbitMq {
         Ok(sim)
     }
 
+    fn warm_up(&self, _: &Parameters) -> Duration {
+        // The first election does not wait for `election_timeout`.
+        seconds(1)
+    }
+
     fn properties(&self) -> Vec<Property<'static>> {
         crate::with_optional_liveness([
             Property::always_remembering(

@@ -119,6 +119,11 @@ impl Model for Serverless {
         vec![request, Timer::new("retry_interval").messages(2)]
     }
 
+    fn warm_up(&self, parameters: &Parameters) -> Duration {
+        // All instances are cold at first.
+        parameters.start.mean().saturating_mul(4)
+    }
+
     fn properties(&self) -> Vec<Property<'static>> {
         crate::with_optional_liveness([
             Property::always_of_each("every request has an instance", |platform: &Platform| {

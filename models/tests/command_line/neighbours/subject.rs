@@ -19,6 +19,7 @@ pub struct Subject {
     pub timers: BTreeSet<String>,
     /// Whether its model has timers, and all of them follow.
     pub follows: bool,
+    pub is_overloaded: bool,
 }
 
 /// Returns the names of all models and of their correct scenarios.
@@ -50,7 +51,7 @@ impl Subject {
         let has_fixed_deadline = scenario.content.deadline.is_some() && !own.contains("deadline");
         own.insert("deadline".to_string());
         let follows = !timers.is_empty() && own.is_superset(&timers) && !has_fixed_deadline;
-        Subject { name: name.to_string(), values, timers, follows }
+        Subject { name: name.to_string(), values, timers, follows, is_overloaded: scenario.content.overload }
     }
 }
 

@@ -3,7 +3,7 @@
 mod judgement;
 mod naming;
 mod phases;
-mod start;
+pub(super) mod start;
 mod trace;
 
 pub(super) use judgement::{Judgement, observe_promises};
