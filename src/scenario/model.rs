@@ -69,6 +69,7 @@ pub trait Model: Clone + Send + Sync + 'static {
     }
 
     /// Returns a time that outlasts the start of a run, such as a first election. It is the warm-up of the model without a scenario.
+    /// Return zero if the number of operations is limited, since all of them might begin in it.
     #[allow(unused_variables)]
     fn warm_up(&self, parameters: &Self::Parameters) -> Duration {
         Duration::ZERO

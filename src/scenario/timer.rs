@@ -35,6 +35,11 @@ impl Timer {
         Timer { key, messages: 0, syncs: 0, work: Vec::new(), leader: None, is_within: false }
     }
 
+    /// Returns its key among the parameters.
+    pub fn parameter(&self) -> &'static str {
+        self.key.trim_start_matches("parameters.")
+    }
+
     /// Sets the number of consecutive messages that it waits for. A round trip has two.
     pub fn messages(self, messages: usize) -> Timer {
         Timer { messages, ..self }

@@ -141,6 +141,37 @@ fn slow_subject() {
     sweep(30).faults(nemesis::all()).threads(1).always_of_each("each request is added once", slow).run();
 }
 
+#[test]
+#[ignore = "another test runs it"]
+fn subject_with_a_short_timeout() {
+    use netsplit::service::{Async, Request};
+
+    #[derive(Clone, Debug, Hash)]
+    struct Ping;
+    impl Request for Ping {
+        type Response = ();
+    }
+
+    netsplit::check(|seed| {
+        let mut sim: Simulation = Simulation::new(seed);
+        sim.set_delay(milliseconds(100));
+        let server = sim.add("server", Async::new(|node| node.server(async |Ping| ()))).id();
+        let caller =
+            Async::new(async move |node| _ = node.call(server, Ping).timeout(milliseconds(150)).await);
+        sim.add_client_running("caller", caller);
+        sim
+    })
+    .seeds(0..2)
+    .run();
+}
+
+#[test]
+fn a_test_that_serves_nobody_names_its_timer_first() {
+    let (passes, output) = run("", "subject_with_a_short_timeout");
+    let first = output.lines().find(|line| line.contains("netsplit: ")).unwrap_or_default();
+    assert!(!passes && first.contains("of caller after 150ms, its answer after 200ms"), "{output}");
+}
+
 /// Returns whether a shell line passes, and all that it prints, in order. `$TEST` is this program.
 fn shell(line: &str) -> (bool, String) {
     let mut shell = Command::new("sh");

@@ -134,30 +134,6 @@ fn an_intended_overload_still_has_its_safety_checked() {
 }
 
 #[test]
-#[ignore = "takes seconds; `.ci/run slow` runs it"]
-fn a_timeout_that_the_delay_exceeds_is_named() {
-    let (output, _) = sweep("timeout", "paxos --vary network.delay=1ms,100ms");
-    let warnings = Vec::from_iter(output.stderr.lines().filter(|line| line.contains("timeout = 200ms")));
-    assert!(warnings.len() == 1 && warnings[0].contains("network.delay=100ms"), "{output:?}");
-
-    // Retries hide this one.
-    let (output, _) = sweep("hidden", "queue --delay 300ms --set prefetch=100");
-    assert!(output.stderr.contains("publish_timeout = 500ms"), "{output:?}");
-
-    let (output, _) = sweep("deadline", "calls --delay 100ms --set parameters.deadline=50ms --duration 3s");
-    assert!(output.stderr.contains("deadline = 50ms"), "{output:?}");
-
-    let (output, _) = sweep("kind", "paxos --set network.delay_of.Accept=5s");
-    assert!(output.stderr.contains("a message `Accept` takes 5s"), "{output:?}");
-
-    let (output, _) = sweep("interval", "streams --delay 10ms --duration 3s");
-    assert!(!output.assert_code(0).stderr.contains("buffer_timeout"), "{output:?}");
-
-    let (output, _) = sweep("patient", "paxos --vary network.delay=1ms,100ms --set timeout=2s");
-    assert!(!output.assert_code(0).stderr.contains("timeout"), "{output:?}");
-}
-
-#[test]
 fn keys_that_vary_together_can_repeat_a_value_and_the_heading_names_each_scenario_once() {
     let together = "--vary max_attempts=1,4,4 --vary max_tokens=0,0,10 --together max_attempts,max_tokens";
     let (output, out) = sweep("together", &format!("calls --duration 1s {together} --plot kind=cdf"));

@@ -53,6 +53,7 @@ mod sweep;
 mod tables;
 mod tallies;
 mod time_scales;
+mod timers;
 mod variables;
 mod verdicts;
 

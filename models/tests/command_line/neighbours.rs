@@ -19,8 +19,8 @@ const SERVED: f64 = 0.95;
 /// So many operations can fail before the first election, since a scenario has no warm-up.
 const AT_START: f64 = 5.0;
 
-/// Warnings about a flag, which say nothing about the run.
-const OF_FLAGS: [&str; 2] = ["has no effect", "does not apply"];
+/// Warnings about the flags of this test. Its slowest load can leave no request after a warm-up.
+const OF_FLAGS: [&str; 3] = ["has no effect", "does not apply", "nothing is measured"];
 
 /// Their subject is what uneven delays do: false suspicions, and duels of proposers with a constant backoff.
 const FRAGILE: [&str; 3] = ["heartbeat", "heartbeat_nemesis", "paxos_late"];
@@ -60,9 +60,14 @@ fn try_neighbours(directory: &Path, subject: &Subject) -> Vec<(Duty, Option<Stri
     for _ in 0..sized(3, 20) {
         let neighbour = Neighbour::of(subject, &mut random);
         let duty = if is_healthy { neighbour.duty } else { Duty::Robust };
-        let output = run(directory, subject, &neighbour.settings);
+        let mut settings = neighbour.settings.clone();
+        if duty == Duty::Robust {
+            // A short run suffices, and some would otherwise take minutes.
+            settings.extend(["duration=500ms", "warm_up=0s"].map(String::from));
+        }
+        let output = run(directory, subject, &settings);
 
-        let flags = String::from_iter(neighbour.settings.iter().map(|it| format!(" --set \"{it}\"")));
+        let flags = String::from_iter(settings.iter().map(|it| format!(" --set \"{it}\"")));
         let problem = problem(&output, &neighbour, duty);
         results.push((
             duty,
@@ -114,16 +119,16 @@ fn flaw(output: &Output, duty: Duty) -> Option<String> {
         return Some(violated.to_string());
     }
 
-    // If all answers come, a fixed deadline is the timer that is too short. The summary names it.
     let operations = &summary["metrics"]["operations"];
-    if duty == Duty::Explains && operations["failed"] == 0 && operations["unknown"] == 0 {
-        return None;
+    let count = |outcome: &str| operations[outcome].as_f64().unwrap_or(0.0);
+    let all = count("ok") + count("failed") + count("unknown") + count("open");
+    let mut served = summary["metrics"]["availability"]["operations_served"].as_f64()?;
+    if duty == Duty::Explains {
+        // If the answers only come late, a fixed deadline is the timer that is too short. The summary names it.
+        served = served.max((count("ok") + count("open")) / all);
     }
 
-    let served = summary["metrics"]["availability"]["operations_served"].as_f64()?;
-    let count =
-        ["ok", "failed", "unknown", "open"].map(|outcome| operations[outcome].as_f64().unwrap_or(0.0));
-    let missed = (1.0 - served) * count.iter().sum::<f64>();
+    let missed = (1.0 - served) * all;
     let is_flawed = served == 0.0 || served < SERVED && missed > AT_START;
     is_flawed.then(|| format!("{served} of the requests are served"))
 }

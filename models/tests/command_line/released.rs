@@ -27,7 +27,7 @@ fn rows(csv: &str) -> Vec<Vec<(&str, &str)>> {
 #[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn parts_merge_to_the_result_of_then() {
     let folder = copy("parts");
-    for release in [".", "62bd7ea", "39814a7", "2f4886f"] {
+    for release in [".", "62bd7ea", "39814a7", "2f4886f", "a8c4ee81"] {
         assert_parts_merge(&folder.join(release));
     }
 }
@@ -49,7 +49,9 @@ fn assert_parts_merge(folder: &Path) {
 #[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn the_figures_of_a_finished_sweep_are_redrawn() {
     let folder = copy("finished");
-    for (release, has_staleness) in [("62bd7ea", false), ("39814a7", true), ("2f4886f", true)] {
+    for (release, has_staleness) in
+        [("62bd7ea", false), ("39814a7", true), ("2f4886f", true), ("a8c4ee81", true)]
+    {
         let directory = folder.join(release);
         let merged = netsplit_line(&directory, "merge finished --no-shrink --search-states 0 --out redrawn");
         let is_drawn = |figure: &str| directory.join(format!("redrawn/{figure}.svg")).exists();
@@ -86,6 +88,28 @@ fn saved_sweeps_of_built_in_scenarios_keep_their_times_and_deadlines() {
             .map(|it| fs::read_to_string(directory.join(it).join("availability.csv")).expect(it));
         assert_eq!(then, now);
     }
+}
+
+/// With a delay of 100 ms, the default timers of that release serve nobody.
+#[test]
+fn a_failure_and_a_sweep_keep_default_timers_that_are_too_short() {
+    let directory = copy("timers").join("a8c4ee81");
+    let template = netsplit_line(&directory, "template short-timers.json").stdout;
+    fs::write(directory.join("again.toml"), template).expect("a file");
+    for scenario in ["short-timers.json", "again.toml"] {
+        netsplit_line(&directory, &format!("run {scenario} --no-shrink"))
+            .assert_code(1)
+            .assert_contains("(timeout)");
+    }
+
+    netsplit_line(&directory, "merge short-timers --plot name=a,x=delay,y=availability --out redrawn")
+        .assert_code(0);
+    let [then, now] =
+        ["short-timers", "redrawn"].map(|it| fs::read_to_string(directory.join(it).join("a.csv")).expect(it));
+    assert_eq!(then, now);
+
+    let resume = "sweep abd --delay 100ms --seeds 2 --duration 2s --part 1/2 --resume --out short-part";
+    netsplit_line(&directory, resume).assert_code(0).assert_contains("part 1/2: 1 run");
 }
 
 /// Commit 2f4886f started each file at zero. On one clock, the second outage is after the run, which is refused.
@@ -171,6 +195,10 @@ fn failures_are_reproduced_to_the_digest() {
         "2f4886f/shrunk.json",
         "2f4886f/shrunk.json --whole",
         "2f4886f/searched.json",
+        "a8c4ee81/whole-run.json",
+        "a8c4ee81/shrunk.json",
+        "a8c4ee81/shrunk.json --whole",
+        "a8c4ee81/short-timers.json",
     ] {
         let replayed = netsplit_line(&folder, &format!("replay {file}"));
         let text = &replayed.assert_code(0).stdout;

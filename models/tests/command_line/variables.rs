@@ -188,7 +188,8 @@ fn a_failure_of_a_scenario_with_variables_replays() {
     let scenario = "model = \"paxos\"\nduration = \"2s\"\nnetwork.delay = \"= hop\"\nvariables.hop = \"1ms\"\n\
                     plots = [\"kind=cdf, reference=hop / 1ms\"]";
     let directory = directory("replay", scenario);
-    let failed = netsplit_line(&directory, "run it.toml --set hop=100ms --json --no-shrink");
+    let failed =
+        netsplit_line(&directory, "run it.toml --set hop=100ms --set timeout=200ms --json --no-shrink");
     let file = failed.assert_code(1).json()["failure_file"].as_str().expect("a file").to_string();
     fs::remove_file(directory.join("it.toml")).expect("the scenario");
     netsplit(&directory, &["replay", &file]).assert_code(0).assert_contains("a value is chosen");

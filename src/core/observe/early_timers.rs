@@ -238,10 +238,17 @@ impl EarlyTimers {
 
     /// Counts the first outcome of an operation. A late answer can follow it.
     fn end(&mut self, client: NodeId, operation: u64, is_served: bool) {
-        if self.open.remove(&(client, operation)) {
-            self.served += u64::from(is_served);
-            self.failed += u64::from(!is_served);
+        if !self.open.remove(&(client, operation)) {
+            return;
         }
+
+        // Earlier operations may have waited for the start, such as a first election.
+        if is_served && self.served == 0 {
+            self.open.clear();
+            self.failed = 0;
+        }
+        self.served += u64::from(is_served);
+        self.failed += u64::from(!is_served);
     }
 
     fn handler_of(&mut self, node: NodeId) -> usize {

@@ -173,6 +173,8 @@ impl Model for PaxosCommit {
     fn timers(&self, _: &Parameters) -> Vec<Timer> {
         vec![
             Timer::new("inquiry_interval").messages(4).syncs(3),
+            // Two transactions can meet at one disk.
+            Timer::new("inquiry_interval").syncs(4),
             Timer::new("client.timeout").messages(7).syncs(4),
             Timer::new("deadline").with("client.timeout"),
         ]

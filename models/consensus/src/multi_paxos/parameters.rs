@@ -134,12 +134,18 @@ impl Model for MultiPaxos {
     fn timers(&self, _: &Parameters) -> Vec<Timer> {
         vec![
             Timer::new("client.timeout").messages(4).syncs(3),
+            // A request can just miss the sync of another one.
+            Timer::new("client.timeout").syncs(4),
             Timer::new("election_timeout").messages(2).syncs(2),
             Timer::new("heartbeat_interval").within("election_timeout"),
         ]
     }
 
     fn warm_up(&self, parameters: &Parameters) -> Duration {
+        if parameters.client.operations > 0 {
+            return Duration::ZERO;
+        }
+
         parameters.election_timeout.saturating_mul(4)
     }
 

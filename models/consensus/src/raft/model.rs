@@ -135,6 +135,10 @@ impl Model for Raft {
     }
 
     fn warm_up(&self, parameters: &Parameters) -> Duration {
+        if parameters.client.operations > 0 {
+            return Duration::ZERO;
+        }
+
         // A vote can be split twice.
         (parameters.election_timeout + parameters.election_timeout_range).saturating_mul(3)
     }

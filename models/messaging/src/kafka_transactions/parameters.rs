@@ -195,7 +195,11 @@ impl Model for KafkaTransactions {
         vec![super::client::COUNTED_AGAIN]
     }
 
-    fn warm_up(&self, _: &Parameters) -> Duration {
+    fn warm_up(&self, parameters: &Parameters) -> Duration {
+        if parameters.records > 0 {
+            return Duration::ZERO;
+        }
+
         // The processors join their group.
         seconds(1)
     }

@@ -300,7 +300,11 @@ impl Model for RabbitMq {
         Ok(sim)
     }
 
-    fn warm_up(&self, _: &Parameters) -> Duration {
+    fn warm_up(&self, parameters: &Parameters) -> Duration {
+        if parameters.messages > 0 {
+            return Duration::ZERO;
+        }
+
         // The first election does not wait for `election_timeout`.
         seconds(1)
     }

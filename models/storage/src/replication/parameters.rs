@@ -192,6 +192,10 @@ impl Model for Replication {
     }
 
     fn warm_up(&self, parameters: &Parameters) -> Duration {
+        if parameters.client.operations > 0 {
+            return Duration::ZERO;
+        }
+
         // Replicas serve clients once the master has given them a lease.
         parameters.lease
     }

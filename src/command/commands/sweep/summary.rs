@@ -121,6 +121,9 @@ fn row_json(sweep: &SweepResults, row: &Row, stated: &[Stated]) -> Json {
             "messages": { "sent": measured.sent, "dropped": measured.dropped, "received": measured.received },
         },
     });
+    if let Some(factor) = row.runner.scenario.text.time_scale.factor {
+        json["timer_factor"] = json!(factor);
+    }
     if !tally.assertions.is_empty() {
         json["assertions"] = crate::results::assertions::json(&tally.assertions);
     }

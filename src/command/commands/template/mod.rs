@@ -9,6 +9,7 @@ use netsplit::page::Parameter;
 use netsplit_scenario::failure::file::FailureFile;
 use netsplit_scenario::file::{TEMPLATE, read_text, shipped};
 use netsplit_scenario::models::{AnyModel, Models};
+use netsplit_scenario::short_forms;
 use std::path::Path;
 
 /// The max number of parameters in the template of a model.
@@ -57,8 +58,11 @@ fn of_model(model: &dyn AnyModel) -> Result<String> {
         _ => {}
     }
 
+    // A timer that the file sets would no longer follow the delay.
+    let timers = model.timers(&short_forms::of_model(model.name(), &[])?)?;
     let line = |Parameter { name, value, help, .. }: Parameter| {
-        let setting = format!("{name} = {value}");
+        let comment = if timers.iter().any(|timer| timer.parameter() == name) { "#" } else { "" };
+        let setting = format!("{comment}{name} = {value}");
         (!value.is_empty() && setting.len() <= WIDTH).then(|| format!("{setting:WIDTH$} # {help}\n"))
     };
     let parameters: String =

@@ -1,0 +1,199 @@
+//! Default timers follow the settings, and those that are too short are named.
+
+use crate::support::{Output, TEMPORARY, empty_directory, netsplit, netsplit_line};
+use netsplit_models::prelude::*;
+use netsplit_scenario::file::following::with_following_times;
+use netsplit_scenario::file::shipped;
+use serde_json::Value as Json;
+use std::fs;
+use std::path::Path;
+
+const EARLY: &str = "timers fire before their answers come";
+
+fn run(line: &str) -> Output {
+    netsplit_line(Path::new(TEMPORARY), &format!("run {line} --no-shrink"))
+}
+
+fn json(line: &str) -> Json {
+    run(&format!("{line} --json")).json()
+}
+
+fn factor(line: &str) -> u64 {
+    json(line)["timer_factor"].as_u64().unwrap_or(1)
+}
+
+#[test]
+fn timers_that_are_long_enough_stay() {
+    for line in [
+        "paxos --delay 45ms",
+        "2pc --set storage.sync_latency=30ms",
+        "abd --set network.delay.exponential=10ms",
+    ] {
+        assert_eq!(
+            json(line)["digest"],
+            json(&format!("{line} --set times_follow={{}}"))["digest"],
+            "{line}"
+        );
+    }
+    assert_eq!(factor("kafka --delay 300ms --duration 1s"), 1);
+}
+
+#[test]
+fn no_built_in_scenario_has_a_factor_of_its_own() {
+    let models = netsplit_models::all();
+    shipped::provide(models.scenarios());
+    for (name, _) in models.scenarios().iter().filter(|(name, _)| name.ends_with(".toml")) {
+        let file = Path::new(shipped::DIRECTORY).join(name);
+        let read = |settings: &[_]| netsplit_scenario::file::Scenario::read(&file, settings);
+        let scenario = with_following_times(&models, &[], &read).expect(name);
+        assert_eq!(scenario.text.time_scale.settings, [], "{name}");
+    }
+}
+
+#[test]
+fn the_factor_is_the_lowest_round_one_that_outlasts_the_slowest_step() {
+    // ABD takes six messages and up to three syncs, within 200 ms.
+    for (flags, expected) in [
+        ("--delay 32ms", 1),
+        ("--delay 33ms", 2),
+        ("--delay 100ms", 5),
+        ("--delay 1s", 50),
+        ("--set network.delay.exponential=30ms", 5),
+        ("--set network.delay_of.Put=100ms", 5),
+        ("--set storage.sync_latency=60ms", 2),
+        ("--set processing.replica=20ms", 2),
+        ("--loss 50%", 1),
+    ] {
+        assert_eq!(factor(&format!("abd {flags} --duration 100ms")), expected, "{flags}");
+    }
+    assert_eq!(factor("queue --set service=1500ms --set arrivals=10s --duration 1s"), 2);
+
+    let regions =
+        "--set topology.round_trip_times=aws_rtt_2019.csv --set topology.place.replica=['Oregon','Ireland']";
+    assert!(factor(&format!("abd {regions} --duration 100ms")) > 1);
+}
+
+#[test]
+fn following_timers_are_the_same_as_flags() {
+    let following = run("paxos --delay 50ms");
+    following
+        .assert_code(0)
+        .assert_contains("Default timers are 2 times as long")
+        .assert_contains("times_follow={}");
+
+    let flags = "--set timeout=400ms --set backoff_low=10ms --set backoff_high=200ms --duration 20s";
+    assert_eq!(json("paxos --delay 50ms")["digest"], json(&format!("paxos --delay 50ms {flags}"))["digest"]);
+}
+
+#[test]
+fn a_timer_that_is_set_stays_with_its_heartbeats() {
+    let line = "raft --delay 60ms --duration 3s --set election_timeout=300ms";
+    let flags = "--set client.timeout=400ms --set times_follow={}";
+    assert_eq!(json(line)["digest"], json(&format!("{line} {flags}"))["digest"]);
+
+    // The scenario lets this one follow, unless a flag repeats it.
+    let line = "store_partition --set model=abd --delay 100ms --duration 3s --set no_faults=true";
+    assert_eq!(factor(line), 2);
+    for flag in ["client.timeout=500ms", "client={timeout='500ms'}"] {
+        run(&format!("{line} --set {flag}")).assert_contains("after 500ms (client.timeout)");
+    }
+    assert_eq!(factor(&format!("{line} --set client.attempts=1")), 2);
+}
+
+#[test]
+fn a_timeout_outlasts_heartbeats_that_are_set() {
+    run("raft --set heartbeat_interval=500ms --duration 5s")
+        .assert_code(0)
+        .assert_contains("5 times as long");
+}
+
+#[test]
+fn the_timers_of_a_template_follow_its_edited_delay() {
+    let directory = empty_directory("template");
+    let template = netsplit_line(&directory, "template raft").stdout;
+    fs::write(directory.join("slow.toml"), template.replace("\"10ms\"]", "\"300ms\"]")).expect("a file");
+    let output = netsplit_line(&directory, "run slow.toml");
+    output.assert_code(0).assert_contains("times as long").assert_contains("10s)");
+}
+
+#[test]
+fn rust_and_the_command_agree() {
+    let measured = scenario("2pc").set("delay", "100ms").seeds(1..2).measure();
+    let expected = json("2pc --delay 100ms")["metrics"]["latency"]["mean_ms"].as_f64().expect("a latency");
+    assert!((measured.value(Measure::Mean) * 1e3 - expected).abs() < 0.001);
+
+    assert_eq!(
+        scenario("cap").runner().scenario.name,
+        json("cap --duration 1s --set no_faults=true")["scenario"]
+    );
+}
+
+#[test]
+fn a_default_warm_up_outlasts_the_election_and_ends_before_a_fault() {
+    assert_eq!(json("raft")["metrics"]["availability"]["value"], 1.0);
+    run("raft --delay 100ms").assert_contains("50s with a warm-up of 5s");
+    run("raft_reads --duration 1s").assert_contains(" 1s)");
+
+    let with_fault = |model, fault| netsplit(Path::new("."), &["run", model, "--fault", fault]);
+    with_fault("raft", "crash replica-0 at 600ms for 1s").assert_contains("a warm-up of 600ms");
+    with_fault("mm1", "crash station at 4s for 4s").assert_contains("a warm-up of 4s");
+}
+
+#[test]
+fn compared_models_share_their_times_and_get_their_own_keys() {
+    let directory = empty_directory("compared");
+    let line = "plot raft --vary model=2pc,raft --delay 100ms --set vote_timeout=1s --seeds 1 --out out";
+    let output = netsplit_line(&directory, line);
+    output.assert_code(0).assert_contains("50s with a warm-up of 5s");
+    output.assert_contains("vote_timeout applies to two-phase-commit; it is no parameter of raft");
+
+    let figure = fs::read_to_string(directory.join("out/latency-against-model.svg")).expect("a figure");
+    assert!(figure.contains("Default timers are up to 5 times as long"));
+
+    netsplit_line(&directory, "plot raft --vary model=abd,raft --set vote_timeout=1s").assert_code(2);
+    let output = run("paxos_aws --set model=abd --duration 1s --set no_faults=true");
+    output.assert_contains("election_timeout applies to multi-paxos; it is no parameter of abd");
+}
+
+#[test]
+fn a_varied_key_has_a_short_and_a_long_name() {
+    let flags = "--vary delay=1ms,2ms --vary replicas=3,5 --together network.delay,replicas --duration 100ms";
+    let line = format!("plot abd {flags} --seeds 1 --plot x=network.delay,y=p50 --out out");
+    netsplit_line(&empty_directory("names"), &line).assert_code(0);
+}
+
+/// The warning is true: the run goes wrong, and works once the named timer is long.
+#[test]
+fn a_timer_that_is_too_short_is_named_first() {
+    for (line, key, short) in [
+        ("paxos --delay 100ms", "timeout", "200ms"),
+        ("2pc --set storage.sync_latency=100ms", "vote_timeout", "100ms"),
+        ("raft --delay 100ms --duration 30s", "election_timeout", "150ms"),
+        ("queue --set service=2s --set arrivals=10s", "visibility_timeout", "1s"),
+        ("calls --delay 100ms --duration 3s", "parameters.deadline", "50ms"),
+    ] {
+        let output = run(&format!("{line} --set {key}={short}"));
+        let first = output.stderr.lines().find(|line| !line.starts_with("note: ")).unwrap_or_default();
+        let name = key.trim_start_matches("parameters.");
+        assert!(first.contains(EARLY) && first.contains(&format!("({name})")), "{line}: {output:?}");
+
+        let output = run(&format!("{line} --set {key}=5s"));
+        assert!(!output.assert_code(0).stderr.contains(EARLY), "{line}: {output:?}");
+    }
+}
+
+#[test]
+fn plot_names_the_rows_whose_timers_are_too_short() {
+    let line =
+        "plot abd --vary delay=10ms,100ms --set client.timeout=200ms --seeds 1 --duration 2s --out out";
+    let output = netsplit_line(&empty_directory("rows"), line);
+    let warnings = Vec::from_iter(output.stderr.lines().filter(|line| line.contains(EARLY)));
+    assert!(matches!(warnings[..], [only] if only.contains("delay=100ms")), "{output:?}");
+}
+
+#[test]
+fn loss_refusals_and_an_election_blame_no_timer() {
+    for line in ["abd --loss 20% --delay 30ms", "saga --delay 150ms", "cap --set model=raft --delay 50ms"] {
+        assert!(!run(line).stderr.contains(EARLY), "{line}");
+    }
+}
