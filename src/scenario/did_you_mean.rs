@@ -61,6 +61,16 @@ fn typing_errors(typed: &str, known: &str) -> Option<usize> {
     (errors <= allowed).then_some(errors + usize::from(last != known && !typed.contains(['.', '/'])))
 }
 
+/// Compares a name with one that was typed, which may be abbreviated, and differ in case or in hyphens against underscores.
+pub fn is_same(name: &str, typed: &str) -> bool {
+    let typed = match &*typed.to_ascii_lowercase() {
+        "2pc" => "two-phase-commit",
+        "3pc" => "three-phase-commit",
+        _ => typed,
+    };
+    name.replace('-', "_").eq_ignore_ascii_case(&typed.replace('-', "_"))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -28,6 +28,8 @@ mod fault_summary;
 #[doc(hidden)]
 #[allow(missing_debug_implementations, reason = "internal")]
 pub mod file;
+#[doc(hidden)]
+pub mod following;
 mod function;
 #[doc(hidden)]
 pub mod models;

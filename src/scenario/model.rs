@@ -69,10 +69,11 @@ pub trait Model: Clone + Send + Sync + 'static {
     }
 
     /// Returns a time that outlasts the start of a run, such as a first election. It is the warm-up of the model without a scenario.
-    /// Return zero if the number of operations is limited, since all of them might begin in it.
+    ///
+    /// Returns `None` if the number of operations is limited. All of them might begin in the warm-up of a model that is compared.
     #[allow(unused_variables)]
-    fn warm_up(&self, parameters: &Self::Parameters) -> Duration {
-        Duration::ZERO
+    fn warm_up(&self, parameters: &Self::Parameters) -> Option<Duration> {
+        Some(Duration::ZERO)
     }
 
     /// Says what has happened by the end of a run, in the words of the subject: "2 transactions committed". Each item is one

@@ -1,15 +1,15 @@
 //! The registry of models, with their types erased.
 
-use crate::did_you_mean::unknown;
+use crate::did_you_mean::{is_same, unknown};
 use crate::executables::{Ending, Executables};
 use crate::file::Scenario;
-use crate::file::overrides::Setting;
+use crate::file::overrides::{Defaults, KnownModels, Setting};
 use crate::model::{ClientTable, Count, DEFAULT_LATENCY, Ended, Model, MoreParameters, Setup, Timer};
 use crate::parameters::{Field, Of, Parameters};
-use crate::short_forms::is_same;
 use crate::trust::Resource;
 use anyhow::{Result, anyhow};
 use netsplit::client::ClientOptions;
+use netsplit::distribution::Distribution;
 use netsplit::explorer::Exploration;
 use netsplit::metrics::Prediction;
 use netsplit::page::{Label, Parameter};
@@ -119,8 +119,8 @@ pub trait AnyModel: Send + Sync {
         Ok(Vec::new())
     }
     /// See [`Model::warm_up`].
-    fn warm_up(&self, _: &Scenario) -> Result<Duration> {
-        Ok(Duration::ZERO)
+    fn warm_up(&self, _: &Scenario) -> Result<Option<Duration>> {
+        Ok(Some(Duration::ZERO))
     }
     /// See [`Model::theory`].
     fn theory(&self, _: &Scenario) -> Vec<Prediction> {
@@ -281,6 +281,24 @@ impl Models {
     }
 }
 
+impl KnownModels for Models {
+    fn defaults_of(&self, name: &str) -> Option<&dyn Defaults> {
+        Some(self.find(name)?)
+    }
+}
+
+impl Defaults for Arc<dyn AnyModel> {
+    fn model(&self) -> &'static str {
+        self.name()
+    }
+    fn values(&self, scenario: Option<&Scenario>) -> Result<Vec<Parameter>> {
+        self.parameters(scenario)
+    }
+    fn delay(&self) -> Distribution {
+        self.setup(None).link.delay
+    }
+}
+
 /// The values of `[parameters]`.
 struct Values<M: Model> {
     parameters: M::Parameters,
@@ -369,7 +387,7 @@ impl<M: Model> AnyModel for M {
     fn timers(&self, scenario: &Scenario) -> Result<Vec<Timer>> {
         Ok(Model::timers(self, &Values::<M>::read(Some(scenario))?.parameters))
     }
-    fn warm_up(&self, scenario: &Scenario) -> Result<Duration> {
+    fn warm_up(&self, scenario: &Scenario) -> Result<Option<Duration>> {
         Ok(Model::warm_up(self, &Values::<M>::read(Some(scenario))?.parameters))
     }
     fn offered_load(&self, scenario: &Scenario) -> Option<f64> {

@@ -1,7 +1,9 @@
 //! The short forms that the command and Rust tests accept: a model in the place of a scenario, and short names of keys.
 
+pub use crate::did_you_mean::is_same;
+
 use crate::file::nodes::PROGRAMS;
-use crate::file::overrides::Setting;
+use crate::file::overrides::{KnownModels, Setting};
 use crate::file::{Scenario, shipped};
 use crate::models::Models;
 use anyhow::Result;
@@ -20,7 +22,7 @@ pub fn with_short_keys(
     settings: &[Setting],
     read: &dyn Fn(&[Setting]) -> Result<Scenario>,
 ) -> Result<Scenario> {
-    let shared = Arc::new(models.clone());
+    let shared: Arc<dyn KnownModels> = Arc::new(models.clone());
     let settings = Vec::from_iter(settings.iter().map(|setting| setting.among(&shared)));
     with_short_keys_as_written(models, &settings, read)
 }
@@ -66,14 +68,4 @@ pub fn of_model(model: &str, settings: &[Setting]) -> Result<Scenario> {
     );
     let text = Scenario::text_with(model, text, settings)?;
     Scenario::of_text(&Path::new(shipped::DIRECTORY).join(format!("{model}.toml")), model.to_string(), text)
-}
-
-/// Compares a name with one that was typed, which may be abbreviated, and differ in case or in hyphens against underscores.
-pub fn is_same(name: &str, typed: &str) -> bool {
-    let typed = match &*typed.to_ascii_lowercase() {
-        "2pc" => "two-phase-commit",
-        "3pc" => "three-phase-commit",
-        _ => typed,
-    };
-    name.replace('-', "_").eq_ignore_ascii_case(&typed.replace('-', "_"))
 }

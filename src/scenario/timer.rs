@@ -40,6 +40,11 @@ impl Timer {
         self.key.trim_start_matches("parameters.")
     }
 
+    /// Returns whether it waits for any step. An interval does not, and may be shorter than an answer takes.
+    pub fn waits(&self) -> bool {
+        self.messages > 0 || self.syncs > 0 || !self.work.is_empty()
+    }
+
     /// Sets the number of consecutive messages that it waits for. A round trip has two.
     pub fn messages(self, messages: usize) -> Timer {
         Timer { messages, ..self }

@@ -169,7 +169,7 @@ fn subject_with_a_short_timeout() {
 fn a_test_that_serves_nobody_names_its_timer_first() {
     let (passes, output) = run("", "subject_with_a_short_timeout");
     let first = output.lines().find(|line| line.contains("netsplit: ")).unwrap_or_default();
-    assert!(!passes && first.contains("of caller after 150ms, its answer after 200ms"), "{output}");
+    assert!(!passes && first.contains("of caller after 150ms, the first answer after 200ms"), "{output}");
 }
 
 /// Returns whether a shell line passes, and all that it prints, in order. `$TEST` is this program.

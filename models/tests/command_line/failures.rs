@@ -142,7 +142,7 @@ fn bad_entries_are_refused_with_their_line() {
         ("'4s'\nmttr = '1s'", "'1ns'\nmttr = '1ns'", "11: about 300000000000 failures in 200s"),
         ("'1s'", "'0s'", "14: mttr: expected a duration above 0s"),
         ("mttf = '4s'", "", "11: expected `mttf` or `down_probability`"),
-        ("mttf = '4s'", "down_probability = 20", "13: 20 is not a probability"),
+        ("mttf = '4s'", "down_probability = 20", "13: failures.0.down_probability: 20 is not a probability"),
         ("mttf", "down_probability = 0.1\nmttf", "13: expected `mttf` or `down_probability`, not both"),
         ("mttf", "kill = 'replica'\nmttf", "11: expected exactly one of"),
         ("'replica'", "'@leader'", "12: independent failures cannot follow a target"),

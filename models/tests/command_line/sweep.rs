@@ -465,7 +465,7 @@ fn a_check_with_nothing_to_check_is_inconclusive() {
 #[test]
 fn the_table_accounts_for_operations_that_are_not_served() {
     let directory = folder("unserved");
-    let queue = "model = 'queue'\nduration = '1s'\nchecks = []\n\
+    let queue = "model = 'queue'\nduration = '1s'\nchecks = []\ntimes_follow = {}\n\
         parameters = { producers = 1, messages = 4, arrivals = '40ms', service = '2s', capacity = 1 }";
     fs::write(directory.join("queue.toml"), queue).expect("a file");
 

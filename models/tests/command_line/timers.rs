@@ -2,10 +2,11 @@
 
 use crate::support::{Output, TEMPORARY, empty_directory, netsplit, netsplit_line};
 use netsplit_models::prelude::*;
-use netsplit_scenario::file::following::with_following_times;
 use netsplit_scenario::file::shipped;
+use netsplit_scenario::following::with_following_times;
 use serde_json::Value as Json;
 use std::fs;
+use std::mem::ManuallyDrop;
 use std::path::Path;
 
 const EARLY: &str = "timers fire before their answers come";
@@ -122,10 +123,8 @@ fn rust_and_the_command_agree() {
     let expected = json("2pc --delay 100ms")["metrics"]["latency"]["mean_ms"].as_f64().expect("a latency");
     assert!((measured.value(Measure::Mean) * 1e3 - expected).abs() < 0.001);
 
-    assert_eq!(
-        scenario("cap").runner().scenario.name,
-        json("cap --duration 1s --set no_faults=true")["scenario"]
-    );
+    let runner = ManuallyDrop::new(scenario("cap")).runner();
+    assert_eq!(runner.scenario.name, json("cap --duration 1s --set no_faults=true")["scenario"]);
 }
 
 #[test]
@@ -153,6 +152,26 @@ fn compared_models_share_their_times_and_get_their_own_keys() {
     netsplit_line(&directory, "plot raft --vary model=abd,raft --set vote_timeout=1s").assert_code(2);
     let output = run("paxos_aws --set model=abd --duration 1s --set no_faults=true");
     output.assert_contains("election_timeout applies to multi-paxos; it is no parameter of abd");
+}
+
+#[test]
+fn a_shared_warm_up_hides_no_single_decision() {
+    let line = "plot paxos --vary model=paxos,raft --seeds 1 --duration 3s --json --out out";
+    let sweep = netsplit_line(&empty_directory("single"), line).json();
+    assert_eq!(sweep["rows"][0]["metrics"]["operations"]["ok"], 2);
+}
+
+#[test]
+fn a_fault_weighs_the_same_in_all_rows_and_is_named_where_it_misses() {
+    let directory = empty_directory("fault");
+    let plot = |model, fault| {
+        netsplit(
+            &directory,
+            &["plot", model, "--vary", "delay=20ms,200ms", "--fault", fault, "--seeds", "1", "--out", "out"],
+        )
+    };
+    plot("abd", "crash replica-0 replica-1 at 3s for 4s").assert_contains(", 100s)");
+    plot("raft", "crash @leader at 600ms for 100ms").assert_contains("has no effect with delay=200ms");
 }
 
 #[test]
@@ -196,4 +215,7 @@ fn loss_refusals_and_an_election_blame_no_timer() {
     for line in ["abd --loss 20% --delay 30ms", "saga --delay 150ms", "cap --set model=raft --delay 50ms"] {
         assert!(!run(line).stderr.contains(EARLY), "{line}");
     }
+
+    let output = run("raft --delay 100ms --set client.timeout=100ms --duration 5s");
+    assert!(!output.assert_contains("(client.timeout)").stderr.contains("heartbeat"), "{output:?}");
 }

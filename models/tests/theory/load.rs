@@ -73,6 +73,7 @@ impl System {
         let interval = self.work().div_f64(load);
         let mut test = scenario(model)
             .set("checks", "[]")
+            .set("warm_up", "0s")
             .set("duration", interval * operations)
             .set("storage.sync_latency", "0ms")
             .set(&format!("processing.{}", self.busiest.0), milliseconds(self.busiest.1));

@@ -35,6 +35,17 @@ pub(crate) fn early(runner: &Runner, seed: u64, is_stuck: bool) -> Option<String
             }
         }
     }
+
+    // The model knows which of them are mere intervals.
+    let declared = runner.model.timers(&runner.scenario).unwrap_or_default();
+    let is_interval = |key: &String| {
+        let same = Vec::from_iter(declared.iter().filter(|timer| timer.parameter() == key));
+        !same.is_empty() && same.iter().all(|timer| !timer.waits())
+    };
+    let is_timeout = |timer: &EarlyTimer| timer.keys.is_empty() || !timer.keys.iter().all(is_interval);
+    if timers.iter().any(is_timeout) {
+        timers.retain(is_timeout);
+    }
     Some(EarlyTimer::describe(&timers))
 }
 

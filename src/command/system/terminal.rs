@@ -5,7 +5,7 @@ use anyhow::anyhow;
 use indicatif::{HumanDuration, ProgressBar, ProgressDrawTarget, ProgressState, ProgressStyle};
 use netsplit::check::report::{Document, terminal};
 use netsplit::simulation::Caveats;
-use netsplit_scenario::file::following::describe_factors;
+use netsplit_scenario::file::time_scale::describe_factors;
 use netsplit_scenario::file::{Scenario, format_long};
 pub(crate) use netsplit_scenario::shell::quoted;
 use std::borrow::Cow;

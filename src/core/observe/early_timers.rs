@@ -29,7 +29,7 @@ pub struct EarlyTimer {
     pub kind: String,
     /// Their median duration.
     pub after: Duration,
-    /// The time that its answer took, if one came.
+    /// The time until the first answer after it had fired, if one came.
     pub answer: Option<Duration>,
     /// The parameters that set it, if they are known.
     pub keys: Vec<String>,
@@ -56,7 +56,7 @@ impl fmt::Display for EarlyTimer {
         }
 
         match self.answer {
-            Some(answer) => write!(f, ", its answer after {}", three_digits(answer)),
+            Some(answer) => write!(f, ", the first answer after {}", three_digits(answer)),
             None => f.write_str(", with its request still under way"),
         }
     }

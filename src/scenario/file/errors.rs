@@ -1,6 +1,5 @@
 //! Errors of the TOML parser, in the words of scenarios.
 
-use super::effective::shown;
 use crate::did_you_mean::{closest, unknown};
 use anyhow::anyhow;
 use std::fmt;
@@ -153,6 +152,14 @@ pub fn lookalike(text: &str) -> Option<String> {
     let first = text.chars().next()?;
     let (name, expected, _) = LOOKALIKES.iter().find(|(.., all)| all.contains(&first))?;
     Some(format!("{name} (U+{:04X}): expected {expected}", u32::from(first)))
+}
+
+/// Returns a path as `--set` takes it.
+pub(super) fn shown(path: &[&str]) -> String {
+    match path {
+        ["parameters", inside @ ..] if !inside.is_empty() => inside.join("."),
+        _ => path.join("."),
+    }
 }
 
 #[cfg(test)]

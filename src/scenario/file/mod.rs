@@ -3,7 +3,6 @@
 pub mod command_line;
 mod content;
 pub mod dotenv;
-mod effective;
 mod entries;
 mod errors;
 mod failures;
@@ -11,7 +10,6 @@ mod fault_line;
 pub mod faults;
 mod figures;
 pub mod file_fault;
-pub mod following;
 pub mod grade;
 pub mod inputs;
 mod keys;
@@ -20,7 +18,7 @@ mod long_times;
 mod nemesis;
 pub mod nodes;
 pub mod overrides;
-mod pace;
+pub(crate) mod pace;
 #[cfg(feature = "plot")]
 mod plots;
 pub mod readiness;

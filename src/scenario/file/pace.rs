@@ -1,9 +1,7 @@
 //! How long the steps that a timer waits for take under the settings of a scenario.
 
 use super::Scenario;
-use crate::model::Timer;
-use crate::models::AnyModel;
-use anyhow::Result;
+use crate::model::{Setup, Timer};
 use netsplit::distribution::Distribution;
 use std::time::Duration;
 
@@ -15,7 +13,7 @@ const TOO_SLOW: usize = 2;
 const MAX_STEPS: usize = 8;
 
 /// The slowest steps that the settings of a scenario describe. Faults play no part.
-pub(super) struct Pace {
+pub(crate) struct Pace {
     /// The delays of all links, kinds of message and regions, each with a constant that is added to it.
     delays: Vec<(Duration, Distribution)>,
     processing: Vec<Distribution>,
@@ -25,8 +23,7 @@ pub(super) struct Pace {
 }
 
 impl Pace {
-    pub(super) fn of(model: &dyn AnyModel, scenario: &Scenario) -> Result<Pace> {
-        let setup = model.setup(Some(scenario));
+    pub(crate) fn of(scenario: &Scenario, setup: Setup, fan_in: usize) -> Pace {
         let links = setup.links.values().chain([&setup.link]).map(|link| &link.delay);
         let kinds = scenario.content.network.delay_of.values();
         let mut delays = Vec::from_iter(links.chain(kinds).map(|delay| (Duration::ZERO, delay.clone())));
@@ -42,20 +39,12 @@ impl Pace {
             delays.extend(jitters.chain([Duration::ZERO.into()]).map(|jitter| (farthest, jitter)));
         }
 
-        // The runner reports a parameter that is out of range.
-        let mut fan_in = 0;
-        if !setup.processing.is_empty()
-            && let Ok(sim) = model.simulation(Some(scenario))?(0)
-        {
-            fan_in = sim.world().ids().count();
-        }
-
         let processing = setup.processing.into_values().collect();
-        Ok(Pace { delays, processing, fan_in, sync: setup.sync_latency })
+        Pace { delays, processing, fan_in, sync: setup.sync_latency }
     }
 
     /// Returns the time within which 99.8 % of the chains of steps that a timer waits for end.
-    pub(super) fn need_of(&self, timer: &Timer) -> Duration {
+    pub(crate) fn need_of(&self, timer: &Timer) -> Duration {
         let mut totals = vec![0; SAMPLES];
         let mut random = 0;
         let mut add = |steps: usize, slowest: &dyn Fn(u64) -> Option<Duration>| {

@@ -1,6 +1,6 @@
 //! The `plots` of a scenario.
 
-use super::following::noted;
+use super::time_scale::noted;
 use super::{Content, Scenario, format_long, inputs};
 use crate::did_you_mean::unknown;
 use anyhow::{Context, Result, bail};

@@ -1,37 +1,22 @@
 //! The key `times_follow`: which times of a scenario follow its settings.
 //!
 //! Like variables, it is resolved in the text. So failure files and pages have plain times. This file reads the key, and lets times
-//! follow one parameter. [`following`](super::following) lets them follow the timers of the model.
+//! follow one parameter. [`following`](crate::following) lets them follow the timers of the model.
 
 use super::overrides::{Setting, Text, path_of};
-use super::{Content, format_long, parse};
+use super::{Content, Scenario, format_long, parse};
 use anyhow::{Result, bail};
 use netsplit::distribution::Distribution;
+#[cfg(feature = "plot")]
+use netsplit::plot::Plot;
 use netsplit::time::{Duration, parse_span, seconds};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use toml::Spanned;
 
-pub(super) const KEY: &str = "times_follow";
+pub(crate) const KEY: &str = "times_follow";
 /// The longest duration that a scenario can have.
-pub(super) const LONGEST: Duration = seconds(3_650 * 86_400);
-
-/// The meaning of `times_follow`, and its result.
-#[derive(Clone, Debug, Default)]
-pub struct TimeScale {
-    /// Whether no time follows.
-    pub(super) is_off: bool,
-    /// The keys whose values in the file count as defaults, and are still unchanged.
-    pub(super) listed: Vec<String>,
-    /// The factor of the default timers, unless it is 1.
-    pub factor: Option<u32>,
-    /// The settings that give the times which have followed the timers.
-    pub settings: Vec<Setting>,
-    /// Whether nobody has chosen the duration.
-    pub has_default_duration: bool,
-    /// Whether nobody has chosen the warm-up.
-    pub has_default_warm_up: bool,
-}
+pub(crate) const LONGEST: Duration = seconds(3_650 * 86_400);
 
 /// Reads and removes the key. `original` is the file before all settings.
 pub(super) fn apply(text: &mut Text, file: &str, original: &toml::Table) -> Result<()> {
@@ -154,7 +139,7 @@ fn times(text: &Text, content: &Content, scaled: &dyn Fn(Duration) -> Duration) 
 }
 
 /// Returns the intervals of faults and recorded requests, which do not scale. One that is not known takes all time.
-pub(super) fn fixed_times(content: &Content) -> Vec<Range<Duration>> {
+pub(crate) fn fixed_times(content: &Content) -> Vec<Range<Duration>> {
     const ANY: Range<Duration> = Duration::ZERO..Duration::MAX;
     if content.nemesis.is_some() || content.requests.is_some() {
         return vec![ANY];
@@ -176,10 +161,25 @@ fn is_set(text: &Text, key: &str) -> bool {
     text.find(&[key]).is_some_and(|value| text.is_set(value.start))
 }
 
-pub(super) fn value_at<'v>(table: &'v toml::Value, path: &[&str]) -> Option<&'v toml::Value> {
+pub(crate) fn value_at<'v>(table: &'v toml::Value, path: &[&str]) -> Option<&'v toml::Value> {
     path.iter().try_fold(table, |value, key| value.get(key))
 }
 
-pub(super) fn span_of(value: &toml::Value) -> Option<Duration> {
+pub(crate) fn span_of(value: &toml::Value) -> Option<Duration> {
     parse_span(value.as_str()?).ok()
+}
+
+/// States the factors of the default timers in these scenarios, unless all are 1.
+pub fn describe_factors<'s>(scenarios: impl IntoIterator<Item = &'s Scenario>) -> Option<String> {
+    let factors = BTreeSet::from_iter(scenarios.into_iter().map(|it| it.text.time_scale.factor));
+    let largest = (*factors.last()?)?;
+    let bound = if factors.len() > 1 { "up to " } else { "" };
+    Some(format!("Default timers are {bound}{largest} times as long, to suit the settings"))
+}
+
+/// Returns a figure that states the factors of these scenarios, unless it has a note of its own.
+#[cfg(feature = "plot")]
+pub fn noted<'s>(plot: &Plot, scenarios: impl IntoIterator<Item = &'s Scenario>) -> Plot {
+    let note = describe_factors(scenarios).map(|factors| Plot::default().note(format!("{factors}.")));
+    plot.clone().or(&note.unwrap_or_default())
 }

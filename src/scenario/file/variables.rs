@@ -4,8 +4,7 @@
 //! durations, for reference curves.
 
 use super::Content;
-use super::effective;
-use super::overrides::{Setting, Text, is_spread, path_of};
+use super::overrides::{Setting, Text, effective, is_spread, path_of};
 use crate::did_you_mean::unknown;
 use anyhow::{Result, anyhow, bail, ensure};
 use netsplit::time::{Duration, format_span};
@@ -64,9 +63,9 @@ pub(super) fn apply(text: &mut Text, file: &str, settings: &[Setting]) -> Result
     let chosen = Vec::from_iter(all.choices.iter().flat_map(|choice| choice.settings().to_vec()));
     let ordered = Vec::from_iter(chosen.iter().chain(others));
     let models = ordered.iter().find_map(|setting| setting.models.as_ref());
-    let model = models.and_then(|models| models.find(&final_model(text, &ordered)));
+    let model = models.and_then(|models| models.defaults_of(&final_model(text, &ordered)));
     if let Some((models, model)) = models.zip(model) {
-        effective::leave_out_foreign(text, models.find(&final_model(text, &[])), model);
+        effective::leave_out_foreign(text, models.defaults_of(&final_model(text, &[])), model);
     }
 
     for setting in ordered {
@@ -83,7 +82,7 @@ pub(super) fn apply(text: &mut Text, file: &str, settings: &[Setting]) -> Result
         if !all.define(setting)? {
             // A set of settings has the meaning of a file.
             let model = setting.models.as_ref().and(model);
-            text.set_for(model.map(|model| &**model), setting, &keys)?;
+            text.set_for(model, setting, &keys)?;
         }
     }
 

@@ -8,8 +8,8 @@ mod subject;
 pub use measured::Measured;
 pub use subject::{Named, Subject};
 
-use crate::file::following::describe_factors;
 use crate::file::overrides::{ADD_FAULT, Setting};
+use crate::file::time_scale::describe_factors;
 use crate::model::Model;
 use crate::models::Models;
 use crate::runner::{Observe, Runner};

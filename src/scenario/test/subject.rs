@@ -1,9 +1,9 @@
 //! The things that a test can run, and how they become scenarios.
 
 use crate::did_you_mean::unknown;
-use crate::file::following::with_following_times;
 use crate::file::overrides::Setting;
 use crate::file::{Scenario, shipped};
+use crate::following::with_following_times;
 use crate::function::Protocol;
 use crate::model::Model;
 use crate::models::{AnyModel, Models};

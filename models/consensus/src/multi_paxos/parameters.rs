@@ -141,12 +141,12 @@ impl Model for MultiPaxos {
         ]
     }
 
-    fn warm_up(&self, parameters: &Parameters) -> Duration {
+    fn warm_up(&self, parameters: &Parameters) -> Option<Duration> {
         if parameters.client.operations > 0 {
-            return Duration::ZERO;
+            return None;
         }
 
-        parameters.election_timeout.saturating_mul(4)
+        Some(parameters.election_timeout.saturating_mul(4))
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

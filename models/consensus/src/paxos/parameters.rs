@@ -110,6 +110,10 @@ impl Model for Paxos {
         ]
     }
 
+    fn warm_up(&self, _: &Parameters) -> Option<Duration> {
+        None
+    }
+
     fn properties(&self) -> Vec<Property<'static>> {
         crate::with_optional_liveness([
             Property::always_remembering("at most one value is chosen", Votes::default(), |votes, world| {

@@ -134,13 +134,13 @@ impl Model for Raft {
         ]
     }
 
-    fn warm_up(&self, parameters: &Parameters) -> Duration {
+    fn warm_up(&self, parameters: &Parameters) -> Option<Duration> {
         if parameters.client.operations > 0 {
-            return Duration::ZERO;
+            return None;
         }
 
         // A vote can be split twice.
-        (parameters.election_timeout + parameters.election_timeout_range).saturating_mul(3)
+        Some((parameters.election_timeout + parameters.election_timeout_range).saturating_mul(3))
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

@@ -32,9 +32,9 @@ impl Model for Chubby {
         Ok(sim)
     }
 
-    fn warm_up(&self, _: &Parameters) -> Duration {
+    fn warm_up(&self, _: &Parameters) -> Option<Duration> {
         // The cell elects its first master.
-        seconds(1)
+        Some(seconds(1))
     }
 
     /// The first one holds only while no worker pauses, and all clocks are steady.

@@ -195,13 +195,13 @@ impl Model for KafkaTransactions {
         vec![super::client::COUNTED_AGAIN]
     }
 
-    fn warm_up(&self, parameters: &Parameters) -> Duration {
+    fn warm_up(&self, parameters: &Parameters) -> Option<Duration> {
         if parameters.records > 0 {
-            return Duration::ZERO;
+            return None;
         }
 
         // The processors join their group.
-        seconds(1)
+        Some(seconds(1))
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

@@ -300,13 +300,13 @@ impl Model for RabbitMq {
         Ok(sim)
     }
 
-    fn warm_up(&self, parameters: &Parameters) -> Duration {
+    fn warm_up(&self, parameters: &Parameters) -> Option<Duration> {
         if parameters.messages > 0 {
-            return Duration::ZERO;
+            return None;
         }
 
         // The first election does not wait for `election_timeout`.
-        seconds(1)
+        Some(seconds(1))
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

@@ -119,9 +119,9 @@ impl Model for Serverless {
         vec![request, Timer::new("retry_interval").messages(2)]
     }
 
-    fn warm_up(&self, parameters: &Parameters) -> Duration {
+    fn warm_up(&self, parameters: &Parameters) -> Option<Duration> {
         // All instances are cold at first.
-        parameters.start.mean().saturating_mul(4)
+        Some(parameters.start.mean().saturating_mul(4))
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

@@ -86,6 +86,8 @@ impl Model for Cache {
     fn timers(&self, parameters: &Parameters) -> Vec<Timer> {
         vec![
             Timer::new("client.timeout").messages(6).syncs(parameters.clients),
+            // A request that is sent again takes the lease from the first one, which then fills no cache.
+            Timer::new("retry_interval").messages(2),
             // A write that is sent again takes another sync.
             Timer::new("retry_interval").syncs(parameters.clients - parameters.clients / 4),
         ]

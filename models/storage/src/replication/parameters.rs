@@ -191,13 +191,13 @@ impl Model for Replication {
         ]
     }
 
-    fn warm_up(&self, parameters: &Parameters) -> Duration {
+    fn warm_up(&self, parameters: &Parameters) -> Option<Duration> {
         if parameters.client.operations > 0 {
-            return Duration::ZERO;
+            return None;
         }
 
         // Replicas serve clients once the master has given them a lease.
-        parameters.lease
+        Some(parameters.lease)
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

@@ -30,6 +30,14 @@ impl RowInput {
         self.input.run_line_with(program, seed, &self.varied)
     }
 
+    /// Adds the flag that lets the commands of a released sweep run with its timers, if they need it.
+    fn keep_timers(&mut self, models: &Models) {
+        let today = ScenarioArguments { rules: Rules::FollowingTimers, ..self.input.clone() };
+        if today.read(models, &self.varied).is_ok_and(|it| it.text.time_scale.factor.is_some()) {
+            self.input.set.0.push("times_follow={}".to_string());
+        }
+    }
+
     fn remove(&mut self, parameter: &str) {
         let names = Content::names();
         let is_other = |key: &str| !path_of(key, &names).starts_with(&["parameters", parameter]);
@@ -41,20 +49,31 @@ impl RowInput {
 /// Returns the inputs of the rows with these values.
 pub(super) fn inputs(plan: &Plan, models: &Models, rows: &[Values]) -> Result<Vec<RowInput>> {
     let mut inputs = Vec::from_iter(rows.iter().map(|values| plan.input_of(values)));
-    let is_compared = |key: &str| key == "model" || key == "scenario";
-    if plan.input.rules == Rules::Released || !plan.keys().iter().any(|key| is_compared(&key.name)) {
+    if plan.input.rules == Rules::Released {
+        inputs.iter_mut().for_each(|row| row.keep_timers(models));
         return Ok(inputs);
     }
-    remove_foreign_keys(models, &mut inputs)?;
 
-    let mut groups: BTreeMap<Vec<&String>, Vec<&mut RowInput>> = BTreeMap::new();
-    for (values, input) in rows.iter().zip(&mut inputs) {
-        let others = values.iter().filter(|(key, _)| !is_compared(key)).map(|(_, value)| value);
-        groups.entry(others.collect()).or_default().push(input);
+    let is_compared = |key: &str| key == "model" || key == "scenario";
+    let compares_models = plan.keys().iter().any(|key| is_compared(&key.name));
+    if compares_models {
+        remove_foreign_keys(models, &mut inputs)?;
     }
-    for group in groups.values_mut() {
-        share_times(models, group)?;
+    let has_faults = plan.input.set.added_faults() > 0;
+    if inputs.len() == 1 || !compares_models && !has_faults {
+        return Ok(inputs);
     }
+
+    // A fault keeps its length, so it would weigh less in a row whose duration has followed its timers.
+    let scenarios = inputs.iter().map(|row| row.read(models)).collect::<Result<Vec<_>>>()?;
+    let are_all_alike = has_faults && scenarios.iter().any(|it| it.text.time_scale.factor.is_some());
+
+    let mut groups: BTreeMap<Vec<&String>, Vec<_>> = BTreeMap::new();
+    for (values, row) in rows.iter().zip(inputs.iter_mut().zip(&scenarios)) {
+        let others = values.iter().filter(|(key, _)| !are_all_alike && !is_compared(key));
+        groups.entry(others.map(|(_, value)| value).collect()).or_default().push(row);
+    }
+    groups.values_mut().for_each(|group| share_times(group));
     Ok(inputs)
 }
 
@@ -90,28 +109,26 @@ fn remove_foreign_keys(models: &Models, inputs: &mut [RowInput]) -> Result<()> {
     Ok(())
 }
 
-/// Gives rows the longest of their default durations and warm-ups. Otherwise a fault would weigh more in one of them.
-fn share_times(models: &Models, rows: &mut [&mut RowInput]) -> Result<()> {
-    type DefaultOf = fn(&Scenario) -> (bool, Duration);
-    let keys: [(&str, DefaultOf); 2] = [
-        ("duration", |it| (it.text.time_scale.has_default_duration, it.content.duration)),
-        ("warm_up", |it| (it.text.time_scale.has_default_warm_up, it.content.warm_up)),
-    ];
-
-    let scenarios = rows.iter().map(|row| row.read(models)).collect::<Result<Vec<_>>>()?;
+/// Gives rows the longest of their default durations and warm-ups.
+fn share_times(rows: &mut [(&mut RowInput, &Scenario)]) {
+    let scenarios = Vec::from_iter(rows.iter().map(|(_, scenario)| *scenario));
     // Different scenario files have their own times.
     if scenarios.iter().any(|it| !it.text.time_scale.has_default_warm_up && it.name != scenarios[0].name) {
-        return Ok(());
+        return;
     }
 
-    for (key, default_of) in keys {
-        let times = Vec::from_iter(scenarios.iter().map(default_of));
-        let longest = times.iter().filter(|(is_default, _)| *is_default).map(|(_, time)| *time).max();
-        for (row, (is_default, time)) in rows.iter_mut().zip(times) {
-            if let Some(longest) = longest.filter(|longest| is_default && *longest > time) {
-                row.input.set.0.push(format!("{key}={}", format_long(longest)));
-            }
+    let duration = scenarios.iter().map(|it| it.content.duration).max().unwrap_or_default();
+    let mut warm_up = scenarios.iter().map(|it| it.content.warm_up).max().unwrap_or_default();
+    if scenarios.iter().any(|it| it.text.time_scale.has_limited_load) {
+        warm_up = Duration::ZERO;
+    }
+
+    for (row, Scenario { content, text, .. }) in rows {
+        if text.time_scale.has_default_duration && content.duration != duration {
+            row.input.set.0.push(format!("duration={}", format_long(duration)));
+        }
+        if text.time_scale.has_default_warm_up && content.warm_up != warm_up {
+            row.input.set.0.push(format!("warm_up={}", format_long(warm_up)));
         }
     }
-    Ok(())
 }

@@ -10,7 +10,7 @@ use anyhow::{Context, Result, ensure};
 use netsplit::plot::sweep::{self, SweepData};
 use netsplit::plot::{Drawing, Measure, Plot};
 use netsplit::time::Time;
-use netsplit_scenario::file::following::noted;
+use netsplit_scenario::file::time_scale::noted;
 use std::collections::BTreeSet;
 use std::path::Path;
 

@@ -57,8 +57,8 @@ impl Plan {
         plan
     }
 
-    /// Returns the plan in which each key without values has all the sets of its variable, and `--together` has the names of
-    /// `--vary`.
+    /// Returns the plan in which each key without values has all the sets of its variable, models have their full names, and
+    /// `--together` has those of `--vary`.
     pub(super) fn with_all_sets(&self, models: &Models) -> Result<Plan> {
         let mut plan = self.clone();
         for Key { name, values } in plan.vary.iter_mut().filter(|key| key.values.is_empty()) {
@@ -67,6 +67,12 @@ impl Plan {
                 format!("--vary {name}: {EXPECTED_VALUES}; only a variable with named sets needs no values")
             })?;
             *values = sets.to_vec();
+        }
+
+        for value in plan.vary.iter_mut().filter(|key| key.name == "model").flat_map(|key| &mut key.values) {
+            if let Some(model) = models.find(value) {
+                *value = model.name().to_string();
+            }
         }
 
         let keys = Vec::from_iter(self.vary.iter().map(|key| key.name.as_str()));

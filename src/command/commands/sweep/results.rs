@@ -101,6 +101,7 @@ impl ReportOptions {
         }
 
         gaps::warn_of_unused_keys(&Vec::from_iter(results.rows.iter().map(|row| &row.tally)));
+        warn_of_inert_rows(&results.rows);
 
         // The warnings are about the measures, which the report of a failure leaves out.
         if self.json || self.out.is_some() || summary::has_measures(results, self.verbose) {
@@ -150,6 +151,19 @@ impl ReportOptions {
             );
         }
         Ok(())
+    }
+}
+
+/// Names the rows in which a fault has had no effect, although it had one in others.
+fn warn_of_inert_rows(rows: &[Row]) {
+    for entry in &rows[0].runner.scenario.content.faults {
+        let label = entry.get_ref().label();
+        let with_fault = rows.iter().filter_map(|row| Some((row, row.tally.keys.get(&label)?)));
+        let (inert, others): (Vec<_>, Vec<_>) = with_fault.partition(|(_, why)| why.is_some());
+        if !inert.is_empty() && !others.is_empty() {
+            let settings = Vec::from_iter(inert.iter().map(|(row, _)| row.settings()));
+            warn(&format!("{label} has no effect with {}", settings.join("; ")));
+        }
     }
 }
 

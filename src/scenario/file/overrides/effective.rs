@@ -3,14 +3,13 @@
 //! The meaning of a text is fixed, because stored files depend on it: a table has the defaults of its type, not those of
 //! the model. So the differing defaults are copied into the text, and the values that the key replaces are removed.
 
-use super::errors::NotOneForm;
-use super::overrides::Text;
-use super::{Content, Scenario, parse};
-use crate::models::AnyModel;
+use super::Text;
+use crate::file::errors::{NotOneForm, shown};
+use crate::file::{Content, Scenario, parse};
 use anyhow::{Result, anyhow, bail};
 use netsplit::distribution::Distribution;
 use netsplit::page::Parameter;
-use std::sync::Arc;
+use std::fmt::Debug;
 use toml::{Table, Value};
 
 /// The keys that say what an entry of `[[faults]]` does.
@@ -20,12 +19,25 @@ const ACTIONS: &str = "crash kill terminate reset silence readdress dns threads 
 /// The keys that say what fails in an entry of `[[failures]]`.
 const FAILING: &str = "crash kill pause links";
 
+/// The models that a scenario can name.
+pub trait KnownModels: Debug + Send + Sync {
+    fn defaults_of(&self, name: &str) -> Option<&dyn Defaults>;
+}
+
+/// The values that a model gives the keys which a scenario omits.
+pub trait Defaults {
+    fn model(&self) -> &'static str;
+    /// Describes the parameters with their values in a scenario, or else with their defaults.
+    fn values(&self, scenario: Option<&Scenario>) -> Result<Vec<Parameter>>;
+    fn delay(&self) -> Distribution;
+}
+
 /// Makes room for the key at `path`, which `flag` sets. Without a `model`, the types and defaults of parameters are unknown.
 pub(super) fn prepare(
     text: &mut Text,
     path: &[&str],
     flag: &str,
-    model: Option<&dyn AnyModel>,
+    model: Option<&dyn Defaults>,
 ) -> Result<()> {
     // The effective value of the table at the current depth, if the text lacks that table.
     let mut default: Option<Value> = None;
@@ -85,15 +97,15 @@ pub(super) fn prepare(
 }
 
 /// Removes the parameters of the file's `own` model that `model`, which takes its place, does not have.
-pub(super) fn leave_out_foreign(text: &mut Text, own: Option<&Arc<dyn AnyModel>>, model: &Arc<dyn AnyModel>) {
-    let Some(own) = own.filter(|own| own.name() != model.name()) else { return };
-    let [theirs, known] = [own, model].map(|model| model.parameters(None).unwrap_or_default());
+pub(in crate::file) fn leave_out_foreign(text: &mut Text, own: Option<&dyn Defaults>, model: &dyn Defaults) {
+    let Some(own) = own.filter(|own| own.model() != model.model()) else { return };
+    let [theirs, known] = [own, model].map(|model| model.values(None).unwrap_or_default());
 
     for Parameter { name, .. } in theirs {
         let path = ["parameters", &name];
         if known.iter().all(|other| other.name != name) && text.find(&path).is_some() {
             text.remove_at(&path, "--set model");
-            text.left_out.push((name, own.name()));
+            text.left_out.push((name, own.model()));
         }
     }
 }
@@ -140,7 +152,7 @@ fn open_scalar(text: &mut Text, path: &[&str], scalar: Value, flag: &str) {
 }
 
 /// Returns the defaults of the table at `path`, by reading a scenario in which it is empty. Fails if it must not be empty.
-fn when_empty(text: &Text, path: &[&str], model: Option<&dyn AnyModel>) -> Result<Option<Value>> {
+fn when_empty(text: &Text, path: &[&str], model: Option<&dyn Defaults>) -> Result<Option<Value>> {
     let mut inner = Value::from(Table::new());
     for depth in (1..path.len()).rev() {
         inner = match text.value(&path[..depth]) {
@@ -153,14 +165,12 @@ fn when_empty(text: &Text, path: &[&str], model: Option<&dyn AnyModel>) -> Resul
     let probe = probe.to_string();
 
     match (path, model) {
-        (["network"], Some(model)) => {
-            Ok(Some(nested("delay", Value::try_from(model.setup(None).link.delay)?)))
-        }
+        (["network"], Some(model)) => Ok(Some(nested("delay", Value::try_from(model.delay())?))),
         (["parameters", inside @ ..], Some(model)) => {
             let no_file = |named: &str| Err(anyhow!("parameters cannot use the file {named}"));
             let scenario = Scenario::parse(String::new(), String::new(), probe, &[], no_file)?;
 
-            let parameters = model.parameters(Some(&scenario))?.into_iter();
+            let parameters = model.values(Some(&scenario))?.into_iter();
             let values =
                 Table::from_iter(parameters.filter_map(|it| Some((it.name, it.value.parse().ok()?))));
             Ok(inside.iter().try_fold(&Value::from(values), child).cloned())
@@ -176,12 +186,4 @@ fn child<'v>(parent: &'v Value, key: &&str) -> Option<&'v Value> {
 
 fn nested(key: &str, value: Value) -> Value {
     Table::from_iter([(key.to_string(), value)]).into()
-}
-
-/// Returns a path as `--set` takes it.
-pub(super) fn shown(path: &[&str]) -> String {
-    match path {
-        ["parameters", inside @ ..] if !inside.is_empty() => inside.join("."),
-        _ => path.join("."),
-    }
 }

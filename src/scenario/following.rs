@@ -2,18 +2,16 @@
 //!
 //! Only the model knows its timers. So a scenario is read, and then read again with further settings for the times that change.
 
-use super::overrides::{Setting, path_of};
-use super::pace::Pace;
-use super::time_scale::{KEY, LONGEST, TimeScale, fixed_times, span_of, value_at};
-use super::{Content, Scenario, format_long};
+use crate::file::overrides::{Setting, TimeScale, path_of};
+use crate::file::pace::Pace;
+use crate::file::time_scale::{KEY, LONGEST, fixed_times, span_of, value_at};
+use crate::file::{Content, Scenario, format_long};
 use crate::model::Timer;
 use crate::models::{AnyModel, Models};
 use crate::short_forms::with_short_keys;
 use anyhow::Result;
 use netsplit::metrics::Metrics;
-#[cfg(feature = "plot")]
-use netsplit::plot::Plot;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 const DEADLINE: &str = "deadline";
@@ -26,7 +24,7 @@ pub fn with_following_times(
 ) -> Result<Scenario> {
     let read = |settings: &[Setting]| with_short_keys(models, settings, read);
     let mut scenario = read(settings)?;
-    let scale = scenario.text.time_scale.clone();
+    let mut scale = scenario.text.time_scale.clone();
     // The runner reports an unknown model.
     let model = models.find(scenario.content.model.get_ref());
     let Some(model) = model.filter(|_| !scale.is_off) else { return Ok(scenario) };
@@ -42,7 +40,9 @@ pub fn with_following_times(
     }
 
     if scale.has_default_warm_up {
-        let warm_up = default_warm_up(&**model, &scenario, factor)?;
+        let start = model.warm_up(&scenario)?;
+        scale.has_limited_load = start.is_none();
+        let warm_up = default_warm_up(&scenario.content, start.unwrap_or_default(), factor);
         if warm_up != scenario.content.warm_up {
             times.push(setting("warm_up", warm_up));
             scenario = read(&[settings, &times].concat())?;
@@ -50,21 +50,6 @@ pub fn with_following_times(
     }
     scenario.text.time_scale = TimeScale { factor: (factor > 1).then_some(factor), settings: times, ..scale };
     Ok(scenario)
-}
-
-/// States the factors of the default timers in these scenarios, unless all are 1.
-pub fn describe_factors<'s>(scenarios: impl IntoIterator<Item = &'s Scenario>) -> Option<String> {
-    let factors = BTreeSet::from_iter(scenarios.into_iter().map(|it| it.text.time_scale.factor));
-    let largest = (*factors.last()?)?;
-    let bound = if factors.len() > 1 { "up to " } else { "" };
-    Some(format!("Default timers are {bound}{largest} times as long, to suit the settings"))
-}
-
-/// Returns a figure that states the factors of these scenarios, unless it has a note of its own.
-#[cfg(feature = "plot")]
-pub fn noted<'s>(plot: &Plot, scenarios: impl IntoIterator<Item = &'s Scenario>) -> Plot {
-    let note = describe_factors(scenarios).map(|factors| Plot::default().note(format!("{factors}.")));
-    plot.clone().or(&note.unwrap_or_default())
 }
 
 /// The timers of a model in a scenario.
@@ -139,13 +124,26 @@ impl<'s> Timers<'s> {
         !self.is_set(key) && self.leader_of(key).is_none_or(|leader| self.follows(leader))
     }
 
+    fn pace(&self) -> Result<Pace> {
+        let setup = self.model.setup(Some(self.scenario));
+
+        // The runner reports a parameter that is out of range.
+        let mut nodes = 0;
+        if !setup.processing.is_empty()
+            && let Ok(sim) = self.model.simulation(Some(self.scenario))?(0)
+        {
+            nodes = sim.world().ids().count();
+        }
+        Ok(Pace::of(self.scenario, setup, nodes))
+    }
+
     fn too_short(&self) -> Result<Vec<Short>> {
         let mut short = Vec::new();
         if self.declared.is_empty() {
             return Ok(short);
         }
 
-        let pace = Pace::of(self.model, self.scenario)?;
+        let pace = self.pace()?;
         let has_own_deadline = self.scenario.text.time_scale.listed.iter().any(|key| key == DEADLINE);
         for timer in &self.declared {
             // Zero turns a timer off, or the model refuses it.
@@ -202,10 +200,9 @@ impl<'s> Timers<'s> {
     }
 }
 
-/// Returns a warm-up that outlasts the start of the model, ends before the first fault, and leaves half of the run to measure.
-fn default_warm_up(model: &dyn AnyModel, scenario: &Scenario, factor: u32) -> Result<Duration> {
-    let content = &scenario.content;
-    let start = model.warm_up(scenario)?.as_millis();
+/// Returns a warm-up that outlasts the `start` of the model, ends before the first fault, and leaves half of the run to measure.
+fn default_warm_up(content: &Content, start: Duration, factor: u32) -> Duration {
+    let start = start.as_millis();
     let start = if start == 0 { 0 } else { round_above(start - 1) };
 
     let mut warm_up = Duration::from_millis(start.into()).max(content.warm_up.saturating_mul(factor));
@@ -216,7 +213,7 @@ fn default_warm_up(model: &dyn AnyModel, scenario: &Scenario, factor: u32) -> Re
     if content.warm_up.is_zero() || content.nemesis.is_none() && content.requests.is_none() {
         warm_up = fixed_times(content).iter().map(|interval| interval.start).fold(warm_up, Duration::min);
     }
-    Ok(warm_up)
+    warm_up
 }
 
 /// Returns the first of 1, 2, 5, 10, 20 and so on that exceeds a number, and at most two billion.

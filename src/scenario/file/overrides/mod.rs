@@ -2,9 +2,11 @@
 //!
 //! So flags are parsed and checked like the rest of the file. Errors name the line of the file, or the flag.
 
-use super::time_scale::TimeScale;
-use super::{FaultLine, effective};
-use crate::models::{AnyModel, Models};
+pub(super) mod effective;
+
+pub use effective::{Defaults, KnownModels};
+
+use super::FaultLine;
 use crate::shell;
 use anyhow::{Context, Result, anyhow, bail};
 use std::ops::Range;
@@ -25,7 +27,7 @@ pub struct Setting {
     source: Source,
     text: String,
     /// Tell the types and defaults of parameters. Without them, a key inside a parameter is written as in a file.
-    pub(super) models: Option<Arc<Models>>,
+    pub(super) models: Option<Arc<dyn KnownModels>>,
 }
 
 impl PartialEq for Setting {
@@ -46,12 +48,12 @@ impl Setting {
         Setting { source: Source::Flag(flag), text: text.to_string(), models: None }
     }
 
-    pub(super) fn of_file(place: String, text: String) -> Setting {
+    pub(crate) fn of_file(place: String, text: String) -> Setting {
         Setting { source: Source::File(place), text, models: None }
     }
 
     /// Returns the setting for a scenario of one of `models`. It changes the effective value, which can be the model's default.
-    pub fn among(&self, models: &Arc<Models>) -> Setting {
+    pub fn among(&self, models: &Arc<dyn KnownModels>) -> Setting {
         Setting { models: Some(models.clone()), ..self.clone() }
     }
 
@@ -68,7 +70,7 @@ impl Setting {
     }
 
     /// Returns the value after the `=`.
-    pub(super) fn value(&self) -> &str {
+    pub(crate) fn value(&self) -> &str {
         self.text.split_once('=').map_or("", |(_, value)| value)
     }
 
@@ -114,6 +116,25 @@ pub struct Text {
     defaults: Vec<Vec<String>>,
     /// The meaning of `times_follow`, which the text no longer has.
     pub time_scale: TimeScale,
+}
+
+/// The meaning of `times_follow`, and its result.
+#[derive(Clone, Debug, Default)]
+pub struct TimeScale {
+    /// Whether no time follows.
+    pub(crate) is_off: bool,
+    /// The keys whose values in the file count as defaults, and are still unchanged.
+    pub(crate) listed: Vec<String>,
+    /// The factor of the default timers, unless it is 1.
+    pub factor: Option<u32>,
+    /// The settings that give the times which have followed the timers.
+    pub settings: Vec<Setting>,
+    /// Whether nobody has chosen the duration.
+    pub has_default_duration: bool,
+    /// Whether nobody has chosen the warm-up.
+    pub has_default_warm_up: bool,
+    /// Whether a default warm-up could hide all operations.
+    pub has_limited_load: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -213,7 +234,7 @@ impl Text {
     /// Like [`Text::set`], for a scenario of `model`.
     pub(super) fn set_for(
         &mut self,
-        model: Option<&dyn AnyModel>,
+        model: Option<&dyn Defaults>,
         setting: &Setting,
         keys: &[&str],
     ) -> Result<()> {
