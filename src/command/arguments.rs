@@ -39,22 +39,12 @@ pub(crate) struct ScenarioArguments {
 }
 
 impl ScenarioArguments {
-    /// Returns the arguments that name a scenario, without flags.
-    pub(crate) fn of(scenario: &Path, consent: &Consent) -> ScenarioArguments {
-        ScenarioArguments {
-            scenario: scenario.to_path_buf(),
-            set: Settings(Vec::new()),
-            consent: consent.clone(),
-            is_saved: false,
-            rules: Rules::FollowingTimers,
-        }
-    }
-
     /// Reads the scenario with `--set` and the values of `--vary`.
     pub(crate) fn read(&self, models: &Models, varied: &[(String, String)]) -> Result<Scenario> {
         let varied = varied.iter().map(|(key, value)| Setting::new("--vary", &format!("{key}={value}")));
         let settings: Vec<Setting> = Setting::all(&self.set.0).into_iter().chain(varied).collect();
-        let scenario = resolve::read(models, self, &settings)?;
+        let scenario =
+            resolve::read(models, &self.scenario, &settings, self.rules, &self.consent, self.is_saved)?;
 
         // Only the model tells whether a short key is another name of a long one.
         let is_own = |key: &str| {

@@ -1,6 +1,6 @@
 //! Finds what the name on a command line stands for, and reads it as a scenario.
 
-use crate::arguments::ScenarioArguments;
+use crate::consent::Consent;
 use crate::results::failure::replay_line;
 use crate::results::lessons::Lesson;
 use crate::system::terminal::{is_new, say_aside, warn_once};
@@ -76,11 +76,17 @@ fn unknown_name(models: &Models, name: &str) -> anyhow::Error {
 /// Reads the scenario that a name stands for, and says which one that is unless it has this name.
 ///
 /// Releases accepted some tables that are refused today. For a failure file or a saved sweep, those only get warnings.
-pub(crate) fn read(models: &Models, input: &ScenarioArguments, settings: &[Setting]) -> Result<Scenario> {
-    let name = &input.scenario;
+pub(crate) fn read(
+    models: &Models,
+    name: &Path,
+    settings: &[Setting],
+    rules: Rules,
+    consent: &Consent,
+    is_saved: bool,
+) -> Result<Scenario> {
     let named = resolve(models, name)?;
-    let is_saved = input.is_saved || matches!(named, Named::Failure(_));
-    let with_settings = match input.rules {
+    let is_saved = is_saved || matches!(named, Named::Failure(_));
+    let with_settings = match rules {
         Rules::Released => with_short_keys_as_written,
         Rules::FixedTimers => with_short_keys,
         Rules::FollowingTimers => with_following_times,
@@ -100,7 +106,7 @@ pub(crate) fn read(models: &Models, input: &ScenarioArguments, settings: &[Setti
         }
         Named::Failure(file) => {
             // It keeps the timers that it ran with.
-            let saved = input.consent.open(models, &file)?;
+            let saved = consent.open(models, &file)?;
             let meaning = format!("its scenario; `{}` runs the failure itself", replay_line(&typed));
             (
                 with_short_keys(models, settings, &|settings| saved.scenario(models, settings, &warn_once))?,

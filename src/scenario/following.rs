@@ -128,13 +128,15 @@ impl<'s> Timers<'s> {
         let setup = self.model.setup(Some(self.scenario));
 
         // The runner reports a parameter that is out of range.
-        let mut nodes = 0;
+        let mut fan_in = 0;
         if !setup.processing.is_empty()
             && let Ok(sim) = self.model.simulation(Some(self.scenario))?(0)
         {
-            nodes = sim.world().ids().count();
+            // Clients also wait for other nodes, and between their requests.
+            let world = sim.world();
+            fan_in = world.ids().count() - world.ids().filter(|id| world.is_client(*id)).count() / 2;
         }
-        Ok(Pace::of(self.scenario, setup, nodes))
+        Ok(Pace::of(self.scenario, setup, fan_in))
     }
 
     fn too_short(&self) -> Result<Vec<Short>> {

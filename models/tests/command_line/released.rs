@@ -108,8 +108,8 @@ fn a_failure_and_a_sweep_keep_default_timers_that_are_too_short() {
         ["short-timers", "redrawn"].map(|it| fs::read_to_string(directory.join(it).join("a.csv")).expect(it));
     assert_eq!(then, now);
 
-    let summary = fs::read_to_string(directory.join("redrawn/summary.json")).expect("a summary");
-    assert!(!summary.contains("timer_factor"));
+    let merged = netsplit_line(&directory, "merge short-part --no-shrink --search-states 0 --json");
+    merged.assert_contains("times_follow={}");
 
     let resume = "sweep abd --delay 100ms --seeds 2 --duration 2s --part 1/2 --resume --out short-part";
     netsplit_line(&directory, resume).assert_code(0).assert_contains("part 1/2: 1 run");

@@ -6,10 +6,10 @@
 
 use super::list::scenario_files;
 use crate::Exit;
-use crate::arguments::{Jobs, ScenarioArguments, ShrinkOptions, command_line};
+use crate::arguments::{Jobs, ShrinkOptions, command_line};
 use crate::commands::sweep::plan::seeds;
 use crate::consent::Consent;
-use crate::resolve;
+use crate::resolve::{self, Rules};
 use crate::results::failure::{save, save_and_shrink, say_replay, set_best, tell};
 use crate::results::gaps;
 use crate::system::interrupt;
@@ -129,7 +129,8 @@ pub(crate) fn soak(models: &Models, options: &Options) -> Result<Exit> {
 
 /// Returns the runner of a scenario, with only the checks that must hold at every moment.
 fn runner(models: &Models, file: &Path, settings: &[String], consent: &Consent) -> Result<Runner> {
-    let scenario = resolve::read(models, &ScenarioArguments::of(file, consent), &Setting::all(settings))?;
+    // Timers that fire too early are part of its harsh settings.
+    let scenario = resolve::read(models, file, &Setting::all(settings), Rules::FixedTimers, consent, false)?;
     let mut runner = Runner::new(models, scenario)?;
     runner.experiment.properties.retain(|property| property.when == When::Always);
     runner.experiment.promises.retain(Promise::holds_before);

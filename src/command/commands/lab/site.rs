@@ -1,9 +1,8 @@
 //! The pages and files of a lab. Nothing else is served or exported.
 
-use crate::arguments::ScenarioArguments;
 use crate::commands::exercises::{exercise, exercise_page};
 use crate::consent::Consent;
-use crate::resolve;
+use crate::resolve::{self, Rules};
 use crate::results::slider::Slider;
 use crate::results::text::manual_page;
 use crate::results::{change, url};
@@ -95,20 +94,18 @@ impl Lab<'_> {
     /// Reads the scenario of a run with the settings of a reader.
     pub(super) fn scenario(&self, run: &Run, changed: &[String]) -> Result<Scenario> {
         let read = |name: &Path, own: &[String]| {
-            let input = ScenarioArguments::of(name, self.consent);
+            let read = |settings: &[Setting], rules| {
+                resolve::read(self.models, name, settings, rules, self.consent, false)
+            };
             let settings = Setting::all(&[own, self.settings].concat());
-            let scenario = resolve::read(self.models, &input, &settings)?;
+            let scenario = read(&settings, Rules::FollowingTimers)?;
             if changed.is_empty() {
                 return Ok(scenario);
             }
 
             // A page shows all timers, so none follows a reader's change.
             let settings = [settings, scenario.text.time_scale.settings, Setting::all(changed)].concat();
-            resolve::read(
-                self.models,
-                &ScenarioArguments { rules: resolve::Rules::FixedTimers, ..input },
-                &settings,
-            )
+            read(&settings, Rules::FixedTimers)
         };
         match run {
             Run::Named(name) => read(name, &[]),

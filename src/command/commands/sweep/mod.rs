@@ -15,6 +15,7 @@ pub(crate) mod plan;
 pub(crate) mod plot;
 pub(crate) mod results;
 pub(crate) mod row;
+mod row_input;
 pub(crate) mod running;
 mod saved;
 pub(crate) mod state;

@@ -1,6 +1,6 @@
 //! What `netsplit sweep` runs: a scenario, its seeds, and the values of the varied keys.
 
-use super::comparison::RowInput;
+use super::row_input::RowInput;
 use crate::arguments::{ScenarioArguments, command_line};
 use crate::consent::Consent;
 use crate::system::terminal::{quoted, warn_once};

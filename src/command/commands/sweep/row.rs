@@ -1,9 +1,9 @@
 //! A row of a sweep: one combination of the values of `--vary`, with its results.
 
-use super::comparison::{self, RowInput};
 use super::measured::Measured;
 use super::plan::Plan;
-use super::{choice, theory};
+use super::row_input::RowInput;
+use super::{choice, comparison, theory};
 use crate::arguments::PlotOptions;
 use crate::system::terminal::{quoted, say_aside};
 use anyhow::{Result, anyhow, bail};

@@ -141,7 +141,7 @@ impl Watcher {
 
         if !self.has_announced
             && self.log.seconds() >= SHORT
-            && let Some(failure) = results.rows.iter().find_map(|row| first_failure(row))
+            && let Some(failure) = results.rows.iter().find_map(first_failure)
         {
             say_aside(&format!("netsplit: first failure: {failure}"));
             self.has_announced = true;

@@ -1,9 +1,9 @@
 //! The results of a sweep so far. They can be reported at any moment, also while a run is stuck.
 
-use super::comparison::RowInput;
 use super::part::Progress;
 use super::plan::Plan;
 use super::row::{Failure, Row};
+use super::row_input::RowInput;
 use super::saved::Saved;
 use crate::arguments::command_line;
 use crate::system::interrupt;

@@ -1,0 +1,44 @@
+//! The scenario and the settings of one row of a sweep.
+
+use crate::arguments::ScenarioArguments;
+use crate::resolve::Rules;
+use anyhow::Result;
+use netsplit_scenario::file::overrides::path_of;
+use netsplit_scenario::file::{Content, Scenario};
+use netsplit_scenario::models::Models;
+
+/// Keys and their values.
+pub(super) type Values = Vec<(String, String)>;
+
+/// The scenario of a row, and all that changes it.
+pub(crate) struct RowInput {
+    pub(super) input: ScenarioArguments,
+    pub(super) varied: Values,
+}
+
+impl RowInput {
+    pub(super) fn read(&self, models: &Models) -> Result<Scenario> {
+        self.input.read(models, &self.varied)
+    }
+
+    /// Returns the command that runs a seed again.
+    pub(super) fn run_line(&self, program: &str, seed: u64) -> String {
+        self.input.run_line_with(program, seed, &self.varied)
+    }
+
+    /// Adds the flag that lets the commands of a released sweep run with its timers, if they need it.
+    pub(super) fn keep_timers(&mut self, models: &Models) {
+        let today = ScenarioArguments { rules: Rules::FollowingTimers, ..self.input.clone() };
+        if today.read(models, &self.varied).is_ok_and(|it| it.text.time_scale.factor.is_some()) {
+            self.input.set.0.push("times_follow={}".to_string());
+        }
+    }
+
+    /// Removes the flags that set a parameter, or a key inside it.
+    pub(super) fn remove(&mut self, parameter: &str) {
+        let names = Content::names();
+        let is_other = |key: &str| !path_of(key, &names).starts_with(&["parameters", parameter]);
+        self.input.set.0.retain(|setting| is_other(setting.split('=').next().unwrap_or_default()));
+        self.varied.retain(|(key, _)| is_other(key));
+    }
+}
