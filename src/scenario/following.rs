@@ -25,9 +25,11 @@ pub fn with_following_times(
     let read = |settings: &[Setting]| with_short_keys(models, settings, read);
     let mut scenario = read(settings)?;
     let mut scale = scenario.text.time_scale.clone();
+    if scale.is_off {
+        return Ok(scenario);
+    }
     // The runner reports an unknown model.
-    let model = models.find(scenario.content.model.get_ref());
-    let Some(model) = model.filter(|_| !scale.is_off) else { return Ok(scenario) };
+    let Some(model) = models.find(scenario.content.model.get_ref()) else { return Ok(scenario) };
 
     let timers = Timers::of(&**model, &scenario, settings)?;
     let short = timers.too_short()?;

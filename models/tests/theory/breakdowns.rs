@@ -7,8 +7,10 @@ use netsplit_tests::sample;
 /// are mean times.
 fn mean_response(gap: f64, service: f64, mttf: f64, mttr: f64) -> f64 {
     let [arrival, service, failure, repair] = [gap, service, mttf, mttr].map(f64::recip);
-    let (mut up, mut down) = (1.0, 0.0);
-    let (mut total, mut jobs) = (0.0, 0.0);
+    let mut up = 1.0;
+    let mut down = 0.0;
+    let mut total = 0.0;
+    let mut jobs = 0.0;
     for count in 0..2000 {
         // The balance of the state that is down with this number of jobs.
         down = (failure * up + arrival * down) / (arrival + repair);

@@ -553,7 +553,8 @@ fn composed(text: &str) -> Cow<'_, str> {
 fn parse<T: DeserializeOwned>(text: &Text, file: &str) -> Result<T> {
     toml::from_str(&text.text).map_err(|error| {
         let at = error.span().map_or(0, |span| span.start);
-        let (place, message) = (text.place(file, at), error.message());
+        let place = text.place(file, at);
+        let message = error.message();
         let known = lookalike(text.text.get(at..).unwrap_or_default());
         if let Some(problem) = known.or_else(|| misplaced(message, &Content::names())) {
             return anyhow!("{place}: {problem}");

@@ -18,7 +18,7 @@ const LOADS: [&str; 3] = ["arrivals", "arrivals.open", "client.arrivals.open"];
 const TIME_FACTORS: [f64; 10] = [0.01, 0.1, 0.5, 2.0, 3.0, 5.0, 10.0, 20.0, 40.0, 100.0];
 const SIZE_FACTORS: [i64; 4] = [2, 3, 5, 10];
 
-/// What a correct model owes after a change, from least to most.
+/// The demands on a correct model after a change, in ascending order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Duty {
     /// No panic, and errors that name their key. A quorum or a limit can rightly cost answers.

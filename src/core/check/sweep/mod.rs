@@ -92,7 +92,7 @@ impl Sweep<'_> {
         }
 
         let Swept { tally, finding, remarks, stuck } = self.sweep(&driver);
-        if finding.is_some() || stuck.is_some() || !self.verdicts(&tally, extent).gaps.is_empty() {
+        if finding.is_some() || !self.verdicts(&tally, extent).gaps.is_empty() {
             self.warn_of_early_timers(finding.as_ref());
         }
         if let Some(finding) = finding {

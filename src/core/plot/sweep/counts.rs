@@ -278,6 +278,10 @@ pub fn share_text(share: u64) -> String {
     ((share / 100_000) as f64 / 10_000.0).to_string()
 }
 
+pub(super) fn billionths(value: f64) -> u64 {
+    (value * 1e9).round() as u64
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

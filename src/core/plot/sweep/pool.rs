@@ -3,7 +3,7 @@
 use super::counts::{OverSeeds, coarse, rounded};
 use super::durations::Durations;
 use super::ratio::{Ratio, unseen};
-use super::shift::Start;
+use super::trend::Contrast;
 use crate::base::time::{Duration, Time, nanoseconds_of, seconds};
 use crate::observe::metrics::{Counted, Measures};
 use crate::plot::measure::Measure;
@@ -142,6 +142,25 @@ pub(super) struct Pool {
     /// The number of late answers, and of all.
     #[cfg_attr(feature = "data", serde(default))]
     pub late_answers: [u64; 2],
+}
+
+/// The start of the measured time.
+#[derive(Clone, Debug, Default, PartialEq)]
+#[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
+pub(super) struct Start {
+    pub quarter: Sums,
+    /// The first latencies against the later ones.
+    pub latency: Contrast,
+    /// Whether a fault begins or ends in the measured time of any run. Then its start is expected to differ from the rest.
+    pub has_faults: bool,
+}
+
+impl Start {
+    pub fn merge(&mut self, others: &Start) {
+        self.quarter.merge(&others.quarter);
+        self.latency.0.merge(&others.latency.0);
+        self.has_faults |= others.has_faults;
+    }
 }
 
 impl Pool {

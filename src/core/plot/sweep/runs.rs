@@ -1,6 +1,6 @@
 //! The runs of one setting, summarized as sums and value counts, so that memory does not grow with operations or seeds.
 
-use super::counts::{BAND_FROM, Counts, OverSeeds, rounded};
+use super::counts::{BAND_FROM, Counts, OverSeeds, billionths, rounded};
 use super::durations::Spread;
 use super::groups::{LATENCY, STAGES};
 use super::levels::{Total, time_windows};
@@ -523,10 +523,6 @@ impl Runs {
 /// than pixels. Zero if there is no window.
 pub(super) fn gauge_window(window: Option<Duration>, duration: Duration) -> Duration {
     window.map_or(Duration::ZERO, |window| window.max(duration / 1_000))
-}
-
-pub(super) fn billionths(value: f64) -> u64 {
-    (value * 1e9).round() as u64
 }
 
 /// Adds the values of each window of time.

@@ -4,10 +4,9 @@
 //! The rest is exactly what the same seeds measure after a longer warm-up. In a steady state, it differs from the whole by 0.58
 //! standard errors, so chance hardly ever moves it out of a band of two.
 
-use super::counts::{BAND_FROM, OverSeeds};
+use super::counts::{BAND_FROM, OverSeeds, billionths};
 use super::pool::{Pool, Sums};
-use super::runs::billionths;
-use super::trend::{Contrast, LIKELY, SIGNIFICANT};
+use super::trend::{LIKELY, SIGNIFICANT};
 use crate::base::time::Time;
 use crate::plot::measure::Measure;
 use std::ops::Range;
@@ -20,25 +19,6 @@ const EXTRAPOLATION: f64 = 4.0;
 
 pub(super) fn first_quarter(Range { start, end }: &Range<Time>) -> Range<Time> {
     *start..*start + end.since(*start) / 4
-}
-
-/// The start of the measured time.
-#[derive(Clone, Debug, Default, PartialEq)]
-#[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
-pub(super) struct Start {
-    pub quarter: Sums,
-    /// The first latencies against the later ones.
-    pub latency: Contrast,
-    /// Whether a fault begins or ends in the measured time of any run. Then its start is expected to differ from the rest.
-    pub has_faults: bool,
-}
-
-impl Start {
-    pub fn merge(&mut self, others: &Start) {
-        self.quarter.merge(&others.quarter);
-        self.latency.0.merge(&others.latency.0);
-        self.has_faults |= others.has_faults;
-    }
 }
 
 impl Pool {

@@ -43,7 +43,8 @@ pub(super) fn prepare(
     let mut default: Option<Value> = None;
 
     for depth in 1..path.len() {
-        let (table, key) = (&path[..depth], path[depth]);
+        let table = &path[..depth];
+        let key = path[depth];
         let is_index = key.parse::<usize>().is_ok();
 
         match (text.value(table), &default) {
@@ -60,7 +61,8 @@ pub(super) fn prepare(
                 continue;
             }
             Some(Value::Array(items)) => {
-                let (list, length) = (shown(table), items.len());
+                let list = shown(table);
+                let length = items.len();
                 bail!("{flag}: {list} is a list of length {length}: expected an index below that, not {key}")
             }
             Some(Value::Table(entries)) if entries.contains_key(key) => continue,
@@ -113,7 +115,8 @@ pub(in crate::file) fn leave_out_foreign(text: &mut Text, own: Option<&dyn Defau
 /// Removes the keys of a fault that exclude the one at `path`.
 pub(super) fn remove_rivals(text: &mut Text, path: &[&str], flag: &str) {
     for depth in 2..path.len() {
-        let (table, key) = (&path[..depth], path[depth]);
+        let table = &path[..depth];
+        let key = path[depth];
         let rivals = match (table, key) {
             // A time would take precedence.
             (["faults", _], "when") => "when at",

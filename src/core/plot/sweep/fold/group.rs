@@ -5,8 +5,8 @@ use crate::base::sorted::Map;
 use crate::base::time::{Duration, Time};
 use crate::observe::metrics::{Cover, Metrics, Probe, Timeline, Windows};
 use crate::plot::sweep::groups::{Groups, MAX_GROUPS};
-use crate::plot::sweep::pool::Pool;
-use crate::plot::sweep::shift::{Start, first_quarter};
+use crate::plot::sweep::pool::{Pool, Start};
+use crate::plot::sweep::shift::first_quarter;
 use crate::plot::sweep::trend::Contrast;
 use std::ops::Range;
 

@@ -13,12 +13,13 @@ mod recovery;
 pub use frame::Wanted;
 pub use observer::Folding;
 
+use super::counts::billionths;
 use super::examples::Examples;
 use super::groups::{Groups, SIDES, STAGES};
 use super::levels::Levels;
 use super::pool::Pool;
 use super::pooled::Pooled;
-use super::runs::{Runs, billionths};
+use super::runs::Runs;
 use super::trend::Trend;
 use crate::base::sorted::Map;
 use crate::base::time::{Duration, Time};
