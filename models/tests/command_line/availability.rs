@@ -242,6 +242,7 @@ fn assert_rust_equals_the_command<M: Model>(model: M, server: &str) {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_run_in_rust_equals_that_of_the_command() {
     assert_rust_equals_the_command(queue::Queue, "broker");
     assert_rust_equals_the_command(two_phase_commit::TwoPhaseCommit, "coordinator");

@@ -49,6 +49,7 @@ fn every_scenario_of_a_family_is_in_the_command_and_holds() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_scenario_can_have_a_hundred_thousand_nodes() {
     let crowd = ["--set", "producers=100000", "--set", "arrivals=1min", "--set", "duration=1s"];
     netsplit(root(), &[&["run", "models/scenarios/queue_latency.toml"], &crowd[..]].concat()).assert_code(0);

@@ -617,6 +617,7 @@ fn a_hand_out_replaces_no_file() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_folder_that_cannot_be_graded_is_explained() {
     let folder = empty_directory("wrong");
     netsplit(&folder, &["course", "new", "work", "--language", "rust"]).assert_code(0);

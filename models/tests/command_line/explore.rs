@@ -44,6 +44,7 @@ fn what_must_happen_eventually_is_asked_for_with_a_flag() {
 
 /// Symmetry reduction leaves verdict and depth as they are.
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn the_command_leaves_out_what_makes_no_difference_unless_told_not_to() {
     for more in [&[][..], &["--drops", "1"], &["--crashes", "1"], &["--drops", "1", "--eventually"]] {
         let all = json(&[&[TWO_PHASE, "--no-reduction"], more].concat());

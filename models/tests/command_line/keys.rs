@@ -207,6 +207,7 @@ fn files_and_earlier_sweeps_keep_the_defaults_of_the_type() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_key_gives_the_run_of_the_whole_value() {
     let directory = empty_directory("runs");
     let pairs: [(&[&str], &[&str]); 8] = [

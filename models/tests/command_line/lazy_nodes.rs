@@ -147,6 +147,7 @@ fn a_single_node_without_a_disk_is_right_until_it_is_killed() {
 const IS_LAST: &str = "time.monotonic() - vars(store).setdefault('began', time.monotonic()) > 12";
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_slow_node_is_right() {
     if !has("python3") {
         return;

@@ -59,6 +59,7 @@ fn merged_parts_are_the_same_bytes_as_a_sweep_on_one_machine() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_merge_names_missing_doubled_and_foreign_parts() {
     let here = folder("named", "parts");
     let merge = |parts: &[&str]| {

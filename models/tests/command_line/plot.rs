@@ -151,6 +151,7 @@ fn a_run_that_is_known_to_be_too_large_is_refused() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_legend_says_no_limit_under_the_title_that_was_set() {
     let directory = empty_directory("plot-legend");
     let line = "plot mm1 --seeds 1 --duration 12s --vary utilization=0.1,0.5,0.9 --vary capacity=0,1 --set description=Mine --out out";

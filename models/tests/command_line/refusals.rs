@@ -99,6 +99,7 @@ fn a_seccomp_filter_is_named_with_the_step_that_it_refuses() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn settings_of_the_system_are_named() {
     let Some(place) = Place::new("settings") else { return };
     for (condition, expected) in [

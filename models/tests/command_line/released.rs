@@ -92,6 +92,7 @@ fn saved_sweeps_of_built_in_scenarios_keep_their_times_and_deadlines() {
 
 /// With a delay of 100 ms, the default timers of that release serve nobody.
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_failure_and_a_sweep_keep_default_timers_that_are_too_short() {
     let directory = copy("timers").join("a8c4ee81");
     let template = netsplit_line(&directory, "template short-timers.json").stdout;

@@ -168,6 +168,7 @@ fn checked(directory: &Path, command: &str, interval: &str) -> String {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn each_message_has_its_arrow_and_a_label_that_overlaps_no_text() {
     let directory = empty_directory("space-time");
     for (run, interval, shown, absent) in [

@@ -87,6 +87,7 @@ fn a_sweep_prints_and_writes_the_same_bytes_for_any_number_of_jobs() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_sweep_names_the_lowest_failing_seed_and_its_file_reproduces_it() {
     let folder = folder("duel");
     let checks =
@@ -314,6 +315,7 @@ fn a_written_fault_that_touches_nothing_fails_the_run_unless_it_is_allowed_to() 
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_fault_of_a_flag_that_touches_nothing_gets_a_warning_from_every_command() {
     let folder = folder("inert-flag");
     let paxos = "model = 'paxos'\nduration = '10s'\nchecks = ['at most one value is chosen']\n";
@@ -415,6 +417,7 @@ fn every_scenario_with_drawn_faults_holds_and_each_kind_touches_something() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_sweep_says_over_seeds_what_nodes_counted() {
     let folder = folder("gauges");
     let json = netsplit(&folder, &["sweep", "commit.toml", "--seeds", "0..7", "--json"]).json();

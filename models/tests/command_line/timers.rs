@@ -162,6 +162,7 @@ fn a_shared_warm_up_hides_no_single_decision() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_fault_weighs_the_same_in_all_rows_and_is_named_where_it_misses() {
     let directory = empty_directory("fault");
     let plot = |model, fault| {
@@ -183,6 +184,7 @@ fn a_varied_key_has_a_short_and_a_long_name() {
 
 /// The warning is true: the run goes wrong, and works once the named timer is long.
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_timer_that_is_too_short_is_named_first() {
     for (line, key, short) in [
         ("paxos --delay 100ms", "timeout", "200ms"),

@@ -93,6 +93,7 @@ fn a_terminated_program_has_its_grace_period() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_reset_reaches_both_ends_of_an_idle_connection() {
     let Some(place) = Place::new("reset") else { return };
     let nodes = pair("while server.recv(100_000): pass", "");
@@ -132,6 +133,7 @@ fn the_default_nemesis_never_kills_a_client_but_an_aimed_one_does() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn recovery_is_checked_after_a_clock_step_that_stays() {
     let Some(place) = Place::new("clock-step") else { return };
     let worker = |clock: &str| {

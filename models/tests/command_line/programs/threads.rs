@@ -55,6 +55,7 @@ fn a_rare_error_of_a_frequent_syscall_attracts_stalls() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn no_check_holds_that_the_run_of_a_race_violates() {
     let Some(place) = program("exit", "exit", "") else { return };
     let (status, said) = place.netsplit(&format!("{SWEEP} --no-shrink"));
@@ -87,6 +88,7 @@ fn correct_programs_hold_with_mutexes_spinlocks_and_their_own_traps() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_program_that_needs_all_of_its_duration_gets_the_time_of_its_stalls_back() {
     let Some(place) = program("tight", "mutex", "prints = 'done'") else { return };
     expect(

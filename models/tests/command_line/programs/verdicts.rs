@@ -46,6 +46,7 @@ fn a_service_that_flaps_does_not_recover() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_restart_is_reported_and_a_crash_loop_is_a_violation() {
     let Some(place) = Place::new("crash-loop") else { return };
     let run =
@@ -60,6 +61,7 @@ fn a_restart_is_reported_and_a_crash_loop_is_a_violation() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_load_is_repeated_and_measured_whatever_its_status() {
     let Some(place) = Place::new("load") else { return };
     let sweep = |load: &str, check: &str| {
@@ -156,6 +158,7 @@ fn the_nemesis_skips_jobs_and_can_spare_the_start_up() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn neither_the_shrinker_nor_the_search_strikes_a_spared_start_up() {
     let Some(place) = Place::new("spared-start-up") else { return };
     let sweep = |script| {

@@ -31,6 +31,7 @@ fn a_shared_volume_outlives_a_crash_which_releases_its_locks() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn replicas_share_a_bind_mount_in_each_run_and_in_a_replay() {
     let Some(place) = place("shared-bind") else { return };
     place.write("below/count", "5\n");

@@ -93,6 +93,7 @@ fn failed_lookups_for_datagrams_are_no_operations() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_slow_lookup_counts_only_in_a_connection_to_its_name() {
     let Some(place) = Place::new("slow-lookups") else { return };
     let run = |client: &str| {
