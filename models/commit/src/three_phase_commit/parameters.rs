@@ -140,11 +140,10 @@ impl Model for ThreePhaseCommit {
     }
 
     fn timers(&self, parameters: &Parameters) -> Vec<Timer> {
-        // With a further phase, two transactions take turns at the disks.
-        let syncs = crate::queued_syncs(parameters.clients.saturating_sub(1), parameters.participants).max(1);
+        let syncs = crate::queued_syncs(parameters.clients, parameters.participants);
         vec![
             Timer::new("answer_timeout").messages(2).syncs(syncs),
-            Timer::new("client.timeout").messages(8).syncs(syncs.saturating_mul(3).max(5)),
+            Timer::new("client.timeout").messages(8).syncs(syncs.saturating_mul(3)),
             Timer::new("deadline").with("client.timeout"),
         ]
     }
