@@ -317,12 +317,12 @@ fn a_written_fault_that_touches_nothing_fails_the_run_unless_it_is_allowed_to() 
 #[test]
 #[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_fault_of_a_flag_that_touches_nothing_gets_a_warning_from_every_command() {
-    let folder = folder("inert-flag");
+    let directory = folder("inert-flag");
     let paxos = "model = 'paxos'\nduration = '10s'\nchecks = ['at most one value is chosen']\n";
-    fs::write(folder.join("quiet.toml"), paxos).expect("a file");
+    fs::write(directory.join("quiet.toml"), paxos).expect("a file");
     let late = format!("{paxos}faults = [{{ at = '8s', for = '1s', pause = 'acceptor-1' }}]");
-    fs::write(folder.join("late.toml"), late).expect("a file");
-    let with = |command: &[&str], fault: &str| netsplit(&folder, &[command, &["--fault", fault]].concat());
+    fs::write(directory.join("late.toml"), late).expect("a file");
+    let with = |command: &[&str], fault: &str| netsplit(&directory, &[command, &["--fault", fault]].concat());
 
     let isolation = "isolate acceptor-0 at 9s for 500ms";
     for command in [&["run"][..], &["sweep", "--seeds", "2"], &["plot", "--seeds", "2"]] {

@@ -33,6 +33,12 @@ pub(super) fn of_syntax(text: &str, error: &toml::de::Error) -> String {
     let found = error.span().and_then(|span| text.get(span)).unwrap_or_default();
     match error.message() {
         "duplicate key" => format!("the key {found} is set twice; remove one of them"),
+        message if message.starts_with("carriage return") => {
+            "a line ends with CR alone; save the file with LF or CRLF line endings".to_string()
+        }
+        message if message.starts_with("key with no value") => {
+            "expected `KEY = VALUE`, a `[section]` or a `# comment`".to_string()
+        }
         message if message.starts_with("cannot extend value") => {
             format!("the key {found} already has a value, so it cannot get further keys here")
         }

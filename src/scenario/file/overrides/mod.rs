@@ -478,7 +478,8 @@ impl Text {
         }
         let innermost = self.innermost_braces(path).or_else(|| self.tables_around(path).pop());
         let (depth, range) = innermost.unwrap_or_default();
-        let (table, key) = (dotted(&path[..depth]), dotted(&path[depth..]));
+        let table = dotted(&path[..depth]);
+        let key = dotted(&path[depth..]);
         let (begin, line_start) = (&self.text[range.start..], self.line_start(range.start));
         let (at, text) = if depth == 0 {
             (0, format!("{key} = {value}\n"))
