@@ -1,5 +1,6 @@
 //! Threads that make no syscall for long: they spin, compute, or wait in the real kernel.
 
+use super::pace::Pace;
 use super::run::{Next, Stop};
 use super::{Tracer, watch};
 use crate::internal::{Overrun, ThreadEvent};
@@ -8,6 +9,7 @@ use crate::kernel::{Kernel, Tid};
 use crate::sys::ptrace::RealThread;
 use crate::{Note, limits};
 use netsplit::process::sorted::Set;
+use std::sync::atomic::Ordering::Relaxed;
 
 /// After this many seconds of computing without a syscall, simulated time passes.
 const ENDLESS: u32 = 10;
@@ -24,6 +26,7 @@ pub(super) struct Busy {
     spinners: Set<Tid>,
     /// The number of such reports.
     spins: u32,
+    pace: Pace,
 }
 
 impl Busy {
@@ -54,6 +57,15 @@ impl Busy {
 }
 
 impl Tracer {
+    /// Lets time pass after a step that has begun at `start`, if the node has computed for too long.
+    pub(super) fn keep_pace(&mut self, kernel: &mut Kernel, start: u64) {
+        let excess = self.busy.pace.add(start..kernel.now, self.watch.cpu_time.load(Relaxed));
+        if excess > 0 {
+            kernel.note(Note::Unrepeatable("a node keeps computing, so its run goes on in real time".into()));
+            kernel.spend(excess);
+        }
+    }
+
     /// Blocks a thread whose loop changes nothing, until another has run.
     pub(super) fn park(&mut self, kernel: &mut Kernel, tid: Tid, real: RealThread) -> Next {
         // On its way into the loop, it may have released another thread.

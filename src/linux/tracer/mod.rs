@@ -6,6 +6,7 @@ mod code;
 mod core_file;
 mod lifecycle;
 mod outside;
+mod pace;
 mod run;
 mod signals;
 mod snapshots;
@@ -272,8 +273,9 @@ impl Tracer {
             }
             () if kernel.disk.is_over_limit() => Some(format!("{} GiB of files", limits::DISK >> 30)),
             // A loop with syscalls is never interrupted, and hardly advances the simulated time.
-            () if self.watch.cpu_seconds.load(Relaxed)
-                >= limits::EXTRA_CPU_SECONDS + kernel.now / 1_000_000_000 =>
+            () if self.watch.aborts_loops
+                && self.watch.cpu_time.load(Relaxed)
+                    >= limits::EXTRA_CPU_SECONDS * 1_000_000_000 + kernel.now =>
             {
                 kernel.turn.overrun = Some(Overrun::CpuTime).filter(|_| !kernel.processes.is_empty());
                 Some(format!("{} s of CPU time beyond the simulated time", limits::EXTRA_CPU_SECONDS))

@@ -63,6 +63,7 @@ impl Tracer {
             }
             let (pid, before) = (kernel.thread(tid).pid, kernel.now);
             let next = self.step(kernel, tid);
+            self.keep_pace(kernel, before);
             if let Some(process) = kernel.processes.get_mut(&pid) {
                 process.cpu_time += kernel.now - before;
             }

@@ -15,6 +15,8 @@ use std::time::Duration;
 const PERIOD: Duration = Duration::from_millis(100);
 /// The CPU time of a thread's turn, in nanoseconds.
 pub(super) const TURN: u64 = 1_000_000_000;
+/// The unit of CPU time in `/proc`, in nanoseconds.
+const TICK: u64 = 10_000_000;
 /// The first interruption comes after so many turns, because the run may not repeat from then on. Java's compiler can need more than one.
 const FIRST_TURNS: u32 = 5;
 
@@ -38,8 +40,8 @@ pub(super) struct Watch {
     /// The count when their memory was last measured.
     measured: AtomicU64,
     pub(super) is_over_memory: AtomicBool,
-    /// Their CPU time, if loops are aborted.
-    pub(super) cpu_seconds: AtomicU64,
+    /// Their CPU time, in nanoseconds.
+    pub(super) cpu_time: AtomicU64,
 }
 
 static WATCHED: Mutex<Vec<Weak<Watch>>> = Mutex::new(Vec::new());
@@ -104,9 +106,7 @@ impl Watch {
             return;
         }
         let leaders = self.leaders.lock().expect("nobody panics with it").clone();
-        if self.aborts_loops {
-            self.cpu_seconds.store(leaders.iter().map(cpu_ticks).sum::<u64>() / 100, Relaxed);
-        }
+        self.cpu_time.store(leaders.iter().map(cpu_ticks).sum::<u64>() * TICK, Relaxed);
 
         let sum = |file: &str, fields: [&str; 2]| -> u64 {
             let texts =
@@ -127,7 +127,7 @@ impl Watch {
     }
 }
 
-/// Returns the CPU time of a process and of the children that it has waited for, in hundredths of a second.
+/// Returns the CPU time of a process and of the children that it has waited for, in [ticks](TICK).
 fn cpu_ticks(leader: &RealThread) -> u64 {
     let stat = read_to_string(format!("/proc/{}/stat", leader.0)).unwrap_or_default();
     let fields = stat.rsplit(") ").next().unwrap_or_default().split(' ');

@@ -22,6 +22,22 @@ fn processes() {
 }
 
 #[test]
+#[ignore = "takes 35 s of CPU time; .ci/long runs it"]
+fn a_run_ends_although_a_thread_spins_and_another_makes_syscalls() {
+    let script = "
+import threading, time
+def tick():
+    while True: time.sleep(0.001)
+threading.Thread(target=tick).start()
+while True: pass";
+    let mut sim: Simulation<Packet> = Simulation::new(1);
+    sim.add("node", python(script));
+    let story = sim.observe(netsplit::story::Story::whole());
+    sim.run_for(seconds(3));
+    assert!(sim.observer(story).draw().contains("goes on in real time"));
+}
+
+#[test]
 #[ignore = "takes 4 GiB of memory; .ci/long runs it"]
 fn memory() {
     assert_exceeds(
