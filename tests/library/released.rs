@@ -74,6 +74,12 @@ fn a_failure_that_2f4886f_kept_fails_again() {
     sweep();
 }
 
+#[test]
+#[should_panic(expected = "fails again: `a reply is not forgotten` is violated")]
+fn a_failure_that_a8c4ee81_kept_fails_again() {
+    sweep();
+}
+
 fn sweep() {
     netsplit::check(|seed| {
         let mut sim = Simulation::new(seed);
