@@ -189,6 +189,7 @@ fn reads_all_nodes() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_check_that_slows_a_large_run_gets_a_hint() {
     let mut child = subject("reads_all_nodes").stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
     let line = BufReader::new(child.stderr.take().unwrap()).lines().next().unwrap().unwrap();

@@ -192,6 +192,7 @@ fn counting(property: Property<'_>) -> Experiment<'_> {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_time_limit_cuts_off_a_long_run_and_names_its_seed() {
     let sweep = netsplit::check(counter).seeds(7..9).threads(1).duration(seconds(100_000_000));
     let message = failure(sweep.always("true", |_| true).time(seconds(0)));

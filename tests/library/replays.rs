@@ -306,6 +306,7 @@ fn interrupted(change: &str, subject: &str) -> String {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_handler_that_hangs_gets_a_line_that_leads_to_it() {
     let (passed, output) = run(&interrupted("hang", "hanging_subject"), "hanging_subject");
     assert!(!passed && output.contains("was added twice"), "{output}");
@@ -350,6 +351,7 @@ fn an_empty_variable_is_unset() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn shrinking_prints_its_best_case_before_it_is_interrupted() {
     let (passed, output) = run(&interrupted("none", "slow_subject"), "slow_subject");
     assert!(!passed && output.contains("was added twice"), "{output}");

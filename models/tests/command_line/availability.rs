@@ -193,6 +193,7 @@ fn a_partition_equals_total_loss_on_its_links() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_scenario_equals_itself_in_a_longer_unit_of_time() {
     let directory = empty_directory("scaled");
     for subject @ [model, _, server, _] in SUBJECTS {

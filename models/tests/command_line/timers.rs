@@ -40,6 +40,7 @@ fn timers_that_are_long_enough_stay() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn no_built_in_scenario_has_a_factor_of_its_own() {
     let models = netsplit_models::all();
     shipped::provide(models.scenarios());

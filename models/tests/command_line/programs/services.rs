@@ -43,6 +43,7 @@ fn the_start_up_has_time_for_a_rare_health_check() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn terminations_use_the_signal_and_the_grace_period_of_the_service() {
     let Some(place) = place("stop") else { return };
     let keys = json!({ "stop_signal": "SIGUSR1", "stop_grace_period": "1s", "init": true });

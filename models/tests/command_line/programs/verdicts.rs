@@ -141,6 +141,7 @@ fn a_run_waits_for_a_test_to_end() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn the_nemesis_skips_jobs_and_can_spare_the_start_up() {
     let Some(place) = Place::new("jobs") else { return };
     let job = shell("job", "mkdir once && sync && sleep 5", "");

@@ -18,6 +18,7 @@ fn run(place: &Place, sections: &[String]) -> (i32, String) {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_shared_volume_outlives_a_crash_which_releases_its_locks() {
     let Some(place) = place("shared-crash") else { return };
     let writer = "exec 3>> first; flock 3; sleep 1.5; echo boot >&3; exec sleep 99";

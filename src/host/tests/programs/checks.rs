@@ -39,6 +39,7 @@ fn a_program_that_panics_fails_the_sweep() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn two_programs_fail_alike_only_if_their_errors_are_alike() {
     need_namespaces!();
     let failure = |error: &str| {
@@ -53,6 +54,7 @@ fn two_programs_fail_alike_only_if_their_errors_are_alike() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_program_may_fail_or_be_expected_to() {
     need_namespaces!();
     let expecting_3 = |script| violated(sweep(|| shell(script).expect_exit_status(3)));

@@ -40,6 +40,7 @@ fn outcomes(work: &str) -> String {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_rewritten_file_is_old_empty_or_new_until_it_is_synced() {
     need_namespaces!();
     assert_eq!(outcomes("echo new > a"), "a=|a=new|a=old");
@@ -53,6 +54,7 @@ fn a_write_with_o_dsync_is_durable_with_its_new_file() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn msync_makes_stores_durable() {
     need_python!();
     let store = "python3 -Sc 'import mmap, os; m = mmap.mmap(os.open(\"a\", 2), 0); m[:3] = b\"new\"";
@@ -71,6 +73,7 @@ fn a_rename_is_atomic_and_needs_a_sync_of_its_directory() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn deleted_files_and_directories_can_come_back() {
     need_namespaces!();
     assert_eq!(outcomes("mkdir d; mv a d; sync; rm -r d"), "|d/a=old");
@@ -78,6 +81,7 @@ fn deleted_files_and_directories_can_come_back() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn what_a_crash_has_left_is_durable() {
     need_namespaces!();
     let is_stable =
@@ -199,6 +203,7 @@ fn an_error_that_only_sync_has_seen_fails_the_next_fsync() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn dev_shm_is_memory() {
     need_namespaces!();
     assert_eq!(under(DiskFault::Full, "echo new > /dev/shm/a; cat /dev/shm/a"), "new");
