@@ -5,7 +5,9 @@
 
 mod bugs;
 mod commit;
+mod isr;
 mod paxos;
+mod percolator;
 mod raft;
 
 use netsplit::check::Sweep;
@@ -16,6 +18,8 @@ fn main() {
         Some("raft") => (raft::BUGS, raft::sweep),
         Some("commit") => (commit::BUGS, commit::sweep),
         Some("paxos") => (paxos::BUGS, paxos::sweep),
+        Some("percolator") => (percolator::BUGS, percolator::sweep),
+        Some("isr") => (isr::BUGS, isr::sweep),
         _ => return eprintln!("run benches/mutants/run"),
     };
     let [_, bug, first, flags @ ..] = &arguments[..] else { return println!("{}", names.join("\n")) };
