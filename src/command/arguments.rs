@@ -7,6 +7,7 @@ use crate::settings::{Settings, contradiction, flags, warn_of_overridden, warn_o
 use crate::system::progress::preparing;
 use crate::system::terminal::{program, quoted};
 use anyhow::{Context, Result, bail, ensure};
+use netsplit::check::Budgets;
 use netsplit::shrink::Options as Search;
 use netsplit_scenario::Models;
 use netsplit_scenario::failure::file::Saved;
@@ -204,7 +205,8 @@ pub(crate) struct ShrinkOptions {
 impl ShrinkOptions {
     /// Returns the limits of the search, without runs for `--no-shrink`.
     pub(crate) fn search(&self, jobs: &Jobs) -> Search {
-        let runs = if self.no_shrink { 0 } else { self.shrink_runs.unwrap_or(5_000) };
+        let runs =
+            if self.no_shrink { 0 } else { self.shrink_runs.unwrap_or(Budgets::OF_SCENARIO.shrink_runs) };
         Search { runs, threads: jobs.threads() }
     }
 }

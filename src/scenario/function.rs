@@ -6,9 +6,11 @@ use crate::models::{AnyModel, MakeSimulation, with_nearest_servers};
 use crate::parameters::Field;
 use anyhow::Result;
 use netsplit::check::{Promise, Property};
+use netsplit::node::NodeId;
 use netsplit::page::Parameter;
 use netsplit::process::Value;
-use netsplit::simulation::{Checks, Engine, Simulation};
+use netsplit::simulation::{Checks, Engine, Finder, Simulation};
+use netsplit::world::World;
 use serde::{Serialize, de::DeserializeOwned};
 use std::any::Any;
 use std::fmt;
@@ -25,7 +27,7 @@ pub struct Protocol {
     build: Arc<Build>,
 }
 
-/// The parameters and the checks of a [`protocol`].
+/// The parameters, the checks and the targets of a [`protocol`].
 pub struct Definition<'d> {
     given: &'d Values,
     /// The parameters that are not given.
@@ -78,6 +80,12 @@ impl Definition<'_> {
     pub fn check_history(&mut self, promise: Promise<'static>) {
         self.checks.promises.push(promise);
     }
+
+    /// Names a node that depends on the state, for faults, scripts and figures: after `target("primary", find)`, `@primary` is the node
+    /// that `find` returns at that moment.
+    pub fn target(&mut self, name: &str, find: impl Fn(&World) -> Option<NodeId> + Send + Sync + 'static) {
+        self.checks.add_target(name.trim_start_matches('@'), find);
+    }
 }
 
 trait AnyParameter: Any + Send + Sync {
@@ -122,6 +130,7 @@ impl Protocol {
         implied.properties.retain(|it| checks.properties.iter().all(|own| own.name != it.name));
         checks.properties.extend(implied.properties);
         checks.promises.extend(implied.promises);
+        checks.finders.extend(implied.finders);
         checks
     }
 }
@@ -156,6 +165,10 @@ impl AnyModel for Protocol {
 
     fn promises(&self, scenario: Option<&Scenario>) -> Vec<Promise<'static>> {
         self.checks(scenario).promises
+    }
+
+    fn targets(&self, scenario: Option<&Scenario>) -> Vec<(String, Finder)> {
+        self.checks(scenario).finders
     }
 
     fn needs_evidence(&self) -> bool {

@@ -16,6 +16,7 @@ pub mod test;
 
 #[doc(hidden)]
 pub mod did_you_mean;
+mod effects;
 mod ended;
 #[doc(hidden)]
 #[allow(missing_debug_implementations, reason = "internal")]

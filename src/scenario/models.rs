@@ -15,7 +15,7 @@ use netsplit::metrics::Prediction;
 use netsplit::page::{Label, Parameter};
 use netsplit::promise::Promise;
 use netsplit::property::Property;
-use netsplit::simulation::{Engine, Target};
+use netsplit::simulation::{Engine, Finder};
 use netsplit::world::World;
 use std::collections::BTreeSet;
 use std::fmt;
@@ -85,7 +85,7 @@ pub trait AnyModel: Send + Sync {
     fn path(&self) -> Option<String> {
         None
     }
-    fn targets(&self) -> Vec<(&'static str, Target)> {
+    fn targets(&self, _: Option<&Scenario>) -> Vec<(String, Finder)> {
         Vec::new()
     }
     fn optional_promises(&self) -> Vec<Promise<'static>> {
@@ -351,8 +351,8 @@ impl<M: Model> AnyModel for M {
     fn parameters(&self, scenario: Option<&Scenario>) -> Result<Vec<Parameter>> {
         Ok(Values::<M>::read(scenario)?.fields().into_iter().map(Field::describe).collect())
     }
-    fn targets(&self) -> Vec<(&'static str, Target)> {
-        Model::targets(self)
+    fn targets(&self, _: Option<&Scenario>) -> Vec<(String, Finder)> {
+        Model::targets(self).into_iter().map(|(name, find)| (name.to_string(), Arc::new(find) as _)).collect()
     }
     fn properties(&self, _: Option<&Scenario>) -> Vec<Property<'static>> {
         Model::properties(self)

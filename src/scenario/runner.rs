@@ -1,9 +1,10 @@
 //! Runs a scenario under any seed, for all commands.
 
 use crate::did_you_mean::unknown;
+use crate::effects::Effects;
 use crate::executables::Ending;
 use crate::file::FaultLine;
-use crate::file::file_fault::{FileFault, place};
+use crate::file::file_fault::FileFault;
 use crate::file::inputs;
 use crate::file::unused::UnusedKeys;
 use crate::file::{Scenario, format_long, roles_of};
@@ -11,14 +12,15 @@ use crate::model::{Count, Ended};
 use crate::models::{AnyModel, Models};
 #[cfg(not(feature = "plot"))]
 use crate::unfolded::{Folded, Folding, Wanted};
-use anyhow::{Result, anyhow, bail};
+use anyhow::{Result, anyhow, bail, ensure};
 use netsplit::check::assertions;
 use netsplit::check::experiment::{End, Experiment, Faults, NO_PANIC, Reporting, Run, Stop, Trial};
 use netsplit::check::faults::FaultSchedule;
 use netsplit::check::finding::Trace;
 use netsplit::check::search;
 use netsplit::check::shrink::{Case, Heard, Listener};
-use netsplit::check::tally::{Allowed, CheckTally, Extent, Lack, Policy, Tally, Verdict, Verdicts};
+use netsplit::check::tally::{Allowed, CheckTally, Counter, Extent, Policy, Tally, Verdict, Verdicts};
+use netsplit::check::{Budgets, Sweep};
 use netsplit::fault::{Edit, FaultKind, FaultPlan};
 use netsplit::impact::Impact;
 use netsplit::judge::{Checked, first_violated};
@@ -33,6 +35,7 @@ use netsplit::simulation::programs::NO_CRASH_LOOP;
 use netsplit::simulation::{Engine, Observed};
 use netsplit::time::Time;
 use netsplit::world::World;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 
@@ -48,10 +51,9 @@ pub struct Runner {
     /// The checks of the model that the scenario does not ask for. Pages say which of them a run violates.
     others: Option<Box<Runner>>,
     counts: Vec<Count>,
-    file_faults: Vec<FileFault>,
-    /// How many of them must have an effect. The others come from flags, and only get a warning.
-    own_faults: usize,
-    unused: Option<UnusedKeys>,
+    effects: Effects,
+    /// The names of the checks that a Rust test has added.
+    added_checks: Vec<String>,
     /// An observer that has seen nothing yet.
     metrics: Metrics,
     /// Whether [folded](Observe::fold) runs may forget their operations as they end. No result depends on it.
@@ -136,15 +138,38 @@ impl Runner {
 
     /// Checks a scenario against a model.
     pub fn of_model(model: &Arc<dyn AnyModel>, scenario: &Arc<Scenario>) -> Result<Runner> {
+        Runner::of_test(model, scenario, Vec::new(), None)
+    }
+
+    /// Like [`of_model`](Self::of_model), with the properties of a Rust test, and the check that it expects to fail.
+    pub(crate) fn of_test(
+        model: &Arc<dyn AnyModel>,
+        scenario: &Arc<Scenario>,
+        properties: Vec<Property<'static>>,
+        expected: Option<&str>,
+    ) -> Result<Runner> {
         if let Some(boundary) = &scenario.boundary {
             boundary.check(&model.reads(scenario)?)?;
         }
 
         check_size(&**model, scenario)?;
-        let (asked, others) = chosen(&**model, scenario)?;
+        let (mut asked, others) = chosen(&**model, scenario)?;
+
+        // The test's properties come first: if one event violates two checks, the first is reported.
+        let added_checks = Vec::from_iter(properties.iter().map(|property| property.name.clone()));
+        asked.0.retain(|property| !added_checks.contains(&property.name));
+        asked.0.splice(..0, properties);
+        if let Some(name) = expected {
+            add_by_name(&mut asked, name, &**model, scenario)?;
+        }
+
         let has_others = !others.0.is_empty() || !others.1.is_empty();
         let others = has_others.then(|| Runner::with_checks(model, scenario, others)).transpose()?;
-        let runner = Runner { others: others.map(Box::new), ..Runner::with_checks(model, scenario, asked)? };
+        let runner = Runner {
+            others: others.map(Box::new),
+            added_checks,
+            ..Runner::with_checks(model, scenario, asked)?
+        };
 
         // A program that cannot be found reads nothing, and its run says so.
         inputs::record_of_nodes(&model.reads(scenario).unwrap_or_default(), &scenario.directory);
@@ -165,8 +190,9 @@ impl Runner {
     ///
     /// A Rust test must not call it: nobody reads the warnings of a test that passes.
     #[must_use]
-    pub fn with_added_faults(self, count: usize) -> Runner {
-        Runner { own_faults: self.file_faults.len().saturating_sub(count), ..self }
+    pub fn with_added_faults(mut self, count: usize) -> Runner {
+        self.effects.own_faults = self.effects.faults.len().saturating_sub(count);
+        self
     }
 
     /// Says how far a long run is: `at 2.5 %`.
@@ -188,7 +214,7 @@ impl Runner {
             scenario.setting_error(&path, &problem)
         })?;
         scenario.check_roles(sim.world())?;
-        let targets = model.targets();
+        let targets = model.targets(Some(scenario));
         let file_faults = scenario.file_faults(sim.world(), &targets)?;
         if !model.runs_programs() {
             scenario.refuse_faults_of_programs()?;
@@ -198,7 +224,6 @@ impl Runner {
         for fault in &file_faults {
             fault.add_to(&mut faults);
         }
-        faults.targets = targets.into_iter().map(|(name, find)| (name.to_string(), find)).collect();
 
         if scenario.content.within.is_some_and(|within| within.is_zero()) {
             return Err(scenario.setting_error(&["within"], "within: expected a duration above 0s"));
@@ -228,6 +253,7 @@ impl Runner {
             for (name, failures) in &failures {
                 sim.declare_failures(name, failures, duration);
             }
+            targets.iter().for_each(|(name, find)| sim.add_target(name, find.clone()));
             cues.iter().for_each(|cue| sim.declare_cue(cue));
             file.configure_links(&mut sim);
             sim.label_messages(label);
@@ -264,9 +290,13 @@ impl Runner {
             folds_early: AtomicBool::new(!needs_list),
             progress: Arc::default(),
             only_measures: false,
-            own_faults: file_faults.len(),
-            file_faults,
-            unused: UnusedKeys::of(scenario, sim.world(), model.runs_programs(), has_liveness),
+            effects: Effects {
+                scenario: scenario.clone(),
+                own_faults: file_faults.len(),
+                faults: file_faults,
+                unused: UnusedKeys::of(scenario, sim.world(), model.runs_programs(), has_liveness),
+            },
+            added_checks: Vec::new(),
             // A program that is no client has operations only if it prints a history.
             metrics: if content.server_calls || model.runs_programs() {
                 metrics.with_server_calls()
@@ -306,7 +336,7 @@ impl Runner {
     /// Returns the tally of no runs.
     pub fn tally(&self) -> Tally {
         let mut tally = Tally::new(&self.experiment);
-        tally.faults.extend(self.scenario.fault_kinds().into_iter().map(|kind| (kind, (0, 0))));
+        tally.faults.extend(self.effects.kinds().into_iter().map(|kind| (kind, (0, 0))));
         if self.only_measures {
             tally.drop_checks();
         }
@@ -315,49 +345,58 @@ impl Runner {
 
     /// Returns the verdicts on some runs, by the evidence that the scenario asks for.
     pub fn verdicts<'t>(&self, tally: &'t Tally, extent: Extent) -> Verdicts<'t> {
+        tally.verdicts(&self.policy(), extent)
+    }
+
+    /// Returns the evidence that a pass needs.
+    fn policy(&self) -> Policy {
         let content = &self.scenario.content;
+        let mut policy = Policy {
+            allowed: content.allow.clone(),
+            may_be_inert: self.effects.added_kinds(),
+            min_seeds: 0,
+            call_to_allow: |allowed| format!("set(\"allow\", [\"{}\"])", allowed.name()),
+            ..Policy::default()
+        };
+
         // The user has asked for the checks that `checks` names, and for those that the keys of programs add. A compose file cannot
         // tell whether its programs have assertions, and a restart policy asks for no check.
-        let is_guessed = |check: &str| {
-            check == NO_CRASH_LOOP
-                || self.scenario.is_from_compose && check == assertions::CHECK
-                || self.cannot_wait(check, tally)
-        };
-        let is_own = |check: &str| self.model.needs_evidence() && !self.experiment.is_optional(check);
-        let is_required = |check: &str| {
-            content.checks.is_some() || is_own(check) || !content.nodes.is_empty() && !is_guessed(check)
-        };
+        let implied = self.scenario.nodes().into_iter().filter_map(|(role, node)| node.implied_check(role));
+        let implied = Vec::from_iter(implied);
+        for (check, _) in self.checks() {
+            let is_own = self.model.needs_evidence() || self.added_checks.contains(&check);
+            let is_guessed =
+                check == NO_CRASH_LOOP || self.scenario.is_from_compose && check == assertions::CHECK;
+            if content.checks.is_some() || is_own && !self.experiment.is_optional(&check) {
+                policy.named.push(check);
+            } else if content.nodes.is_empty() || is_guessed {
+                policy.optional.push(check);
+            } else {
+                // A scenario may leave its faults unrepaired on purpose, and then the check of a client has no quiet phase.
+                if implied.contains(&check) {
+                    policy.optional_without_repair.push(check.clone());
+                }
+                policy.named.push(check);
+            }
+        }
 
-        let mut allowed = content.allow.clone();
         if self.only_measures {
-            allowed.push(Allowed::InertFaults);
+            policy.allowed.push(Allowed::InertFaults);
         }
         if self.only_measures || content.checks.as_ref().is_some_and(Vec::is_empty) {
-            allowed.extend([Allowed::Inconclusive, Allowed::Unanswered, Allowed::Unreadable]);
+            policy.allowed.extend([Allowed::Inconclusive, Allowed::Unanswered, Allowed::Unreadable]);
         }
         if content.overload && content.checks.is_none() {
-            allowed.extend([Allowed::Inconclusive, Allowed::Unanswered]);
+            policy.allowed.extend([Allowed::Inconclusive, Allowed::Unanswered]);
         }
-        let may_be_inert = &self.added_kinds();
-        tally.verdicts(&Policy { is_required: &is_required, allowed: &allowed, may_be_inert }, extent)
+        policy
     }
 
-    /// Returns the kinds of fault that flags have added, except for those that the file requires, too.
-    fn added_kinds(&self) -> Vec<&str> {
-        let (own, added) = self.file_faults.split_at(self.own_faults);
-        let required = own.iter().filter(|entry| !entry.may_be_inert && !entry.is_zero);
-        let required = Vec::from_iter(required.filter_map(|entry| entry.counted_as.as_deref()));
-
-        let kinds = added.iter().filter_map(|entry| entry.counted_as.as_deref());
-        kinds.filter(|kind| !required.contains(kind)).collect()
-    }
-
-    /// Returns whether the implied check of a client has no quiet phase. A scenario may leave its faults unrepaired on purpose.
-    fn cannot_wait(&self, check: &str, tally: &Tally) -> bool {
-        let mut implied =
-            self.scenario.nodes().into_iter().filter_map(|(role, node)| node.implied_check(role));
-        let unjudged = tally.checks.iter().find(|it| it.name == check).and_then(|it| it.unjudged.as_ref());
-        implied.any(|name| name == check) && unjudged.is_some_and(|it| it.lack == Lack::Repair)
+    /// Returns the sweep of a Rust test.
+    #[track_caller]
+    pub(crate) fn into_sweep(self) -> Sweep<'static> {
+        let policy = self.policy();
+        Sweep::of_experiment(self.experiment, policy, Box::new(self.effects), Budgets::OF_SCENARIO)
     }
 
     /// Returns whether a check is not worth a line: that of assertions, for a compose file without any sign of them.
@@ -395,21 +434,24 @@ impl Runner {
             let metrics = Folding::attach(sim, self.metrics.clone(), early, self.progress.clone());
             let impact = sim.observe(Impact::default());
             let digest = observe.story.then(|| sim.observe_digest());
-            unused = self.unused.clone().map(|unused| sim.observe(unused));
+            unused = self.effects.observe(sim);
             more(sim);
             let recording = observe.recording.map(|recording| sim.observe(recording()));
             observers = Some((listener, metrics, impact, digest, recording));
         };
         let (run, mut tally) = Tally::of_trial_reporting(&self.experiment, trial, reporting, &mut attach)
             .map_err(|check| anyhow!("{}", reason(&check)))?;
+        let (listener, metrics, impact, digest, recording) = observers.expect("observers were attached");
+        let impact = run.sim.observer(impact).clone();
+        tally.add_drawn(&run.drawn, &impact);
+        let inert = self.effects.count(&run, unused, Some(&impact), &mut tally);
+
         let stale = run.stale();
-        let Run { mut sim, plan, drawn, mut checks, .. } = run;
+        let Run { mut sim, plan, mut checks, .. } = run;
         if self.only_measures {
             tally.drop_checks();
             checks.retain(|check| tally.checks.iter().any(|kept| kept.name == check.name));
         }
-        let (listener, metrics, impact, digest, recording) = observers.expect("observers were attached");
-        let impact = sim.observer(impact).clone();
         let end = sim.now();
         let mut recording = recording.map(|recording| sim.observer(recording).clone()).unwrap_or_default();
         if self.model.hides_ids() {
@@ -441,10 +483,7 @@ impl Runner {
         let outcome = if observe.story && is_whole { self.model.outcome(&ended) } else { Vec::new() };
         recording.set_outcome(end, outcome.clone());
 
-        let entries = place(&self.file_faults, ready, sim.cues());
-        unused.iter().for_each(|unused| sim.observer(*unused).add_to(&mut tally, &entries));
-        tally.add_drawn(&drawn, &impact);
-        let inert = self.count_entries(&entries, &plan, &impact, &mut tally);
+        let entries = self.effects.entries(&sim);
         let unsynced = sim.world().ids().map(|node| sim.world().storage(node).unsynced()).sum();
         let mut finished = Finished {
             digest: digest.map(|digest| sim.observer(digest).to_string()).unwrap_or_default(),
@@ -527,35 +566,6 @@ impl Runner {
     pub fn faults_without_effect(&self, finished: &Finished) -> Vec<String> {
         let inert = finished.impact.applied().iter().filter(|applied| !applied.touched);
         inert.map(|it| format!("{} at {}", FaultLine::describe(&it.fault, &self.names), it.at)).collect()
-    }
-
-    /// Adds the effects of the file's faults to the tally of their run. Returns [`Finished::inert`].
-    fn count_entries(
-        &self,
-        entries: &[FileFault],
-        plan: &FaultPlan,
-        impact: &Impact,
-        tally: &mut Tally,
-    ) -> Vec<String> {
-        let is_allowed = self.scenario.content.allow.contains(&Allowed::InertFaults);
-        let mut inert = Vec::new();
-        for (index, entry) in entries.iter().enumerate() {
-            let Some(name) = &entry.counted_as else { continue };
-            let (has_occurred, had_effect) = entry.effect(plan, impact);
-            // Unlike a kind of the nemesis, an event has its chance under every seed.
-            tally.add_fault(name, (has_occurred || entry.cue.is_some(), had_effect));
-
-            if !is_allowed && !entry.may_be_inert && !entry.is_empty() {
-                let why = entry.missed.as_deref().unwrap_or("it touches nothing");
-                if !entry.is_zero {
-                    tally.add_key(&entry.label, (!had_effect).then(|| why.to_string()));
-                }
-                if !had_effect && index < self.own_faults {
-                    inert.push(entry.label.clone());
-                }
-            }
-        }
-        inert
     }
 }
 
@@ -698,6 +708,24 @@ fn all_checks(model: &dyn AnyModel, scenario: &Scenario) -> Result<Checks> {
         promises.extend(of_parts.promises.into_iter().filter(|it| is_new(it.name())));
     }
     Ok((properties, promises))
+}
+
+/// Adds a check of the model that the scenario may not ask for.
+fn add_by_name(checks: &mut Checks, name: &str, model: &dyn AnyModel, scenario: &Scenario) -> Result<()> {
+    let mut known = names(&checks.0, &checks.1);
+    if known.iter().any(|(check, _)| check == name) {
+        return Ok(());
+    }
+
+    let (properties, mut promises) = all_checks(model, scenario)?;
+    promises.extend(optional_promises(model));
+    known.extend(names(&properties, &promises));
+    let known = BTreeSet::from_iter(known.into_iter().map(|(check, _)| check));
+    ensure!(known.contains(name), "expect_violation: {}", unknown("check", name, &Vec::from_iter(known)));
+
+    checks.0.extend(properties.into_iter().filter(|it| it.name == name));
+    checks.1.extend(promises.into_iter().filter(|it| it.name() == name));
+    Ok(())
 }
 
 /// Returns the checks of the scenario: those that it names, or all of the model. The second ones are the others of the model.

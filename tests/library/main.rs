@@ -24,6 +24,7 @@ mod impact;
 mod kills;
 mod link_faults;
 mod liveness;
+mod long_faults;
 mod measures;
 mod names;
 mod nesting;

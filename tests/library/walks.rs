@@ -4,7 +4,7 @@ use netsplit::check::experiment::{End, Experiment};
 use netsplit::check::faults::FaultSchedule;
 use netsplit::check::shrink::{Case, Spell};
 use netsplit::check::{Property, Sweep, Way};
-use netsplit::fault::{Fault, FaultKind};
+use netsplit::fault::{Change, Fault, FaultKind};
 use netsplit::nemesis::{self, Nemesis};
 use netsplit::prelude::*;
 use std::collections::BTreeSet;
@@ -94,12 +94,66 @@ fn all_servers_lose_power_if_they_have_disks_or_on_request() {
     assert!(!are_all_down(true, nemesis::all().without(nemesis::crashes())));
 }
 
+#[test]
+fn a_time_limit_leaves_time_for_walks() {
+    let bank = Bank::default();
+    let sweep = banks(&bank, nemesis::duplicates().and(nemesis::slow_links())).time(minutes(10));
+    let report = sweep.always_of_each("three ids suffice", |it: &Bank| it.oldest_duplicate < 3).report();
+
+    assert_eq!(report.violation.map(|it| it.way), Some(Way::Walk));
+    assert!(report.seeds < 1_000, "{}", report.seeds);
+}
+
+/// Sends a burst of deposits at its start, before the faults of any seed.
+#[derive(Clone, Debug, Default, Hash)]
+struct Burst {
+    received: u64,
+}
+
+impl Process for Burst {
+    type Message = Deposit;
+    type Timer = ();
+
+    fn on_start(&mut self, ctx: &mut Context<Self>) {
+        (0..5).for_each(|number| ctx.send(NodeId::new(1 - ctx.id().index()), Deposit(number)));
+    }
+
+    fn on_message(&mut self, _: NodeId, _: Deposit, _: &mut Context<Self>) {
+        self.received += 1;
+    }
+}
+
+#[test]
+fn walks_give_evidence_that_seeds_lack() {
+    let burst = || {
+        let cluster = |seed| {
+            let mut sim = Simulation::new(seed);
+            sim.add_group("bank", 2, |_, _| Burst::default());
+            sim
+        };
+        let has_copy = |world: &World| world.each::<Burst>().any(|it| it.received > 5);
+        let property = Property::always("copies are harmless", |_| true).exercised_if(has_copy);
+        netsplit::check(cluster).faults(nemesis::duplicates()).properties([property])
+    };
+
+    let of_seeds = burst().search_states(0).report();
+    assert_eq!(
+        (of_seeds.inert, of_seeds.unreached),
+        (vec!["duplicates".into()], vec!["copies are harmless".into()])
+    );
+    burst().run();
+}
+
 /// Returns the cases of up to 200 walks.
 fn walks(servers: usize, nemesis: Nemesis, property: Property<'static>) -> Vec<Case> {
+    walks_of(Bank::default(), servers, nemesis, property)
+}
+
+fn walks_of(bank: Bank, servers: usize, nemesis: Nemesis, property: Property<'static>) -> Vec<Case> {
     let experiment = Experiment {
         scenario: Box::new(move |seed| {
             let mut sim = Simulation::new(seed);
-            sim.add_group("bank", servers, |_, _| Bank::default());
+            sim.add_group("bank", servers, |_, _| bank.clone());
             sim.into()
         }),
         faults: FaultSchedule { nemesis: Some(nemesis), ..FaultSchedule::default() },
@@ -113,6 +167,19 @@ fn walks(servers: usize, nemesis: Nemesis, property: Property<'static>) -> Vec<C
 /// Most walks violate this, and so return their faults.
 fn is_early() -> Property<'static> {
     Property::always("it is early", |world| world.each::<Bank>().all(|it| it.sent < 7))
+}
+
+#[test]
+fn only_all_delays_the_messages_of_a_process_with_a_clock_for_long() {
+    let has_long_delay = |nemesis| {
+        let cases = walks_of(Bank { reads_clock: true, ..Bank::default() }, 3, nemesis, is_early());
+        let mut edits = cases.iter().flat_map(|case| &case.edits);
+        edits.any(|edit| matches!(edit.change, Change::Delay(delay) if delay > milliseconds(600)))
+    };
+
+    assert!(has_long_delay(nemesis::all()));
+    assert!(!has_long_delay(nemesis::slow_links()));
+    assert!(!has_long_delay(nemesis::all().lasting(milliseconds(1)..=seconds(1))));
 }
 
 #[test]

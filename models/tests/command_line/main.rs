@@ -44,6 +44,7 @@ mod refusals;
 mod released;
 mod replay;
 mod roles;
+mod same_findings;
 mod same_in_rust;
 mod shipped;
 mod space_time;

@@ -42,6 +42,47 @@ fn an_expected_violation_must_occur_and_hides_no_assertion() {
 }
 
 #[test]
+fn an_expected_violation_may_follow_another() {
+    let early = |_: &World| false;
+    careless().always("it fails at once", early).expect_violation(AGREEMENT).run();
+    fails(&["expected a violation", "`it fails at once` is violated under seed 0"], || {
+        scenario(Paxos).always("it fails at once", early).expect_violation(AGREEMENT).run()
+    });
+}
+
+#[test]
+fn a_scenario_takes_properties_and_limits() {
+    let none_is_paused = |world: &World| world.ids().all(|id| !world.is_paused(id));
+    let paused = || scenario(Paxos).nemesis("pauses").always("all run", none_is_paused);
+    fails(&["`all run` is violated", "  shrunk to 1 fault"], || paused().run());
+    fails(&["partly shrunk", "raise `shrink_runs`"], || paused().shrink_runs(2).run());
+    paused().expect_violation("all run").run();
+
+    let never = netsplit::check::Property::always("it is tested", |_| true).exercised_if(|_| false);
+    fails(&["checks `it is tested`"], || {
+        scenario(Paxos).seeds(0..2).search_states(0).properties([never]).run()
+    });
+    scenario(Paxos).time(milliseconds(50)).run();
+}
+
+#[test]
+fn walks_begin_where_the_script_ends() {
+    let forgetful = || scenario(Paxos).set("mistake", "forgets_promise").nemesis("all");
+    let story = |run: &mut Script| {
+        run.wait(seconds(30));
+        run.hold("proposer-0 sends Accept");
+        run.propose("proposer-0");
+        run.deliver("proposer-0 sends Accept to acceptor-0");
+    };
+    forgetful().search_states(0).script(story);
+
+    let report = fails(&["two values", "found   by "], || forgetful().script(story));
+    let case = report.rsplit("NETSPLIT_CASE='").next().unwrap().split('\'').next().unwrap();
+    let pinned = fails(&["two values"], || forgetful().case(case).script(story));
+    assert_eq!(pinned.lines().next(), report.lines().next());
+}
+
+#[test]
 fn the_report_of_an_assertion_has_the_faults_of_its_script() {
     fails(&["it blocks", "coordinator crashes", "participant-0"], || {
         scenario(TwoPhaseCommit).script(|run| {

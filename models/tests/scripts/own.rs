@@ -138,3 +138,35 @@ fn the_set_up_of_a_figure_may_replace_its_simulation() {
     assert_eq!(mean(true, None), mean(false, None));
     fails(&["replaces its simulation"], || mean(true, Some(seconds(1))));
 }
+
+/// Has two counters, of which the seed makes one the primary. Only that one has a count.
+fn replicated() -> Protocol {
+    protocol("replicated", |sim: &mut Simulation<Add>, definition| {
+        let primary = sim.seed() as usize % 2;
+        sim.add_group("counter", 2, |id, _| Counter(u64::from(id.index() == primary)));
+        definition.target("primary", |world| {
+            world.ids().find(|id| world.get::<Counter>(*id).is_some_and(|it| it.0 > 0))
+        });
+    })
+}
+
+#[test]
+fn a_protocol_declares_a_target_for_faults_and_scripts() {
+    let spares_backup = |world: &World| world.each::<Counter>().any(|it| it.0 == 0);
+    let test = || {
+        scenario(replicated())
+            .set("allow", ["inert_faults"])
+            .seeds(0..4)
+            .always("the backup is up", spares_backup)
+    };
+    test().fault("crash @primary at 1s for 1s").run();
+    test().nemesis("crashes@primary").run();
+    test().script(|run| {
+        let primary = run.find("@primary");
+        run.crash("@primary");
+        assert!(!run.world().is_up(run.node(&primary)));
+    });
+
+    fails(&["`the backup is up` is violated"], || test().fault("crash counter-0 at 1s for 1s").run());
+    fails(&["did you mean \"@primary\""], || test().fault("crash @primry at 1s").run());
+}

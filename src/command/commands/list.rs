@@ -163,7 +163,7 @@ fn say_model(model: &dyn AnyModel) -> Result<()> {
         let nodes: Vec<&str> = sim.world().ids().map(|id| sim.world().name(id)).collect();
         say_wrapped("      nodes    ", ",", &nodes);
     }
-    for (target, _) in model.targets() {
+    for (target, _) in model.targets(None) {
         say(&format!("      target   @{target}"));
     }
 

@@ -130,6 +130,13 @@ pub(super) fn is_built_in(check: &str) -> bool {
     [NO_PANIC, SCRIPT_PASSES, BECOMES_READY, NO_SPIN].contains(&check) || check.ends_with(PANICS)
 }
 
+impl End {
+    /// Returns whether a run has a phase in which all faults are repaired.
+    pub(super) fn repairs(self) -> bool {
+        matches!(self, End::Settled { .. })
+    }
+}
+
 impl<'t> Trial<'t> {
     /// A complete run of a seed.
     pub fn of(seed: u64) -> Self {

@@ -86,6 +86,9 @@ impl FaultSchedule {
         let Some(mut nemesis) = self.nemesis_in(world, seed) else { return Drawn::default() };
         let servers = servers(world);
 
+        if nemesis.is_long_in(seed) {
+            nemesis.lengthen();
+        }
         if table::focuses_on_small_roles(seed) {
             nemesis.focus(&outnumbered(world, &servers));
         }
@@ -99,12 +102,11 @@ impl FaultSchedule {
     pub(super) fn draw_lasting(&self, sim: &Engine, seed: u64, victim: Option<NodeId>) -> FaultPlan {
         let Some(nemesis) = &self.nemesis else { return FaultPlan::default() };
         let servers = servers(sim.world());
-        nemesis.with_clients(sim.world().ids(), &servers, false).draw_lasting(
-            seed,
-            &servers,
-            &sim.quorums,
-            victim,
-        )
+        let mut nemesis = nemesis.with_clients(sim.world().ids(), &servers, false);
+        if nemesis.is_long_in(seed) {
+            nemesis.lengthen();
+        }
+        nemesis.draw_lasting(seed, &servers, &sim.quorums, victim)
     }
 
     /// Draws the faults of a seed, with their repairs. Those that are aimed at a target hit `target`.

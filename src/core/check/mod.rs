@@ -6,6 +6,7 @@
 //! Seeds run in parallel and without observers. The lowest failing seed is run again to describe and shrink the
 //! failure, so the report is the same for any number of threads.
 
+mod budgets;
 #[doc(hidden)]
 #[allow(missing_debug_implementations, reason = "internal")]
 pub mod driver;
@@ -67,7 +68,7 @@ pub use scene::Scene;
 pub use script::Script;
 pub use sweep::script::Played;
 #[doc(hidden)]
-pub use {script::Steps, sweep::expected::MustRun, sweep::source::Source};
+pub use {budgets::Budgets, script::Steps, sweep::expected::MustRun};
 
 use crate::base::caught::caught;
 use crate::base::node::NodeId;
@@ -81,36 +82,33 @@ use crate::simulation::{Checks, Engine};
 use crate::world::World;
 use experiment::{End, Experiment};
 use faults::FaultSchedule;
-use shrink::Options as Search;
 use std::fmt;
 use std::ops::Range;
 use std::panic::Location;
 use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
-use tally::Allowed;
+use tally::{Allowed, Counter, Policy, Targets};
 
 /// A sweep that tests a scenario under many seeds. Created by [`check()`].
 ///
 /// `plot::Sweep` is another type, which only measures, for [figures](crate::guide::plots#in-rust).
 pub struct Sweep<'a> {
     experiment: Experiment<'a>,
-    scenario_name: &'static str,
+    policy: Policy,
+    counter: Box<dyn Counter + 'a>,
+    budgets: Budgets,
+    /// The path of the function that sets up a run, if a printed test needs no other source.
+    scenario_name: Option<&'static str>,
     seeds: Range<u64>,
     duration: Duration,
     /// Whether [`duration`](Self::duration) was called.
     has_duration: bool,
     within: Option<Duration>,
     threads: usize,
-    allowed: Vec<Allowed>,
     allows_escapes: bool,
     twice: bool,
-    shrinking: Search,
-    /// Whether [`shrink_runs`](Self::shrink_runs) was called.
-    has_shrink_runs: bool,
     regression_events: u64,
-    /// How many states the first exhaustive search may visit. Zero leaves only the seeds.
-    search_states: usize,
     /// Whether [`seeds`](Self::seeds) was called.
     has_seeds: bool,
     time_limit: Option<Duration>,
@@ -120,7 +118,6 @@ pub struct Sweep<'a> {
     case: Option<Box<sweep::replay::Reported>>,
     /// See [`expect_violation`](Self::expect_violation).
     expected: Option<(String, MustRun)>,
-    source: Option<Box<dyn Source + 'a>>,
 }
 
 impl fmt::Debug for Sweep<'_> {
@@ -138,8 +135,8 @@ impl fmt::Debug for Sweep<'_> {
 #[deprecated(note = "use `Sweep`")]
 pub type Check<'a> = Sweep<'a>;
 
-/// See [`Sweep::search_states`].
-const SEARCH_STATES: usize = 10_000;
+/// See [`Sweep::within`].
+const WITHIN: Duration = seconds(60);
 
 const UNCHECKED_SET_UP: &str = "the set-up runs the simulation, and no check sees those events, though their time counts toward \
      `duration`; move its steps into a `script`, or wait with `set_ready_when`";
@@ -176,10 +173,42 @@ pub fn check<'a, S: Into<Engine>>(scenario: impl Fn(u64) -> S + Sync + 'a) -> Sw
 
 impl<'a> Sweep<'a> {
     #[track_caller]
-    fn new(set_up: Box<dyn Fn(u64) -> Engine + Sync + 'a>, scenario_name: &'static str) -> Self {
+    fn new(scenario: Box<dyn Fn(u64) -> Engine + Sync + 'a>, scenario_name: &'static str) -> Self {
+        let experiment = Experiment {
+            scenario,
+            faults: FaultSchedule::default(),
+            properties: Vec::new(),
+            promises: Vec::new(),
+            end: End::Settled { heal: Time::ZERO + seconds(10), within: WITHIN },
+        };
+        let mut sweep =
+            Sweep::of_experiment(experiment, Policy::default(), Box::new(Targets), Budgets::OF_CODE);
+        sweep.scenario_name = Some(scenario_name);
+
+        // If the scenario panics, its runs report that.
+        let Checks { properties, promises, targets, finders } =
+            caught(|| (sweep.experiment.scenario)(0).checks_with_defaults()).unwrap_or_default();
+        sweep.experiment.properties = properties;
+        sweep.experiment.promises = promises;
+        sweep.experiment.faults.targets = targets;
+        finders
+            .into_iter()
+            .fold(sweep.ending(), |sweep, (name, find)| sweep.target(&name, move |world| find(world)))
+    }
+
+    /// Creates the sweep of an experiment that has its faults and checks.
+    #[doc(hidden)]
+    #[track_caller]
+    pub fn of_experiment(
+        mut experiment: Experiment<'a>,
+        policy: Policy,
+        counter: Box<dyn Counter + 'a>,
+        budgets: Budgets,
+    ) -> Self {
+        let set_up = experiment.scenario;
         let caller = Location::caller();
         let on_hang = Arc::new(sweep::hang_reporter());
-        let scenario = Box::new(move |seed| {
+        experiment.scenario = Box::new(move |seed| {
             let _pulse = pulse::Pulse::of_set_up(on_hang.clone(), seed);
             let mut sim = set_up(seed);
             sim.is_swept = true;
@@ -190,48 +219,42 @@ impl<'a> Sweep<'a> {
             sim
         });
 
-        // If the scenario panics, its runs report that.
-        let Checks { properties, promises, targets, finders } =
-            caught(|| scenario(0).checks_with_defaults()).unwrap_or_default();
-        let experiment = Experiment {
-            scenario,
-            faults: FaultSchedule { targets, ..FaultSchedule::default() },
-            properties,
-            promises,
-            end: End::At(Time::ZERO),
-        };
-        let sweep = Sweep {
+        let (End::At(end) | End::Settled { heal: end, .. }) = experiment.end;
+        Sweep {
             experiment,
-            scenario_name,
+            policy,
+            counter,
+            budgets,
+            scenario_name: None,
             seeds: 0..100,
-            duration: seconds(10),
+            duration: end - Time::ZERO,
             has_duration: false,
             within: None,
             threads: thread::available_parallelism().map_or(1, usize::from),
-            allowed: Vec::new(),
             allows_escapes: false,
             twice: false,
-            shrinking: Search { runs: 1_000, ..Search::default() },
-            has_shrink_runs: false,
             regression_events: regressions::EVENTS,
-            search_states: SEARCH_STATES,
             has_seeds: false,
             time_limit: None,
             check_interval: 1,
             has_script: false,
             case: None,
             expected: None,
-            source: None,
-        };
-        finders
-            .into_iter()
-            .fold(sweep.ending(), |sweep, (name, find)| sweep.target(&name, move |world| find(world)))
+        }
     }
 
-    /// Updates when runs end, and passes the settings of the sweep on to its properties.
+    /// Updates when runs end, and passes the settings of the sweep on to its nemesis and its properties.
     fn ending(mut self) -> Self {
-        let within = self.within.unwrap_or(seconds(60));
-        self.experiment.end = End::Settled { heal: Time::ZERO + self.duration, within };
+        if let End::Settled { heal, within } = &mut self.experiment.end {
+            *heal = Time::ZERO + self.duration;
+            *within = self.within.unwrap_or(WITHIN);
+        }
+        if let Some(nemesis) = &mut self.experiment.faults.nemesis
+            && self.has_duration
+        {
+            nemesis.stretch(self.duration);
+        }
+
         for liveness in self.experiment.properties.iter_mut().flat_map(|property| &mut property.liveness) {
             liveness.default_within = self.within;
         }
@@ -251,8 +274,8 @@ impl<'a> Sweep<'a> {
     /// Generates random faults from `nemesis` for each seed, in place of an earlier one, with a warning: [`Nemesis::and`]
     /// combines them.
     ///
-    /// The first phase lasts until its end, or for the [`duration`](Self::duration). If that contradicts a longer
-    /// [`Nemesis::until`], the later call counts.
+    /// The first phase lasts until its end, or for the [`duration`](Self::duration), which stretches a nemesis without
+    /// [`Nemesis::until`]. If the duration contradicts a longer `until`, the later call counts.
     #[must_use]
     #[track_caller]
     pub fn faults(mut self, nemesis: Nemesis) -> Self {
@@ -262,11 +285,12 @@ impl<'a> Sweep<'a> {
         let has_end = nemesis.has_end();
 
         // The nemesis is fitted to a run whose length must not depend on earlier calls.
-        self.experiment.end = End::At(Time::ZERO + nemesis.end());
+        let settled = std::mem::replace(&mut self.experiment.end, End::At(Time::ZERO + nemesis.end()));
         self.experiment.faults.nemesis = Some(nemesis);
         if sweep::replay::needs_nemesis() {
             search::fit_nemesis(&mut self.experiment);
         }
+        self.experiment.end = settled;
 
         let end = self.experiment.faults.nemesis.as_ref().map_or(self.duration, Nemesis::end);
         if !self.has_duration || has_end && end > self.duration {
@@ -309,6 +333,8 @@ impl<'a> Sweep<'a> {
     }
 
     /// Sets the length of the first phase. By default, it ends with the nemesis, or after ten seconds.
+    ///
+    /// A nemesis without [`until`](Nemesis::until) lasts at least as long, and its faults grow with it.
     #[must_use]
     pub fn duration(mut self, duration: Duration) -> Self {
         (self.duration, self.has_duration) = (duration, true);
@@ -356,14 +382,14 @@ impl<'a> Sweep<'a> {
     /// under any seed, or if a target never matches: such faults test nothing. See [`impact`](crate::observe::impact) for what counts.
     #[must_use]
     pub fn allow_inert_faults(mut self) -> Self {
-        self.allowed.push(Allowed::InertFaults);
+        self.policy.allowed.push(Allowed::InertFaults);
         self
     }
 
     /// Accepts checks without a verdict. By default, a sweep fails if no seed exercises a check, or if a consistency checker gives up.
     #[must_use]
     pub fn allow_inconclusive(mut self) -> Self {
-        self.allowed.push(Allowed::Inconclusive);
+        self.policy.allowed.push(Allowed::Inconclusive);
         self
     }
 
@@ -371,7 +397,7 @@ impl<'a> Sweep<'a> {
     /// seed, or if an async client keeps asking after the last repair and is never served.
     #[must_use]
     pub fn allow_unanswered(mut self) -> Self {
-        self.allowed.push(Allowed::Unanswered);
+        self.policy.allowed.push(Allowed::Unanswered);
         for liveness in self.experiment.properties.iter_mut().flat_map(|property| &mut property.liveness) {
             if let Kind::ClientsFinish(finish) = &mut liveness.kind {
                 finish.needs_answers = false;
@@ -383,7 +409,7 @@ impl<'a> Sweep<'a> {
     /// Accepts that programs report assertions or operations that cannot be read. By default, a sweep then fails.
     #[must_use]
     pub fn allow_unreadable(mut self) -> Self {
-        self.allowed.push(Allowed::Unreadable);
+        self.policy.allowed.push(Allowed::Unreadable);
         self
     }
 
@@ -417,10 +443,11 @@ impl<'a> Sweep<'a> {
     }
 
     /// Sets how many runs [`run`](Self::run) may spend on shrinking a failure. Zero disables shrinking. By default, it ends
-    /// after a thousand, or after a [budget of events](crate::guide::tuning).
+    /// after 5,000, or once it has gained nothing for a [budget of events](crate::guide::tuning).
     #[must_use]
     pub fn shrink_runs(mut self, runs: u64) -> Self {
-        (self.shrinking.runs, self.has_shrink_runs) = (runs, true);
+        self.budgets.shrink_runs = runs;
+        self.budgets.limits_shrink_events = false;
         self
     }
 
@@ -438,7 +465,7 @@ impl<'a> Sweep<'a> {
     /// can take as long as the seeds of a sweep with a nemesis.
     #[must_use]
     pub fn search_states(mut self, states: usize) -> Self {
-        self.search_states = states;
+        self.budgets.search_states = states;
         self
     }
 

@@ -61,6 +61,15 @@ impl Counters {
         (counter.sent, numbers)
     }
 
+    /// Returns the number that the next message of a link follows. `sent` is the sender's counter.
+    pub(crate) fn last(&self, from: NodeId, to: NodeId, sent: u64) -> u64 {
+        if self.nodes > MAX_NODES_WITH_LINK_COUNTERS {
+            return sent;
+        }
+        let link = from.index() * MAX_NODES_WITH_LINK_COUNTERS + to.index();
+        self.links.get(link).map_or(0, |counter| counter.sent)
+    }
+
     /// Redraws the next random numbers of all links after `random` has changed. `place` returns the place of a link.
     pub(crate) fn redraw(&mut self, random: &Random, place: impl Fn(NodeId, NodeId) -> u64) {
         for (link, counter) in self.links.iter_mut().enumerate().filter(|(_, counter)| counter.sent > 0) {

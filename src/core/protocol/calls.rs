@@ -53,6 +53,21 @@ pub(crate) struct Open {
     server: usize,
     /// How often this attempt was redirected.
     redirects: usize,
+    site: Site,
+}
+
+/// The place of a call in the source. It must not reach digests, so all are equal.
+#[derive(Clone, Copy, Debug, Eq)]
+struct Site(&'static Location<'static>);
+
+impl PartialEq for Site {
+    fn eq(&self, _: &Site) -> bool {
+        true
+    }
+}
+
+impl Hash for Site {
+    fn hash<H: Hasher>(&self, _: &mut H) {}
 }
 
 pub(crate) type CallResult = Result<AnyMessage, TimedOut>;
@@ -93,6 +108,7 @@ impl Open {
             attempt: 1,
             server: 0,
             redirects: 0,
+            site: Site(Location::caller()),
         }
     }
 }
@@ -254,7 +270,8 @@ impl Active {
         let id = RequestId { client: core.id, operation: number };
         let letter = mail.put_any(call.request.message(id));
         core.effects.push(Effect::Send { to: call.servers[call.server], letter });
-        let (timer, after) = (CallTimer { id, is_backoff: false }, call.timeout);
+        let timer = CallTimer { id, is_backoff: false, site: call.site };
+        let after = call.timeout;
         self.set_timer(timer, after, core);
     }
 
@@ -294,8 +311,8 @@ impl Active {
 
     fn cancel_timers(&mut self, operation: u64, core: &mut Core<'_>) {
         for is_backoff in [false, true] {
-            let slot =
-                self.timers.cancel(&CallTimer { id: RequestId { client: core.id, operation }, is_backoff });
+            let id = RequestId { client: core.id, operation };
+            let slot = self.timers.cancel(&CallTimer { id, is_backoff, site: Site(Location::caller()) });
             core.effects.extend(slot.map(|slot| Effect::CancelTimer { slot: slot + FIRST_SLOT }));
         }
     }
@@ -303,14 +320,22 @@ impl Active {
 
 /// The end of an attempt, or of the pause before the next one.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
-struct CallTimer {
+pub(crate) struct CallTimer {
     id: RequestId,
     is_backoff: bool,
+    site: Site,
+}
+
+impl CallTimer {
+    /// Returns its kind, and the place of its call.
+    pub(crate) fn origin(&self) -> (&'static str, &'static Location<'static>) {
+        (if self.is_backoff { "Backoff" } else { "Timeout" }, self.site.0)
+    }
 }
 
 impl fmt::Debug for CallTimer {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} (call {:?})", if self.is_backoff { "Backoff" } else { "Timeout" }, self.id)
+        write!(f, "{} (call {:?})", self.origin().0, self.id)
     }
 }
 

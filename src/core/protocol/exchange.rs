@@ -82,7 +82,7 @@ impl<R: fmt::Debug> fmt::Debug for Call<R> {
 #[derive(Clone)]
 pub(crate) struct Answer {
     pub(crate) id: RequestId,
-    response: AnyMessage,
+    pub(crate) response: AnyMessage,
 }
 
 impl Answer {

@@ -5,7 +5,7 @@ use super::parts::Finder;
 use super::pending::{AimedFaults, Pending, Resolve, Target, Trigger};
 use crate::base::time::Time;
 use crate::faults::fault::{Fault, FaultPlan};
-use crate::faults::nemesis::AimedFault;
+use crate::faults::nemesis::{AimedFault, describe_target};
 use crate::world::World;
 use std::panic::Location;
 use std::sync::Arc;
@@ -112,7 +112,8 @@ impl Engine {
         }
     }
 
-    pub(crate) fn add_target(&mut self, name: &str, find: Finder) {
+    #[doc(hidden)]
+    pub fn add_target(&mut self, name: &str, find: Finder) {
         self.finders.push((name.to_string(), find));
     }
 
@@ -139,7 +140,7 @@ impl Engine {
                 panic!("the nemesis is aimed at `{}`: no target has this name", fault.target);
             };
             let (after, lasting) = (fault.at - self.now, fault.until - fault.at);
-            let target = format!("the target `{}`", fault.target);
+            let target = describe_target(&fault.target);
             let hit = move |world: &World| find(world).map(|node| fault.hitting(node)).into_iter().collect();
             self.aim(target, after, Some(lasting), Box::new(hit));
         }

@@ -84,6 +84,8 @@ pub use caveats::Caveats;
 pub use engine::Engine;
 pub use observers::Observed;
 pub use parts::Checks;
+#[doc(hidden)]
+pub use parts::Finder;
 pub use pending::Target;
 #[cfg(feature = "explorer")]
 pub(crate) use search_start::SearchStart;

@@ -15,7 +15,7 @@ use std::marker::PhantomData;
 use std::sync::{Arc, Mutex, PoisonError};
 
 /// A [`Target`] that can capture.
-pub(crate) type Finder = Arc<dyn Fn(&World) -> Option<NodeId> + Send + Sync>;
+pub type Finder = Arc<dyn Fn(&World) -> Option<NodeId> + Send + Sync>;
 
 /// The checks that a part brings into a simulation. See [`Engine::declare_part`].
 #[derive(Default)]
@@ -28,7 +28,8 @@ pub struct Checks {
     /// Replaced by [`add_target`](Self::add_target).
     #[doc(hidden)]
     pub targets: Vec<(String, Target)>,
-    pub(crate) finders: Vec<(String, Finder)>,
+    #[doc(hidden)]
+    pub finders: Vec<(String, Finder)>,
 }
 
 impl fmt::Debug for Checks {

@@ -9,6 +9,7 @@ use crate::base::time::nanoseconds_of;
 use crate::faults::event::Verb;
 use crate::faults::fault::{Change, FaultKind, LinkFault};
 use crate::network::{Address, Block, Fate, Probability, drawn};
+use crate::observe::kinds::write_class;
 use crate::observe::record::{DropReason, Record, What, kind_of};
 use crate::observe::trace::HitByFault;
 use crate::protocol::mail::{Letter, Mail};
@@ -80,6 +81,11 @@ impl Engine {
         (number, link, first)
     }
 
+    /// Returns the number that the next message of a link follows.
+    pub(crate) fn last_number(&self, from: NodeId, to: NodeId) -> u64 {
+        self.counters.last(from, to, self.world.counters(from).sent)
+    }
+
     /// Adds an edit for a message that is about to be transmitted, if it has a mishap.
     #[inline(never)]
     fn draw_mishap(&mut self, address: Address, letter: Letter) {
@@ -92,8 +98,12 @@ impl Engine {
         }
         let Some(mut mishaps) = self.mishaps.take() else { return };
         self.note_kind(address, letter);
-        let kind = kind_of(self.mail.message(letter));
-        if let Some(edit) = mishaps.draw(self.now, address, kind, || self.drawn_fate(address)) {
+        let message = self.mail.message(letter);
+        let mut class = String::new();
+        write_class(message, &mut class);
+        if let Some(edit) =
+            mishaps.draw(self.now, address, &class, || kind_of(message), || self.drawn_fate(address))
+        {
             self.replace_edit(edit);
         }
         self.mishaps = Some(mishaps);

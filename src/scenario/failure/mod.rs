@@ -6,7 +6,7 @@ mod redaction;
 
 use crate::page::of_case;
 use crate::runner::{Finished, OF_FAULTS, Observe, Runner};
-use anyhow::{Context, Result};
+use anyhow::Result;
 use file::{FailureFile, Saved};
 use netsplit::check::Way;
 use netsplit::check::experiment::Trial;
@@ -45,8 +45,6 @@ impl Counterexample {
 
     /// Describes a violation without running it again. It has a file once it is [confirmed](Self::confirm).
     pub fn new(runner: &Runner, way: Way, case: Case, violated: Checked) -> Counterexample {
-        // The run that confirms it must be that of its file. A case that cannot be read back is still worth a report.
-        let case = case.to_string().parse().unwrap_or(case);
         Counterexample { finding: Finding::new(&runner.experiment, Some(way), case, violated), file: None }
     }
 
@@ -99,8 +97,7 @@ impl Counterexample {
             return Ok(());
         };
 
-        // The report tells the run of the file: the case as it is read back, and the violation in that run.
-        shrunk.case = shrunk.case.to_string().parse().context("the shrunk case cannot be saved")?;
+        // The file needs the digest of the whole run, in which real programs run again.
         let check = &finding.violated.name;
         let trial = Trial { interrupted: Some(shrinking.is_cancelled), ..Trial::case(&shrunk.case) };
         let again = finding.memo.confirm(|| runner.run(&trial, &Observe::STORY))?;

@@ -11,7 +11,7 @@ use anyhow::Result;
 use netsplit::fault::{DiskFault, DnsFault, Fault, FaultKind};
 use netsplit::links::Links;
 use netsplit::node::NodeId;
-use netsplit::simulation::Target;
+use netsplit::simulation::Finder;
 use netsplit::simulation::cues::{Cue, Reaction};
 use netsplit::time::{Duration, Time, parse_span};
 use netsplit::world::World;
@@ -21,7 +21,7 @@ use std::sync::Arc;
 use toml::Spanned;
 
 /// The targets of a model, by name.
-pub(super) type Targets = [(&'static str, Target)];
+pub(super) type Targets = [(String, Finder)];
 
 /// Finds the named nodes, or returns `None` if a target does not exist at the moment.
 type FindNodes = Box<dyn Fn(&World) -> Option<Vec<NodeId>> + Send + Sync>;
@@ -364,7 +364,7 @@ impl Scenario {
     /// Resolves names of nodes, roles and `@targets`.
     pub(super) fn find_nodes(&self, names: &Names, world: &World, targets: &Targets) -> Result<FindNodes> {
         let mut fixed = Vec::new();
-        let mut aimed: Vec<Target> = Vec::new();
+        let mut aimed: Vec<Finder> = Vec::new();
         if names.get_ref().as_slice().is_empty() {
             return Err(self.error(names.span(), "expected at least one node"));
         }
@@ -432,9 +432,9 @@ impl Scenario {
         written.chain(self.required_failures()).collect()
     }
 
-    fn find_target(&self, name: &str, span: Range<usize>, targets: &Targets) -> Result<Target> {
+    fn find_target(&self, name: &str, span: Range<usize>, targets: &Targets) -> Result<Finder> {
         let found = targets.iter().find(|(known, _)| *known == name);
-        found.map(|(_, find)| *find).ok_or_else(|| {
+        found.map(|(_, find)| find.clone()).ok_or_else(|| {
             let known: Vec<String> = targets.iter().map(|(name, _)| format!("@{name}")).collect();
             self.error(span, unknown("target", &format!("@{name}"), &known))
         })

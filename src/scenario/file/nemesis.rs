@@ -102,7 +102,7 @@ impl Scenario {
         if victims.is_empty() {
             let nodes: BTreeSet<&str> =
                 roles_of(world).into_iter().chain(all.iter().map(|id| world.name(*id))).collect();
-            let known = targets.iter().map(|(name, _)| *name).chain(nodes);
+            let known = targets.iter().map(|(name, _)| name.as_str()).chain(nodes);
             let known: Vec<String> = known.map(|name| format!("@{name}")).collect();
             return Err(self.error(kind.span(), unknown("target", &format!("@{name}"), &known)));
         }

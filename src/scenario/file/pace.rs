@@ -39,7 +39,8 @@ impl Pace {
     /// Returns the time within which 99.8 % of the chains of steps that a timer waits for end.
     pub(crate) fn need_of(&self, timer: &Timer) -> Duration {
         let sync = [(Duration::ZERO, self.sync.clone())];
-        let work = Vec::from_iter(timer.work.iter().map(|(count, each)| (*count, [(Duration::ZERO, each.clone())])));
+        let work =
+            Vec::from_iter(timer.work.iter().map(|(count, each)| (*count, [(Duration::ZERO, each.clone())])));
 
         let mut steps = vec![(timer.messages, &self.delays[..]), (timer.syncs, &sync[..])];
         if timer.messages > 0 && !self.processing.is_empty() {

@@ -1,15 +1,15 @@
 //! The measures of a scenario, for assertions.
 
-use super::Scenario;
-use crate::runner::{Observe, Runner};
+use super::{Scenario, or_panic};
+use crate::runner::{Finished, Observe, Runner};
+use anyhow::Result;
+use netsplit::check::driver::{Driver, Job};
 use netsplit::check::experiment::Trial;
-use netsplit::check::seeds::in_parallel;
 use netsplit::check::tally::{Extent, Status, Tally};
 use netsplit::plot::Measure;
 use netsplit::plot::sweep::{Runs, Wanted};
 use std::collections::BTreeMap;
 use std::ops::Range;
-use std::sync::Mutex;
 use std::time::Duration;
 
 /// The [measures](netsplit::guide::measures) of all seeds together, as `netsplit sweep` reports them.
@@ -26,11 +26,16 @@ impl Scenario {
     /// # Panics
     /// Panics like [`run`](Self::run).
     #[track_caller]
-    pub fn measure(self) -> Measured {
+    pub fn measure(mut self) -> Measured {
         assert!(self.case.is_none(), "netsplit: `measure` runs seeds, and takes no case");
+        assert!(self.time_limit.is_none(), "netsplit: `measure` runs all its seeds, and takes no `time`");
+        assert!(
+            self.search_states.unwrap_or(0) == 0,
+            "netsplit: `measure` runs the seeds alone, and takes no `search_states`"
+        );
         let seeds = self.seeds.clone().unwrap_or(0..20);
-        let runner = self.runner();
-        let (measured, tally) = Measured::of(&runner, &seeds);
+        let runner = self.take_runner();
+        let (measured, tally) = or_panic(Measured::of(&runner, &seeds));
         for warning in measured.runs.warnings() {
             eprintln!("warning: {warning}");
         }
@@ -38,8 +43,7 @@ impl Scenario {
         // If there is more to say than measures, a sweep says it.
         let passes = runner.verdicts(&tally, Extent::Whole).status == Status::Passed;
         let is_plain = passes && self.expected.is_none() && tally.keys.values().all(Option::is_none);
-        let runners = [self.runner(), runner];
-        let sweep = self.seeds(seeds).sweep(runners).search_states(0);
+        let sweep = self.seeds(seeds).sweep(runner).search_states(0);
         if is_plain {
             sweep.run_without_seeds();
         } else {
@@ -50,26 +54,27 @@ impl Scenario {
 }
 
 impl Measured {
-    fn of(runner: &Runner, seeds: &Range<u64>) -> (Measured, Tally) {
-        let runs = Runs::new(&[], runner.scenario.content.duration, None);
+    fn of(runner: &Runner, seeds: &Range<u64>) -> Result<(Measured, Tally)> {
+        let mut runs = Runs::new(&[], runner.scenario.content.duration, None);
+        let mut counts = BTreeMap::<String, u64>::new();
+        let mut tally = runner.tally();
+
         let observe = Observe { fold: Some(Wanted::by(&runs)), ..Observe::MEASURES };
-        let sums = Mutex::new((runs, BTreeMap::<String, u64>::new(), runner.tally()));
-        let threads = std::thread::available_parallelism().map_or(1, usize::from);
-        in_parallel(seeds.end.saturating_sub(seeds.start), threads, &|_| true, &|index| {
-            let finished = runner.run(&Trial::of(seeds.start + index), &observe);
-            let finished = finished.unwrap_or_else(|error| panic!("netsplit: {error:#}"));
+        let run = |_, trial: &Trial<'_>| runner.run(trial, &observe);
+        Driver::run_all(
+            &[Job::new(&runner.experiment, seeds.clone())],
+            &run,
+            &mut |_, finished: Finished| {
+                runs.merge(&finished.folded.runs);
+                tally.merge(&finished.tally);
+                for (name, count) in finished.counts {
+                    *counts.entry(name.to_string()).or_default() += count;
+                }
+            },
+        )?;
 
-            let (runs, counts, tally) = &mut *sums.lock().expect("adding a run does not panic");
-            runs.merge(&finished.folded.runs);
-            tally.merge(&finished.tally);
-            for (name, count) in finished.counts {
-                *counts.entry(name.to_string()).or_default() += count;
-            }
-        });
-
-        let (runs, counts, tally) = sums.into_inner().expect("adding a run does not panic");
         let names = counts.keys().cloned().collect();
-        (Measured { runs: runs.with_counted(counts.into_iter().collect()), counts: names }, tally)
+        Ok((Measured { runs: runs.with_counted(counts.into_iter().collect()), counts: names }, tally))
     }
 
     /// Returns a fraction from 0 to 1, a rate per second, a count, or a duration in seconds: `value(Measure::Availability)`.

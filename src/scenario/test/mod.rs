@@ -12,14 +12,11 @@ use crate::file::overrides::{ADD_FAULT, Setting};
 use crate::file::time_scale::describe_factors;
 use crate::model::Model;
 use crate::models::Models;
-use crate::runner::{Observe, Runner};
+use crate::runner::Runner;
 use anyhow::Result;
-use netsplit::check::experiment::Trial;
-use netsplit::check::tally::{Extent, Tally, Verdicts};
-use netsplit::check::{MustRun, Played, Script, Source, Steps, Sweep};
-use netsplit::fault::FaultPlan;
-use netsplit::judge::Checked;
+use netsplit::check::{Answer, MustRun, Played, Property, Script, Sweep};
 use netsplit::time::format_span;
+use netsplit::world::World;
 use serde::Serialize;
 use std::ops::Range;
 use std::sync::Arc;
@@ -34,6 +31,10 @@ pub struct Scenario {
     subject: Named,
     settings: Vec<Setting>,
     seeds: Option<Range<u64>>,
+    properties: Vec<Property<'static>>,
+    time_limit: Option<Duration>,
+    shrink_runs: Option<u64>,
+    search_states: Option<usize>,
     expected: Option<String>,
     case: Option<String>,
     must_run: MustRun,
@@ -47,6 +48,10 @@ impl Scenario {
             subject,
             settings: Vec::new(),
             seeds: None,
+            properties: Vec::new(),
+            time_limit: None,
+            shrink_runs: None,
+            search_states: None,
             expected: None,
             case: None,
             must_run: MustRun::here(),
@@ -90,6 +95,33 @@ impl Scenario {
         Scenario { seeds: Some(seeds), ..self }
     }
 
+    /// Adds a property that must hold after every event. See [`Sweep::always`].
+    pub fn always<A: Answer>(self, name: &str, holds: impl Fn(&World) -> A + Send + Sync + 'static) -> Self {
+        self.properties([Property::always(name, holds)])
+    }
+
+    /// Adds properties of any kind to the checks of the model. Each replaces a property of the same name.
+    pub fn properties(mut self, properties: impl IntoIterator<Item = Property<'static>>) -> Self {
+        self.properties.extend(properties);
+        self
+    }
+
+    /// Limits the real time of the sweep, like `--time`. See [`Sweep::time`].
+    pub fn time(self, limit: Duration) -> Self {
+        Scenario { time_limit: Some(limit), ..self }
+    }
+
+    /// Sets how many runs may shrink a failure, like `--shrink-runs`. The default is 5,000, and zero disables shrinking.
+    pub fn shrink_runs(self, runs: u64) -> Self {
+        Scenario { shrink_runs: Some(runs), ..self }
+    }
+
+    /// Sets how many states the first exhaustive search may visit, like `--search-states`. The default is 20,000, and zero runs the
+    /// seeds alone.
+    pub fn search_states(self, states: usize) -> Self {
+        Scenario { search_states: Some(states), ..self }
+    }
+
     /// Runs only this case. See [`Sweep::case`].
     pub fn case(self, case: &str) -> Self {
         Scenario { case: Some(case.to_string()), ..self }
@@ -107,9 +139,9 @@ impl Scenario {
     /// # Panics
     /// Panics if the scenario is invalid, and like [`Sweep::run`].
     #[track_caller]
-    pub fn run(self) {
-        let runners = [self.runner(), self.runner()];
-        self.sweep(runners).run();
+    pub fn run(mut self) {
+        let runner = self.take_runner();
+        self.sweep(runner).run();
     }
 
     /// Sweeps the scenario, and begins each run with a [`Script`]. Its faults, its load and its duration begin where the script ends.
@@ -117,16 +149,11 @@ impl Scenario {
     /// # Panics
     /// Panics if the scenario is invalid, and like [`Sweep::script`].
     #[track_caller]
-    pub fn script(self, steps: impl Fn(&mut Script<'_>) + Send + Sync + 'static) -> Played<'static> {
-        let steps: Steps = Arc::new(steps);
-        let runners = [self.runner(), self.runner()];
-        let goes_on =
-            runners[0].scenario.has_faults() || self.settings.iter().any(|it| it.key() == "duration");
-        let runners = runners.map(|mut runner| {
-            runner.experiment = runner.experiment.with_script(steps.clone(), goes_on);
-            runner
-        });
-        self.sweep(runners).play(goes_on)
+    pub fn script(mut self, steps: impl Fn(&mut Script<'_>) + Send + Sync + 'static) -> Played<'static> {
+        let mut runner = self.take_runner();
+        let goes_on = runner.scenario.has_faults() || self.settings.iter().any(|it| it.key() == "duration");
+        runner.experiment = runner.experiment.with_script(Arc::new(steps), goes_on);
+        self.sweep(runner).play(goes_on)
     }
 
     fn with_setting(mut self, setting: &str) -> Self {
@@ -134,24 +161,21 @@ impl Scenario {
         self
     }
 
+    /// Returns a runner without the properties that the test has added.
     #[doc(hidden)]
     #[track_caller]
     pub fn runner(&self) -> Runner {
-        match self.try_runner() {
-            Ok(runner) => runner,
-            Err(error) => panic!("netsplit: {error:#}"),
-        }
+        or_panic(self.try_runner(Vec::new()))
     }
 
-    fn try_runner(&self) -> Result<Runner> {
-        // Some checks exist only if a scenario names them.
-        let mut settings = self.settings.clone();
-        if let Some(check) = &self.expected {
-            let checks = toml::Value::from(vec![check.as_str()]);
-            settings.push(Setting::new("expect_violation, with", &format!("checks={checks}")));
-        }
+    #[track_caller]
+    fn take_runner(&mut self) -> Runner {
+        let properties = std::mem::take(&mut self.properties);
+        or_panic(self.try_runner(properties))
+    }
 
-        let scenario = self.subject.read(&settings, self.case.is_some())?;
+    fn try_runner(&self, properties: Vec<Property<'static>>) -> Result<Runner> {
+        let scenario = self.subject.read(&self.settings, self.case.is_some())?;
         // A test that was printed from a failure has no files, and must run even if a table is refused today.
         if !scenario.inputs.is_empty() {
             scenario.check_tables()?;
@@ -159,23 +183,32 @@ impl Scenario {
         for warning in scenario.tables.iter().flat_map(|table| table.warnings()) {
             eprintln!("warning: {warning}");
         }
-        Runner::new(self.subject.models(), scenario)
+        let model = self.subject.models().of(&scenario)?;
+        Runner::of_test(&model, &Arc::new(scenario), properties, self.expected.as_deref())
     }
 
-    /// One runner gives the sweep its experiment, for searches and reports, and the other runs the seeds. Checks cannot be cloned.
     #[track_caller]
-    fn sweep(self, [for_reports, for_seeds]: [Runner; 2]) -> Sweep<'static> {
+    fn sweep(self, runner: Runner) -> Sweep<'static> {
         self.must_run.disarm();
         let sets_seed = self.settings.iter().any(|it| it.key() == "seed");
         assert!(!sets_seed, "netsplit: the key `seed` has no effect on a test; call `seeds`");
 
-        if let Some(factors) = describe_factors([&*for_seeds.scenario]) {
+        if let Some(factors) = describe_factors([&*runner.scenario]) {
             eprintln!("netsplit: {factors}; set(\"times_follow\", \"{{}}\") turns this off");
         }
 
-        let mut sweep = Sweep::of_source(for_reports.experiment, Box::new(for_seeds));
+        let mut sweep = runner.into_sweep();
         if let Some(seeds) = self.seeds {
             sweep = sweep.seeds(seeds);
+        }
+        if let Some(limit) = self.time_limit {
+            sweep = sweep.time(limit);
+        }
+        if let Some(runs) = self.shrink_runs {
+            sweep = sweep.shrink_runs(runs);
+        }
+        if let Some(states) = self.search_states {
+            sweep = sweep.search_states(states);
         }
         if let Some(case) = &self.case {
             sweep = sweep.case(case);
@@ -187,6 +220,14 @@ impl Scenario {
     }
 }
 
+#[track_caller]
+fn or_panic<T>(result: Result<T>) -> T {
+    match result {
+        Ok(value) => value,
+        Err(error) => panic!("netsplit: {error:#}"),
+    }
+}
+
 /// Returns a value as `--set` takes it.
 fn as_flag(value: toml::Value) -> String {
     if value.is_table()
@@ -195,20 +236,4 @@ fn as_flag(value: toml::Value) -> String {
         return format_span(duration);
     }
     value.as_str().map_or_else(|| value.to_string(), String::from)
-}
-
-impl Source for Runner {
-    fn tally(&self) -> Tally {
-        Runner::tally(self)
-    }
-
-    fn count(&self, trial: &Trial<'_>) -> Option<(Tally, Option<Checked>, FaultPlan)> {
-        let finished = self.run(trial, &Observe::METRICS).ok()?;
-        let violated = finished.violated().cloned();
-        Some((finished.tally, violated, finished.plan))
-    }
-
-    fn verdicts<'t>(&self, tally: &'t Tally, extent: Extent) -> Verdicts<'t> {
-        Runner::verdicts(self, tally, extent)
-    }
 }

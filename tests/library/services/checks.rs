@@ -280,3 +280,34 @@ fn a_fleet_does_not_shield_its_coordinator_from_crashes() {
     let tally = sweep.always("it is up", |world| world.is_up(NodeId::new(0))).tally();
     assert!((6..=12).contains(&tally.failing), "{}", tally.failing);
 }
+
+#[test]
+fn replies_count_by_their_outcome_and_timers_by_their_place() {
+    #[derive(Clone, Debug, Hash)]
+    struct Halve(u32);
+    impl Request for Halve {
+        type Response = Option<u32>;
+    }
+
+    let system = |seed| -> Simulation {
+        let mut sim = Simulation::new(seed);
+        let halve = async |Halve(number)| if number % 2 == 0 { Some(number / 2) } else { None };
+        let server = sim.add("server", Async::new(move |node| node.server(halve))).id();
+        let client = Async::new(async move |node| {
+            for number in 0..50 {
+                _ = node.call(server, Halve(number)).timeout(milliseconds(100)).await;
+                node.sleep(milliseconds(100)).await;
+            }
+        });
+        sim.add_client_running("client", client);
+        sim
+    };
+    let tally = netsplit::check(system).faults(nemesis::crashes()).seeds(0..3).search_states(0).tally();
+
+    let [messages, timers] = tally
+        .handled()
+        .map(|(_, kinds)| std::collections::BTreeSet::from_iter(kinds.into_iter().map(|it| it.0)));
+    assert_eq!(Vec::from_iter(&messages), ["Halve", "Reply None", "Reply Some"]);
+    let timers = Vec::from_iter(timers.iter().map(|kind| kind.trim_end_matches(char::is_numeric)));
+    assert_eq!(timers, ["Sleep at checks.rs:", "Timeout at checks.rs:"]);
+}

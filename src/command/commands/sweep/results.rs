@@ -13,6 +13,7 @@ use crate::system::interrupt;
 use crate::system::output::Directory;
 use crate::system::terminal::{report, say, warn};
 use anyhow::{Result, ensure};
+use netsplit::check::Budgets;
 use netsplit::check::driver::{Driver, FailFast};
 use netsplit::check::seeds::Part;
 use netsplit::plot::sweep::SweepData;
@@ -42,7 +43,7 @@ pub(crate) struct ReportOptions {
     #[arg(short, long)]
     pub(crate) verbose: bool,
     /// Maximum number of states of the first exhaustive search; 0 runs the seeds alone, without any search
-    #[arg(long, value_name = "N", default_value_t = 20_000)]
+    #[arg(long, value_name = "N", default_value_t = Budgets::OF_SCENARIO.search_states)]
     pub(crate) search_states: usize,
     #[command(flatten)]
     pub(super) shrink: ShrinkOptions,

@@ -6,7 +6,6 @@ use crate::check::experiment::{Experiment, Run, Stop, Trial};
 use crate::check::search::rounds::Found;
 use crate::check::shrink::Case;
 use crate::check::tally::Tally;
-use crate::faults::fault::FaultPlan;
 use crate::judging::judge::Checked;
 use crate::simulation::Engine;
 use std::convert::Infallible;
@@ -85,11 +84,7 @@ impl Counted {
             Ok((run, tally)) => (tally, run.violated().cloned(), run.plan),
             Err(violated) => (Tally::of_violation(seed, &violated), Some(violated), Default::default()),
         };
-        Counted::of(seed, tally, violated, &plan)
-    }
-
-    pub(crate) fn of(seed: u64, tally: Tally, violated: Option<Checked>, plan: &FaultPlan) -> Counted {
-        let found = |violated| Found { case: Case::new(seed, plan, &[]), violated, way: Way::Seed };
+        let found = |violated| Found { case: Case::new(seed, &plan, &[]), violated, way: Way::Seed };
         Counted { tally, found: violated.map(found) }
     }
 }

@@ -173,6 +173,25 @@ impl<'d> Driver<'d> {
         }
     }
 
+    /// Runs all seeds of the jobs on all cores, also after a failure and without any search. `add` gets the runs in order.
+    ///
+    /// # Errors
+    /// Returns the first error of `run`.
+    pub fn run_all<R: AsRef<Tally> + Send, E: Send>(
+        jobs: &[Job<'_>],
+        run: RunTrial<'_, R, E>,
+        add: &mut (dyn FnMut(usize, R) + Send),
+    ) -> Result<(), E> {
+        let threads = std::thread::available_parallelism().map_or(1, usize::from);
+        let driver = Driver { fail_fast: FailFast::None, ..Driver::new(threads, &|| false) };
+        let mut report = |index, event| {
+            if let Event::Ran { run, .. } = event {
+                add(index, run);
+            }
+        };
+        driver.run(jobs, run, &mut report).map(drop)
+    }
+
     fn rounds<'e>(&self, job: &Job<'e>, turns: &Turns<'_>) -> Option<Rounds<'e>> {
         let goes_on = || self.searches_on(turns);
         if self.search_states == 0 || !goes_on() || turns.ending() == Some(Ending::FailedFast) {
@@ -181,6 +200,9 @@ impl<'d> Driver<'d> {
 
         let mut rounds =
             Rounds::new(job.experiment, self.search_states, job.seeds.clone(), self.threads, &goes_on);
+        if self.time.is_some() {
+            rounds.begin_small();
+        }
         if self.skips_exhaustive {
             rounds.skip_exhaustive();
         }

@@ -62,7 +62,7 @@ impl Sweep<'_> {
                 faults.ok().map(Explanation::Passes)
             }
             Some(violated) => {
-                let explained = self.experiment.explain(&case, violated, self.shrinking, &effort);
+                let explained = self.experiment.explain(&case, violated, self.shrinking(), &effort);
                 explained.map(|explained| Explanation::Fails(Box::new(explained)))
             }
         };

@@ -1,4 +1,4 @@
-//! Makes a case the one that a finding reports, without the edits that have no effect.
+//! Makes a finding report the run that its replay has: that of the text of its case, without the edits that have no effect.
 
 use super::Finding;
 use crate::check::experiment::{Experiment, Run, Stop, Trial};
@@ -6,9 +6,20 @@ use crate::check::shrink::{Case, Failure};
 use crate::judging::judge::Checked;
 use crate::simulation::Engine;
 
+/// Returns a case as it is read from its text. One that cannot be read is still worth a report.
+pub(super) fn as_read(case: Case) -> Case {
+    case.to_string().parse().unwrap_or(case)
+}
+
 impl Finding {
-    /// Replaces the smallest case by one that must fail in the same way, and takes the violation from its run.
-    pub(crate) fn adopt(&mut self, experiment: &Experiment<'_>, mut case: Case) {
+    /// Takes the violation from a run of the smallest case, unless that is the whole run of a seed.
+    pub(crate) fn adopt(&mut self, experiment: &Experiment<'_>) {
+        if self.is_adopted || self.nondeterminism.is_some() {
+            return;
+        }
+        let Some(mut case) = self.trial().as_case().cloned() else { return };
+        self.is_adopted = true;
+
         let Some((run, violated)) = self.violation_of(experiment, &case) else {
             return self.set_unrepeatable(experiment, 1, 0);
         };

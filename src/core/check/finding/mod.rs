@@ -60,6 +60,8 @@ pub struct Finding {
     pub(crate) caveats: Caveats,
     /// Whether that run violates another check earlier.
     pub(crate) is_preceded: bool,
+    /// Whether its violation is that of the smallest case, as that is read from its text.
+    is_adopted: bool,
     names: Names,
     programs: &'static Programs,
     /// The faults and edits at events that every run has, in words.
@@ -76,7 +78,7 @@ impl Finding {
         let names = world.map(Names::of).unwrap_or_default();
         Finding {
             way,
-            case,
+            case: adopt::as_read(case),
             violated,
             shrunk: None,
             not_shrunk: None,
@@ -86,6 +88,7 @@ impl Finding {
             events: 0,
             digest: None,
             is_preceded: false,
+            is_adopted: false,
             has_nemesis: experiment.faults.nemesis.is_some(),
             caveats: Caveats::default(),
             cues: names.scope(|| sim.iter().flat_map(Engine::describe_cues).collect()),
@@ -133,7 +136,7 @@ impl Finding {
         self.shrunk.as_ref().map_or_else(|| Failure::of(&self.violated), |shrunk| shrunk.failure.clone())
     }
 
-    /// Looks for a smaller case, and checks that it repeats.
+    /// Looks for a smaller case, and checks that it repeats, also when it is read from its text.
     pub fn shrink(&mut self, experiment: &Experiment<'_>, shrinking: &Shrinking<'_>) {
         let &Shrinking { options, is_stopped, .. } = shrinking;
         if options.runs == 0 || self.nondeterminism.is_some() {
@@ -164,13 +167,11 @@ impl Finding {
             self.repeat(experiment, repeats as u32, is_stopped);
         }
 
-        // Only a case that is partly shrunk can have edits without effect.
-        if let Some(Shrunk { case, is_minimal: false, .. }) = &self.shrunk
-            && !case.edits.is_empty()
-            && self.nondeterminism.is_none()
-            && !is_stopped()
-        {
-            self.adopt(experiment, case.clone());
+        if let Some(shrunk) = &mut self.shrunk {
+            shrunk.case = adopt::as_read(shrunk.case.clone());
+            if !is_stopped() {
+                self.adopt(experiment);
+            }
         }
 
         if let Some(Shrunk { case, .. }) = &self.shrunk

@@ -140,7 +140,7 @@ impl Sweep<'_> {
         let run = self.run_seed(seed, &mut Engine::detach_all).ok()?;
         let case = Case::new(seed, &run.plan, &[]);
         let mut finding = Finding::new(experiment, Some(Way::Seed), case, run.violated()?.clone());
-        finding.shrink(experiment, &Shrinking::new(self.shrinking));
+        finding.shrink(experiment, &Shrinking::new(self.shrinking()));
 
         let shrunk = finding.shrunk.clone()?;
         finding.repeat(experiment, 1, &|| false);

@@ -34,7 +34,7 @@ impl Sweep<'_> {
         let features = if promises.is_empty() { "its default features" } else { "the feature `checker`" };
         let mut lines = vec![format!("// Needs the crate `netsplit`, with {features}.")];
 
-        let scenario = function(self.scenario_name).unwrap_or_else(|| {
+        let scenario = self.scenario_name.and_then(function).unwrap_or_else(|| {
             lines.push("// `scenario` is the closure that the check is given.".to_string());
             "scenario"
         });
@@ -49,18 +49,18 @@ impl Sweep<'_> {
         }
 
         // The first phase lasts as long as the plan of the sweep, which the test does not have.
-        lines.extend(call_of_case(case, &failure.property, Some(self.first_phase())));
+        lines.extend(call_of_case(case, &failure.property, Some(self.first_phase(case))));
         lines.extend(self.within.map(|within| format!(".within({})", span(within))));
 
         // Once the bug is fixed, the few operations of a shrunk case may get no answer, and exercise no check.
         lines.push(".allow_inconclusive()".to_string());
         let is_about_clients = |it: &Property<'_>| it.awaits_clients() && it.name == failure.property;
-        if self.allowed.contains(&Allowed::Unanswered)
+        if self.policy.allowed.contains(&Allowed::Unanswered)
             || !self.experiment.properties.iter().any(is_about_clients)
         {
             lines.push(".allow_unanswered()".to_string());
         }
-        if self.allowed.contains(&Allowed::Unreadable) {
+        if self.policy.allowed.contains(&Allowed::Unreadable) {
             lines.push(".allow_unreadable()".to_string());
         }
 
@@ -105,7 +105,7 @@ impl Sweep<'_> {
 
         // Other checks may keep the run going until the violation, or decide when faults are repaired and clients stop.
         let has_liveness = properties.iter().any(|it| it.liveness.is_some());
-        let needs_others = has_liveness && failure.time >= Time::ZERO + self.duration
+        let needs_others = has_liveness && failure.time >= Time::ZERO + self.first_phase(case)
             || self.settles_before(&trial, property, failure.time);
         let is_eventual = |index: usize| properties[index].when == When::EventuallyAfterHeal;
         let watches = |index: usize| !promises[index].watch().is_zero();

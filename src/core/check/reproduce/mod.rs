@@ -92,7 +92,7 @@ impl<'r> Reproduction<'r> {
     pub(super) fn shrink(&self, case: &Case, shrinking: &Shrinking<'_>, memo: &Memo) -> Option<Shrunk> {
         let Reproduction { experiment, violated } = *self;
         let is_cancelled = shrinking.is_cancelled;
-        let budget = Budget::new(shrinking.events);
+        let budget = Budget::new(shrinking.events).with_gains();
         let is_stopped = || budget.has_spent(100) || (shrinking.is_stopped)();
         let shrinking = &Shrinking { is_stopped: &is_stopped, ..*shrinking };
         let smallest = Smallest::new(shrinking);

@@ -64,7 +64,7 @@ impl Reproduction<'_> {
     fn sparsest_walk(&self, shrunk: &Shrunk, shrinking: &Shrinking<'_>) -> Option<(Case, u64)> {
         let seed = shrunk.case.seed;
         let sim = (self.experiment.scenario)(seed);
-        if sim.programs().are_costly || sim.stage.is_some() || sim.is_in_spared_start_up() {
+        if sim.programs().are_costly || sim.is_in_spared_start_up() && sim.stage.is_none() {
             return None;
         }
 

@@ -97,6 +97,8 @@ impl End {
 }
 
 /// Returns when the last fault or repair happens. Eventual properties are evaluated from then on.
+///
+/// A case of a long seed has the longer first phase only as long as its faults need that.
 pub(in crate::check) fn healed(
     experiment: &Experiment<'_>,
     plan: &FaultPlan,
@@ -105,7 +107,12 @@ pub(in crate::check) fn healed(
 ) -> Time {
     let last = |plan: &FaultPlan| plan.iter().map(|planned| planned.at).max().unwrap_or(Time::ZERO);
     if let End::Settled { heal, .. } = experiment.end {
-        return heal.max(last(&experiment.faults.plan));
+        let heal = heal.max(last(&experiment.faults.plan));
+        let is_extended = matches!(trial.faults, Faults::Scheduled) || last(plan) > heal;
+        return match &experiment.faults.nemesis {
+            Some(nemesis) if is_extended => heal.max(Time::ZERO + nemesis.horizon_in(trial.seed)),
+            _ => heal,
+        };
     }
     if matches!(trial.faults, Faults::Case(case) if case.redrawn_from().is_none()) {
         return last(plan);

@@ -146,8 +146,8 @@ impl<'e> Exhaustive<'e> {
     ) -> Option<(Case, Checked)> {
         let experiment = self.experiment;
         let sim = caught(|| (experiment.scenario)(0)).ok().filter(|_| !self.is_impossible)?;
-        if sim.schedules_faults() {
-            say(Remark::Unsearchable { why: "the scenario schedules faults itself".to_string() });
+        if let Some(why) = why_unsearchable(&sim) {
+            say(Remark::Unsearchable { why: why.to_string() });
             self.is_impossible = true;
             return None;
         }
@@ -201,6 +201,16 @@ impl<'e> Exhaustive<'e> {
             };
             say(Remark::NoTimedRun { check: path.property, why, steps: path.steps });
         }
+        None
+    }
+}
+
+fn why_unsearchable(sim: &Engine) -> Option<&'static str> {
+    if sim.stage.is_some() {
+        Some("it cannot begin at the end of a script")
+    } else if sim.schedules_faults() {
+        Some("the scenario schedules faults itself")
+    } else {
         None
     }
 }

@@ -9,6 +9,7 @@ mod remark;
 pub(crate) mod rounds;
 mod runs;
 mod stalls;
+mod start;
 mod walks;
 
 pub(super) use profile::Habits;

@@ -9,6 +9,7 @@ use super::goal::Goal;
 use super::profile::Habits;
 use super::remark::Remark;
 use super::runs::{GoesOn, Sampler, Seen, Timeless, Watchdog, is_patient, is_unsafe, violated_by};
+use super::start::{self, Start};
 use crate::base::caught::caught;
 use crate::base::node::NodeId;
 use crate::base::random::{Random, Stream};
@@ -70,7 +71,7 @@ impl<'e> Spread<'e> {
         let end = nemesis.filter(|_| allowed.has_delays())?.end();
         let sim = caught(|| (experiment.scenario)(0)).ok()?;
         // These faults and delays count from time zero, so they would hit the start-up.
-        if sim.is_in_spared_start_up() {
+        if sim.is_in_spared_start_up() && !habits.has_script {
             return None;
         }
 
@@ -152,28 +153,46 @@ impl<'e> Spread<'e> {
         Cut { spread: self, limit }
     }
 
-    /// Draws the delays and the faults of a seed.
-    fn case(&self, seed: u64, goal: Goal) -> Case {
+    /// Returns the time from which the faults of a seed count, or `None` if its script fails.
+    fn start_of(&self, seed: u64, goes_on: GoesOn<'_>) -> Option<Time> {
+        if self.habits.has_script {
+            Some(Start::of(self.experiment, seed, goes_on)?.time)
+        } else {
+            Some(Time::ZERO)
+        }
+    }
+
+    /// Draws the delays and the faults of a seed. Returns `None` if it cannot begin.
+    fn case(&self, seed: u64, goal: Goal, goes_on: GoesOn<'_>) -> Option<Case> {
         let faults = &self.experiment.faults;
         let (random, mut plan) = (Random::new(seed), faults.plan.clone());
         if let Some(nemesis) = faults.nemesis.as_ref().filter(|_| table::perturbs_under_faults(seed)) {
             plan.extend(&nemesis.draw(&random, &self.habits.nodes).plan);
         }
-        let mut case = Case::new(seed, &plan, &[]);
+
         let stream = &mut Use::Perturbation.stream(&random);
+        let mut case;
         // An edit has no time, so it could delay a message of the liveness phase.
-        match goal == Goal::Liveness || table::perturbs_links(seed) {
-            true => case.faults.extend(self.slow_links(stream, goal)),
-            false => case.edits = self.late_messages(seed, stream),
+        if goal == Goal::Liveness || table::perturbs_links(seed) {
+            let start = self.start_of(seed, goes_on)?;
+            case = Case::new(seed, &start::from(start, &plan), &[]);
+            case.faults.extend(self.slow_links(start, stream, goal));
+        } else {
+            let start = Start::of(self.experiment, seed, goes_on)?;
+            case = start.case(&plan);
+            case.edits = self.late_messages(&start.sim, stream);
         }
         case.faults.cold_sort_by_key(|spell| spell.at);
-        case
+        Some(case)
     }
 
     /// Returns the most that a message is later than usual.
     fn longest(&self, timeout: u64) -> u64 {
-        // Protocols with clocks may rely on a bound of the delay, so that of the nemesis holds for them.
-        (TIMEOUTS * timeout).min(if self.habits.reads_clock { SLOWEST } else { u64::MAX })
+        (TIMEOUTS * timeout).min(if self.allowed.bounds_delays(self.habits.reads_clock) {
+            SLOWEST
+        } else {
+            u64::MAX
+        })
     }
 
     /// Returns the timeout that the delays of a run outlast. The timers of clients are often pauses, so each run tries another one.
@@ -185,7 +204,7 @@ impl<'e> Spread<'e> {
     }
 
     /// Makes each link slow for half of the time, by amounts that change every few timeouts.
-    fn slow_links(&self, stream: &mut Stream<'_>, goal: Goal) -> Vec<Spell> {
+    fn slow_links(&self, start: Time, stream: &mut Stream<'_>, goal: Goal) -> Vec<Spell> {
         let timeout = self.timeout(goal, stream);
         let longest = self.longest(timeout);
         let mut spells = Vec::new();
@@ -196,7 +215,8 @@ impl<'e> Spread<'e> {
                 if stream.below(2) == 0 {
                     let links = Links { from: vec![from], to: vec![to], one_way: true };
                     let by = Duration::from_nanos(magnitude(stream, longest / RANGE, longest));
-                    let (at, until) = (Time::from_nanoseconds(time), Some(Time::from_nanoseconds(end)));
+                    let at = start.after(time);
+                    let until = Some(start.after(end));
                     spells.push(Spell { at, until, fault: Fault::SlowLinks { links, by } });
                 }
                 time = end;
@@ -206,8 +226,7 @@ impl<'e> Spread<'e> {
     }
 
     /// Makes half of the messages late, as a link does that is slow for a moment. Lost messages stay lost.
-    fn late_messages(&self, seed: u64, stream: &mut Stream<'_>) -> Vec<Edit> {
-        let Ok(sim) = caught(|| (self.experiment.scenario)(seed)) else { return Vec::new() };
+    fn late_messages(&self, sim: &Engine, stream: &mut Stream<'_>) -> Vec<Edit> {
         // Other seeds may have fewer nodes than the first.
         let linked = self.busy_links.iter().flat_map(|(from, to)| [from, to]);
         if self.habits.nodes.iter().chain(linked).any(|node| node.index() >= sim.world().count()) {
@@ -220,9 +239,10 @@ impl<'e> Spread<'e> {
         for (from, to) in self.links(stream, Goal::Safety) {
             // A client that collects a quorum repeats its requests, and the first copy counts. Losing most of them gives every order.
             let loses = !self.habits.has_server_traffic
-                && table::perturbs_by_losses(seed)
+                && table::perturbs_by_losses(sim.seed())
                 && allowed.permits_edit(from, to, Change::Drop);
-            for address in (1..=messages).map(|number| Address { from, to, number }) {
+            let sent = sim.last_number(from, to);
+            for address in (sent + 1..=sent + messages).map(|number| Address { from, to, number }) {
                 if loses {
                     edits.extend((stream.below(4) > 0).then_some(Edit {
                         address,
@@ -294,7 +314,11 @@ impl Cut<'_> {
     ) -> Option<(Checked, Engine)> {
         let Spread { experiment, until, timeless, .. } = self.spread;
         // An edit has no time, and must not delay a message after the nemesis has ended.
-        let end = if case.edits.is_empty() { Time::MAX } else { Time::from_nanoseconds(*until) };
+        let end = if case.edits.is_empty() {
+            Time::MAX
+        } else {
+            self.spread.start_of(case.seed, goes_on)?.after(*until)
+        };
         let trial = Trial { stop: Stop::AtFirst, limit: self.limit.min(end), ..Trial::case(case) };
         let run = Watchdog::new(goes_on).run(experiment, &trial, observe)?;
 
@@ -305,7 +329,7 @@ impl Cut<'_> {
 
 impl Sampler for Cut<'_> {
     fn sample(&self, seed: u64, goes_on: GoesOn<'_>) -> Option<Seen> {
-        let case = self.spread.case(seed, Goal::Safety);
+        let case = self.spread.case(seed, Goal::Safety, goes_on)?;
         let (violated, _) = self.violated(&case, goes_on, &mut Engine::detach_all)?;
         Some((case, violated))
     }
@@ -340,7 +364,7 @@ impl Sampler for Cut<'_> {
 impl Sampler for Spread<'_> {
     fn sample(&self, seed: u64, goes_on: GoesOn<'_>) -> Option<Seen> {
         let Spread { experiment, timeless, .. } = self;
-        let case = self.case(seed, Goal::Liveness);
+        let case = self.case(seed, Goal::Liveness, goes_on)?;
         let trial = Trial { stop: Stop::AtFirst, ..Trial::case(&case) };
         let run = Watchdog::new(goes_on).run(experiment, &trial, &mut Engine::detach_all)?;
 

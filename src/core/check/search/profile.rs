@@ -1,6 +1,7 @@
 //! Profiles a scenario in a run without faults: its timeouts, its traffic, and whether a process reads its clock.
 
 use super::runs::{GoesOn, Seen, Watchdog, first_unsafe, is_flaky, is_unsafe};
+use super::start::Start;
 use crate::base::caught::caught;
 use crate::base::node::NodeId;
 use crate::base::sorted::{LargeSet, Map};
@@ -29,16 +30,19 @@ pub(crate) struct Habits {
     pub(crate) timeout: Option<Duration>,
     /// The timers of each order of magnitude, with those of clients.
     timers: Map<u32, Timers>,
+    /// The longest timer of these nodes in each order of magnitude, and the sum of all.
+    server_timers: Map<u32, (Duration, Duration)>,
     /// The most messages on one link.
     pub(crate) messages: u64,
     pub(crate) reads_clock: bool,
     /// The nodes that sync their disks.
-    syncing: LargeSet<NodeId>,
+    pub(super) syncing: LargeSet<NodeId>,
     /// The links that carry messages.
     pub(crate) links: LargeSet<(NodeId, NodeId)>,
     pub(super) has_server_traffic: bool,
     /// See [`Programs::are_costly`](crate::simulation::programs::Programs::are_costly).
     pub(crate) is_costly: bool,
+    pub(super) has_script: bool,
     /// A check that the run violates, and that must hold at every moment.
     pub(crate) violated: Option<Checked>,
 }
@@ -64,6 +68,9 @@ impl Observer for Habits {
                 self.timers.insert(longest.ilog2(), timers);
                 if is_server {
                     self.timeout = self.timeout.max(Some(after));
+                    let (of_magnitude, sum) = self.server_timers.entry(longest.ilog2()).or_default();
+                    *of_magnitude = after.max(*of_magnitude);
+                    *sum += after;
                 }
             }
             What::Sent { address, .. } => {
@@ -112,7 +119,9 @@ impl Habits {
             plan.add(sim.now(), Fault::DriftClock { node, parts_per_million: 1 });
         }
         let (case, mut observed) = (Case::new(sim.seed(), &plan, &[]), None);
-        let trial = Trial { limit: Time::ZERO + end, ..Trial::case(&case) };
+        let has_script = sim.stage.is_some();
+        let start = if has_script { Start::of(experiment, sim.seed(), goes_on)?.time } else { Time::ZERO };
+        let trial = Trial { limit: start + end, ..Trial::case(&case) };
         let run = Watchdog::new(goes_on).run(experiment, &trial, &mut |sim| {
             sim.detach_all();
             observed = Some(sim.observe(Habits { limit, nodes: nodes.clone(), ..Habits::default() }));
@@ -120,6 +129,7 @@ impl Habits {
 
         Some(Habits {
             is_costly: sim.programs().are_costly,
+            has_script,
             violated: run.checks.into_iter().find(|check| is_unsafe(experiment, check)),
             ..run.sim.observer(observed?).clone()
         })
@@ -128,6 +138,15 @@ impl Habits {
     /// Returns the longest timer of each order of magnitude that may be a timeout, in nanoseconds and in ascending order.
     pub(super) fn timeouts(&self) -> impl Iterator<Item = u64> {
         self.timers.values().filter(|timers| timers.may_be_timeout).map(|timers| timers.longest)
+    }
+
+    /// Returns the longest timer of the servers that may be a tick, in a run of this length.
+    ///
+    /// A tick is set again once it has fired. A timeout is set far more often than it could fire.
+    fn longest_tick(&self, length: Duration) -> Option<Duration> {
+        let servers = self.nodes.len() as u32;
+        let may_tick = |(longest, sum): &&(Duration, Duration)| *sum <= 2 * servers * (length + *longest);
+        self.server_timers.values().filter(may_tick).map(|(longest, _)| *longest).max()
     }
 
     pub(super) fn is_durable(&self) -> bool {
@@ -142,7 +161,7 @@ pub(super) fn confirm_profile(
     violated: Checked,
     goes_on: GoesOn<'_>,
 ) -> Option<Seen> {
-    let case = Case::new(seed, &experiment.faults.plan, &[]);
+    let case = Start::of(experiment, seed, goes_on)?.case(&experiment.faults.plan);
     if let Some(confirmed) = first_unsafe(experiment, &case, goes_on) {
         return Some((case, confirmed));
     }
@@ -165,7 +184,13 @@ pub fn fit_nemesis(experiment: &mut Experiment<'_>) {
         && let Some(habits) = dry_run("the timeouts that faults must outlast", habits)
         && let Some(longest) = habits.timers.values().map(|timers| timers.longest).max()
     {
-        nemesis.fit(Duration::from_nanos(longest));
+        let longest = Duration::from_nanos(longest);
+        if !habits.is_costly {
+            // Checks often get slower as a run goes on, so only the timers that a node may count extend it.
+            nemesis
+                .extend_long_runs(habits.longest_tick(nemesis.end()).or(habits.timeout).unwrap_or(longest));
+        }
+        nemesis.fit(longest);
     }
     if nemesis.needs_server_traffic()
         && !sim.programs().are_costly

@@ -9,7 +9,7 @@ use super::profile::{Habits, confirm_profile};
 use super::remark::Remark;
 use super::runs::{GoesOn, Seen, Watchdog, is_flaky, is_unsafe};
 use super::stalls::Stalls;
-use super::walks::{Phases, Walks};
+use super::walks::Walks;
 use crate::base::caught::caught;
 use crate::check::Way;
 use crate::check::experiment::{Experiment, Stop, Trial};
@@ -51,8 +51,7 @@ pub struct Rounds<'e> {
     size: u64,
     /// The events of a seed, on average.
     events: u64,
-    /// The walks, and the numbers of those that were taken.
-    walks: Option<(Walks<'e>, Range<u64>)>,
+    walks: Vec<Walks<'e>>,
     spread: Option<Spread<'e>>,
     stalls: Option<Stalls<'e>>,
     spares_start_up: bool,
@@ -76,7 +75,8 @@ impl<'e> Rounds<'e> {
         let nemesis = experiment.faults.nemesis.as_ref().filter(|_| !seeds.is_empty());
         let sim = nemesis.and_then(|_| caught(|| (experiment.scenario)(seeds.start)).ok());
         // No strategy suits such programs, and the runs that plan one take as long as five seeds.
-        let spares_start_up = sim.as_ref().is_some_and(Engine::is_in_spared_start_up);
+        let spares_start_up =
+            sim.as_ref().is_some_and(|sim| sim.is_in_spared_start_up() && sim.stage.is_none());
         let habits = (nemesis.zip(sim).filter(|_| !spares_start_up))
             .and_then(|(nemesis, sim)| Habits::observe(experiment, &sim, nemesis.end() / 2, goes_on));
         let stalls = Stalls::new(experiment, seeds.start);
@@ -87,11 +87,8 @@ impl<'e> Rounds<'e> {
             None if stalls.is_some() => (FIRST_EVENTS / FIRST_SEEDS, None),
             None => (0, None),
         };
-        // Sweeps of other seeds take other walks.
-        let first = seeds.start.wrapping_mul(1 << 10) & (u64::MAX >> 1);
-        let walks = habits.as_ref().and_then(|habits| {
-            Some((Walks::new(experiment, habits, Phases::Sampled(events))?, first..first))
-        });
+        let walks =
+            habits.iter().flat_map(|habits| Walks::of_sweep(experiment, habits, &seeds, events)).collect();
 
         Rounds {
             experiment,
@@ -114,6 +111,11 @@ impl<'e> Rounds<'e> {
         }
     }
 
+    /// Makes the first round as small as possible. Under a time limit, its seeds could otherwise leave no time for any strategy.
+    pub(crate) fn begin_small(&mut self) {
+        self.size = FIRST_SEEDS;
+    }
+
     /// Leaves out the exhaustive search, which is the same in all parts of a sweep.
     pub(crate) fn skip_exhaustive(&mut self) {
         #[cfg(feature = "explorer")]
@@ -123,13 +125,13 @@ impl<'e> Rounds<'e> {
     /// Leaves out all further searches but the first exhaustive one, which is short and may find a smaller cause. For a sweep that
     /// goes on after a seed has failed.
     pub fn curtail(&mut self) {
-        (self.walks, self.spread, self.stalls, self.events) = (None, None, None, 0);
+        (self.walks, self.spread, self.stalls, self.events) = (Vec::new(), None, None, 0);
         (self.in_profile, self.in_sample) = (None, None);
     }
 
     /// Returns why it has no walks or no delay perturbation, if it searches at all.
     pub(crate) fn left_out(&self) -> Option<Remark> {
-        match (&self.walks, &self.spread) {
+        match (self.walks.first(), &self.spread) {
             (Some(_), Some(_)) => None,
             (Some(_), None) => Some(Remark::NoSlowLinks),
             _ if self.stalls.is_some() && cfg!(target_arch = "aarch64") => Some(Remark::StallsAtSyscalls),
@@ -141,7 +143,11 @@ impl<'e> Rounds<'e> {
 
     /// Returns the coverage of the walks since the last call.
     pub(crate) fn take_coverage(&mut self) -> Coverage {
-        self.walks.as_mut().map(|(walks, _)| std::mem::take(&mut walks.coverage)).unwrap_or_default()
+        let mut coverage = Coverage::default();
+        for walks in &mut self.walks {
+            coverage.merge(&std::mem::take(&mut walks.coverage));
+        }
+        coverage
     }
 
     /// Returns the seeds of this round, or `None` after the last.
@@ -168,10 +174,10 @@ impl<'e> Rounds<'e> {
         {
             return Some(found(Way::Search)(run));
         }
-        if let Some((walks, taken)) = &mut self.walks
-            && let Some(run) = walks.spend(so_far, self.events, taken, threads, goes_on, say)
-        {
-            return Some(found(Way::Walk)(run));
+        for walks in &mut self.walks {
+            if let Some(run) = walks.spend(so_far, self.events, threads, goes_on, say) {
+                return Some(found(Way::Walk)(run));
+            }
         }
         // `Way` is released, and stalls are a perturbation, too.
         if let Some(run) = self.stalls.as_ref().and_then(|it| it.search(seeds.clone(), threads, goes_on, say))
@@ -224,7 +230,10 @@ fn events_of(experiment: &Experiment<'_>, seeds: &Range<u64>, goes_on: GoesOn<'_
     let watchdog = Watchdog::new(goes_on);
 
     let mut first = None;
-    for seed in (seeds.start..seeds.start + samples).take_while(|_| goes_on()) {
+    let is_usual = |seed: &u64| experiment.faults.nemesis.iter().all(|it| it.horizon_in(*seed).is_zero());
+    let has_several = seeds.end - seeds.start > 1;
+    let usual = seeds.clone().filter(|seed| is_usual(seed) || !has_several);
+    for seed in usual.take(samples as usize).take_while(|_| goes_on()) {
         let seen = violation_of(experiment, seed, &watchdog);
         first = first.or(seen);
     }

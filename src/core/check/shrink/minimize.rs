@@ -330,6 +330,7 @@ impl Minimizer<'_> {
             self.subject.budget.spend(ran.events);
             if let Some(failure) = ran.failure {
                 self.best = (*case).clone();
+                self.subject.budget.reward(case);
                 self.subject.expect(&failure);
                 return Some(place);
             }

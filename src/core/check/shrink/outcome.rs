@@ -24,7 +24,7 @@ impl Default for Options {
 #[allow(missing_debug_implementations, reason = "internal")]
 pub struct Shrinking<'s> {
     pub options: Options,
-    /// The max number of events of all its runs.
+    /// The max number of events that its runs take without a gain.
     pub events: u64,
     /// Is called after each run, with the smallest case so far.
     pub progress: &'s (dyn Fn(Progress, &Case) + Sync),

@@ -5,6 +5,7 @@ use crate::base::time::Time;
 use crate::faults::fault::Fault;
 use crate::judging::property::Phase;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::sync::{Mutex, PoisonError};
 
 /// How a case is run.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -32,23 +33,53 @@ impl Ran {
     }
 }
 
+/// While shrinking gains, it may go on up to so many events.
+const MAX_EVENTS_WITH_GAINS: u64 = 3_000_000;
+
 /// A budget of events. Unlike one of time, it gives the same result on each machine.
 pub(crate) struct Budget {
+    events: u64,
     max: u64,
     spent: AtomicU64,
+    spent_at_gain: AtomicU64,
+    /// The items and the operations of the smallest case so far.
+    smallest: Mutex<(usize, usize)>,
 }
 
 impl Budget {
-    pub(crate) fn new(max: u64) -> Budget {
-        Budget { max, spent: AtomicU64::new(0) }
+    pub(crate) fn new(events: u64) -> Budget {
+        Budget {
+            events,
+            max: events,
+            spent: 0.into(),
+            spent_at_gain: 0.into(),
+            smallest: Mutex::new((usize::MAX, 0)),
+        }
+    }
+
+    /// Lets gains renew it.
+    pub(crate) fn with_gains(self) -> Budget {
+        Budget { max: self.events.max(MAX_EVENTS_WITH_GAINS), ..self }
     }
 
     pub(crate) fn spend(&self, events: u64) {
         self.spent.fetch_add(events, Relaxed);
     }
 
+    /// Renews the budget if a case that fails is the smallest so far.
+    pub(super) fn reward(&self, case: &Case) {
+        let size = (case.items(), case.operations.values().map(Vec::len).sum());
+        let mut smallest = self.smallest.lock().unwrap_or_else(PoisonError::into_inner);
+        if size < *smallest {
+            *smallest = size;
+            self.spent_at_gain.store(self.spent.load(Relaxed), Relaxed);
+        }
+    }
+
     pub(crate) fn has_spent(&self, percent: u64) -> bool {
-        self.spent.load(Relaxed) >= self.max / 100 * percent
+        let spent = self.spent.load(Relaxed);
+        let since_gain = spent - self.spent_at_gain.load(Relaxed);
+        since_gain >= self.events / 100 * percent || spent >= self.max / 100 * percent
     }
 }
 

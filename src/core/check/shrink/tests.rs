@@ -286,6 +286,30 @@ fn a_budget_of_events_gives_the_same_case_for_any_number_of_threads() {
 }
 
 #[test]
+fn a_gain_renews_the_budget_up_to_its_limit() {
+    let budget = Budget::new(300_000).with_gains();
+    let with_operations = |count: u64| {
+        let operations = Vec::from_iter((0..count).map(|number| (number, Time::ZERO)));
+        Case { operations: [(NodeId::new(0), operations)].into_iter().collect(), ..Case::default() }
+    };
+
+    for left in (1..=14).rev() {
+        budget.spend(200_000);
+        assert!(!budget.has_spent(100));
+        budget.reward(&with_operations(left));
+    }
+    budget.spend(200_000);
+    assert!(budget.has_spent(100));
+
+    let budget = Budget::new(300_000).with_gains();
+    for _ in 0..3 {
+        budget.reward(&with_operations(1));
+        budget.spend(100_000);
+    }
+    assert!(budget.has_spent(100));
+}
+
+#[test]
 fn haste_saves_full_runs_and_never_decides_the_result() {
     let needs = |faults: &[usize]| Needs {
         given: crashes(40),

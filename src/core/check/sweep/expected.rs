@@ -3,6 +3,7 @@
 use super::place::Place;
 use crate::base::names::quoted;
 use crate::check::Sweep;
+use crate::check::driver::Driver;
 use crate::check::finding::headline;
 use crate::check::report::terminal;
 use std::panic::Location;
@@ -34,8 +35,8 @@ impl Drop for MustRun {
 }
 
 impl Sweep<'_> {
-    /// Makes the sweep pass only if some run violates the check with this name. The other checks are left out, since one
-    /// violation often entails others. A script must still pass to its end.
+    /// Makes the sweep pass only if some run violates the check with this name. One violation often entails others, so if another check
+    /// fails first, the sweep is repeated without the others. A script must still pass to its end.
     #[must_use]
     #[track_caller]
     pub fn expect_violation(mut self, check: &str) -> Self {
@@ -44,41 +45,48 @@ impl Sweep<'_> {
         self
     }
 
-    /// Returns the check that must be violated, and leaves out all others.
+    /// Returns the check that must be violated.
     #[track_caller]
     pub(super) fn take_expected(&mut self) -> Option<String> {
         let (check, must_run) = self.expected.take()?;
         must_run.disarm();
 
-        let experiment = &mut self.experiment;
+        let experiment = &self.experiment;
         let mut known = Vec::from_iter(experiment.properties.iter().map(|it| &*it.name));
         known.extend(experiment.promises.iter().map(|it| it.name()));
         assert!(known.contains(&&*check), "no check is named `{check}`; the checks are {}", quoted(known));
-
-        experiment.properties.retain(|it| it.name == check);
-        experiment.promises.retain(|it| it.name() == check);
         Some(check)
     }
 
-    /// Returns the seed of a run that violates the only check.
+    /// Returns the seed of a run that violates the check.
     #[track_caller]
     pub(super) fn find_expected(&mut self, check: &str, place: &Place) -> u64 {
-        self.source = None;
-
         // The violation would fail kept cases, and end the script before its last assertions.
         let properties = std::mem::take(&mut self.experiment.properties);
         let promises = std::mem::take(&mut self.experiment.promises);
         self.run_regressions(place);
         if self.has_script
-            && let Some(finding) = self.sweep(&self.driver()).finding
+            && let Some(finding) = self.sweep(&Driver { search_states: 0, ..self.driver() }).finding
         {
             self.fail(finding, place, None);
         }
         self.experiment.properties = properties;
         self.experiment.promises = promises;
 
-        let Some(finding) = self.sweep(&self.driver()).finding else {
-            panic!("netsplit: expected a violation of `{check}`, but no seed of {:?} has one", self.seeds);
+        let mut finding = self.sweep(&self.driver()).finding;
+        let mut instead = String::new();
+        if let Some(other) = finding.take_if(|finding| finding.check() != check) {
+            instead = format!("; `{}` is violated {}", other.check(), other.origin());
+            self.experiment.properties.retain(|it| it.name == check);
+            self.experiment.promises.retain(|it| it.name() == check);
+            finding = self.sweep(&self.driver()).finding;
+        }
+
+        let Some(finding) = finding else {
+            panic!(
+                "netsplit: expected a violation of `{check}`, but no seed of {:?} has one{instead}",
+                self.seeds
+            );
         };
         if finding.check() != check {
             self.fail(finding, place, None);

@@ -5,20 +5,18 @@ use super::place::Place;
 use super::replay::{Replay, Reported};
 use crate::base::time::{Duration, Time};
 use crate::check::driver::TimeLimit;
+use crate::check::experiment::Trial;
 use crate::check::faults::FaultSchedule;
 use crate::check::finding::{Finding, Trace};
 use crate::check::regressions::with_triggers;
 use crate::check::report::{Document, ProgressLog, terminal};
-use crate::check::shrink::{Case, Progress, Shrinking, Shrunk, call_of_case};
+use crate::check::run::healed;
+use crate::check::shrink::{Case, Options, Progress, Shrinking, Shrunk, call_of_case};
 use crate::check::variables::{KEEP, is_set};
 use crate::check::{Sweep, harness};
+use crate::faults::nemesis::Drawn;
 use crate::judging::property::When;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
-
-/// By default, shrinking has the events of so many runs up to the repairs or the violation, and at least those of a few whole runs.
-const SHRINK_RUNS: u64 = 150;
-const MIN_WHOLE_RUNS: u64 = 10;
-const MIN_SHRINK_EVENTS: u64 = 300_000;
 
 impl Sweep<'_> {
     /// Shrinks a finding, saves it, and panics with it.
@@ -32,19 +30,18 @@ impl Sweep<'_> {
         }
 
         let mut report = finding.numbered().document(false).after("netsplit: ");
-        if finding.shrunk.as_ref().is_some_and(|shrunk| !shrunk.is_minimal) && !self.has_fixed_end() {
+        if finding.shrunk.as_ref().is_some_and(|shrunk| !shrunk.is_minimal) {
             report.prose("  raise `shrink_runs` to continue");
         }
         let mut test = String::new();
         if let Some(Shrunk { case, failure, .. }) = &finding.shrunk {
-            // The source of a script or a scenario is unknown.
-            if self.has_script || self.has_fixed_end() {
+            if self.scenario_name.is_some() {
+                test = self.as_test(case, failure);
+                report.prose("\n  as a test, to be pasted beside it:\n");
+            } else {
                 let case = &with_triggers(&self.experiment, case, &failure.property);
                 test = call_of_case(case, &failure.property, None).join("\n");
                 report.prose("\n  for a test of only this run, add before the last call:\n");
-            } else {
-                test = self.as_test(case, failure);
-                report.prose("\n  as a test, to be pasted beside it:\n");
             }
             report.code(test.trim_end());
         }
@@ -84,8 +81,8 @@ impl Sweep<'_> {
     fn shrink_aloud(&self, finding: &mut Finding, place: &Place, time: Option<TimeLimit>) {
         finding.repeat(&self.experiment, 2, &|| false);
         // Without faults after it, a script is its own explanation.
-        let is_told = self.has_script && finding.case.faults.is_empty();
-        if self.shrinking.runs == 0 || is_told || finding.nondeterminism.is_some() {
+        let is_told = self.has_script && finding.case.items() == 0;
+        if self.budgets.shrink_runs == 0 || is_told || finding.nondeterminism.is_some() {
             return;
         }
 
@@ -105,33 +102,24 @@ impl Sweep<'_> {
         };
 
         let is_stopped = &|| time.is_some_and(|time| time.is_overdue());
-        let events = self.events_to_shrink(finding);
+        let events = self.budgets.shrink_events(&self.experiment, finding);
         let shrinking =
-            Shrinking { options: self.shrinking, events, progress, is_stopped, is_cancelled: is_stopped };
+            Shrinking { options: self.shrinking(), events, progress, is_stopped, is_cancelled: is_stopped };
         finding.shrink(&self.experiment, &shrinking);
     }
 
-    fn events_to_shrink(&self, finding: &Finding) -> u64 {
-        if self.has_shrink_runs {
-            return u64::MAX;
-        }
-        // A run that passes ends soon after the faults, and does not wait like one that violates liveness.
-        let length = finding.failure().time - Time::ZERO;
-        let before_repair = if length > self.duration { self.duration.div_duration_f64(length) } else { 1.0 };
-        let of_run = (finding.events as f64 * before_repair) as u64;
-        (SHRINK_RUNS * of_run).max(MIN_WHOLE_RUNS * finding.events).max(MIN_SHRINK_EVENTS)
+    pub(in crate::check) fn shrinking(&self) -> Options {
+        Options { runs: self.budgets.shrink_runs, threads: self.threads }
     }
 
     /// Returns the replay of a finding, and describes the finding by the run of that replay's text. So the two cannot differ.
     #[track_caller]
     pub(super) fn adopt_replay(&self, finding: &mut Finding, place: &Place) -> Replay {
-        let mut replay = Replay::Seed(finding.case.seed);
-        if let Some(case) = finding.trial().as_case() {
-            let text = self.reported(case, None, place).to_string();
-            let parsed = Reported::parse(&text).expect("a printed case can be parsed");
-            finding.adopt(&self.experiment, parsed.case);
-            Self::assert_repeats(finding);
+        finding.adopt(&self.experiment);
+        Self::assert_repeats(finding);
 
+        let mut replay = Replay::Seed(finding.case.seed);
+        if finding.trial().as_case().is_some() {
             // Without the check, a replay ends as a seed does: at a violation of safety, or else after all liveness phases.
             let needs_check = finding.is_preceded || finding.violated.must_hold(When::EventuallyAfterHeal);
             let check = needs_check.then(|| finding.check());
@@ -143,20 +131,20 @@ impl Sweep<'_> {
         replay
     }
 
-    /// Returns the length of the first phase, which includes the whole plan.
-    pub(in crate::check) fn first_phase(&self) -> Duration {
-        let planned = self.experiment.faults.plan.iter().map(|planned| planned.at - Time::ZERO);
-        planned.fold(self.duration, Ord::max)
+    /// Returns the length of the first phase of a case.
+    pub(in crate::check) fn first_phase(&self, case: &Case) -> Duration {
+        healed(&self.experiment, &case.plan(), &Drawn::default(), &Trial::case(case)) - Time::ZERO
     }
 
     pub(super) fn reported(&self, case: &Case, check: Option<&str>, place: &Place) -> Reported {
         let FaultSchedule { nemesis, plan, .. } = &self.experiment.faults;
-        let replaces_faults =
-            (nemesis.is_some() || !plan.is_empty()) && case.redrawn_from().is_none() && !self.has_fixed_end();
+        let replaces_faults = (nemesis.is_some() || !plan.is_empty())
+            && case.redrawn_from().is_none()
+            && self.experiment.end.repairs();
         Reported {
             case: case.clone(),
             sweep: place.number,
-            duration: replaces_faults.then(|| self.first_phase()),
+            duration: replaces_faults.then(|| self.first_phase(case)),
             check: check.map(str::to_string),
         }
     }

@@ -14,7 +14,6 @@ mod promises;
 pub(super) mod replay;
 pub(super) mod script;
 mod seeds;
-pub(super) mod source;
 mod summary;
 mod warnings;
 
@@ -24,8 +23,8 @@ use crate::check::driver::{Driver, FailFast, TimeLimit};
 use crate::check::finding::Finding;
 use crate::check::report::{Document, terminal};
 use crate::check::seeds::Part;
-use crate::check::tally::{Allowed, Extent, Gap, Policy, Tally, Verdicts};
-use crate::faults::nemesis::table::SEEDS_FOR_ALL_KINDS;
+use crate::check::tally::{Allowed, Extent, Gap, Tally, Verdicts};
+use crate::check::variables::is_single_run;
 use crate::observe::early_timers::EarlyTimer;
 pub(super) use hangs::hang_reporter;
 use place::Place;
@@ -61,6 +60,16 @@ impl Sweep<'_> {
             self.experiment.promises.clear();
         }
         self.run_once(requested, &Place::of(Location::caller()));
+    }
+
+    /// Like [`run`](Self::run), for a caller that has run the seeds itself and seen them pass.
+    #[doc(hidden)]
+    #[track_caller]
+    pub fn run_without_seeds(self) {
+        if is_single_run() {
+            return self.run();
+        }
+        self.run_regressions(&Place::of(Location::caller()));
     }
 
     /// Runs all seeds. Returns the one that shows the result best.
@@ -149,10 +158,23 @@ impl Sweep<'_> {
         self.seeds.end.wrapping_sub(self.seeds.start) == 1 && !self.experiment.faults.plan.is_empty()
     }
 
+    /// Returns why the sweep runs its seeds alone, if it does.
+    fn why_no_search(&self) -> Option<&'static str> {
+        if self.budgets.search_states == 0 {
+            Some("of search_states(0)")
+        } else if self.has_script && self.experiment.faults.nemesis.is_none() {
+            Some("no nemesis follows the script")
+        } else if self.is_one_given_run() {
+            Some("one seed with a plan is a single run")
+        } else {
+            None
+        }
+    }
+
     /// Returns the budgets of the sweep, and starts its clock.
     pub(super) fn driver(&self) -> Driver<'static> {
         Driver {
-            search_states: if self.is_one_given_run() { 0 } else { self.search_states },
+            search_states: if self.why_no_search().is_some() { 0 } else { self.budgets.search_states },
             time: self.time_limit.map(|limit| TimeLimit::start(limit, false)),
             ..Driver::new(self.threads, &|| false)
         }
@@ -160,50 +182,49 @@ impl Sweep<'_> {
 
     /// Returns whether random faults may have hit some kind of request in each of the few seeds, while others are answered.
     fn may_lose_requests(&self, tally: &Tally) -> bool {
-        tally.seeds < SEEDS_FOR_ALL_KINDS
+        tally.seeds < self.policy.min_seeds
             && self.experiment.faults.nemesis.is_some()
             && tally.requests.has_answer()
     }
 
     pub(crate) fn verdicts<'t>(&self, tally: &'t Tally, extent: Extent) -> Verdicts<'t> {
-        if let Some(source) = &self.source {
-            let mut verdicts = source.verdicts(tally, extent);
-            // A script may leave its requests unanswered on purpose.
-            verdicts.gaps.retain(|gap| !(self.has_script && matches!(gap, Gap::Unanswered { .. })));
-            return verdicts;
-        }
+        let mut policy = self.policy.clone();
+        let has_few_seeds = tally.seeds < policy.min_seeds;
 
-        let mut allowed = self.allowed.clone();
         // The faults of a single run, such as a printed test or a case of proptest, may well cost all answers.
         let has_faults = || {
             !self.experiment.faults.plan.is_empty()
                 || (self.experiment.scenario)(self.seeds.start).has_faults()
         };
         if replay::is_generated()
-            || tally.seeds == 1 && !tally.requests.is_empty() && has_faults()
+            || has_few_seeds && tally.seeds == 1 && !tally.requests.is_empty() && has_faults()
             || self.may_lose_requests(tally)
             || self.has_script
         {
-            allowed.push(Allowed::Unanswered);
+            policy.allowed.push(Allowed::Unanswered);
         }
 
         // Under proptest, a sweep is one of many cases, and the others may have operations.
         let is_promise = |name: &str| self.experiment.promises.iter().any(|promise| promise.name() == name);
         let needs_operations = |name: &str| is_promise(name) || self.experiment.phase_of(name).is_some();
-        let may_lack_operations =
-            |name: &str| replay::is_generated() && needs_operations(name) && !tally.may_hide_violation(name);
-        let is_required = |name: &str| !may_lack_operations(name) && !self.experiment.is_optional(name);
-        let policy = Policy { is_required: &is_required, allowed: &allowed, may_be_inert: &[] };
+        for check in &tally.checks {
+            let name = &check.name;
+            let may_lack_operations =
+                replay::is_generated() && needs_operations(name) && !tally.may_hide_violation(name);
+            if may_lack_operations || self.experiment.is_optional(name) && !policy.named.contains(name) {
+                policy.optional.push(name.clone());
+            }
+        }
         let mut verdicts = tally.verdicts(&policy, extent);
 
-        if tally.seeds < SEEDS_FOR_ALL_KINDS {
+        if has_few_seeds {
             // Random faults may miss so few seeds, which gets a warning. Scripted ones must happen, unless the sweep is one of many,
             // or the printed test of a case, which allows inconclusive checks.
             let nemesis = self.experiment.faults.nemesis.as_ref();
             let may_miss = nemesis.is_some_and(|nemesis| nemesis.targets().next().is_some())
                 || replay::is_generated()
                 || self.is_one_given_run()
-                || allowed.contains(&Allowed::Inconclusive);
+                || policy.allowed.contains(&Allowed::Inconclusive);
             verdicts.gaps.retain(|gap| match gap {
                 Gap::InertFaults { .. } => false,
                 Gap::UnmatchedTarget { .. } => !may_miss,

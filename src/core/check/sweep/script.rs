@@ -27,7 +27,8 @@ impl fmt::Debug for Played<'_> {
 impl<'a> Sweep<'a> {
     /// Runs the sweep, and begins each run with a [`Script`]. It takes the place of [`run`](Self::run).
     ///
-    /// The nemesis, the plan and the duration count from the end of the script. Without these, there are 20 seeds by default.
+    /// The nemesis, the plan and the duration count from the end of the script, and so do random walks and delay perturbation.
+    /// Without these, there are 20 seeds by default.
     ///
     /// # Panics
     /// Panics like [`run`](Self::run), and if a step or an assertion of the script fails.
@@ -42,9 +43,8 @@ impl<'a> Sweep<'a> {
     #[doc(hidden)]
     #[track_caller]
     pub fn play(mut self, goes_on: bool) -> Played<'a> {
-        // The other strategies begin at the initial state.
-        self.search_states = 0;
         self.has_script = true;
+        self.scenario_name = None;
         if !goes_on {
             self.duration = Duration::ZERO;
             if !self.has_seeds && self.time_limit.is_none() {

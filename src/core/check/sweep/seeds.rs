@@ -36,13 +36,11 @@ impl Sweep<'_> {
     pub(crate) fn sweep(&self, driver: &Driver<'_>) -> Swept {
         self.assert_valid();
         let mut outcome = Outcome::new(&self.experiment);
-        if let Some(source) = &self.source {
-            outcome.tally = source.tally();
-        }
+        outcome.tally.faults.extend(self.counter.kinds().into_iter().map(|kind| (kind, (0, 0))));
 
         // A test only needs the first failure and one effect of each kind of fault. Runs without observers are faster.
         let counts_all = driver.fail_fast == FailFast::None;
-        let counts_faults = AtomicBool::new(!outcome.tally.faults.is_empty());
+        let counts_faults = AtomicBool::new(true);
         let stop = if counts_all { Stop::Never } else { Stop::AtFirst };
         let run = |_, trial: &Trial<'_>| self.count(&Trial { stop, ..*trial }, counts_faults.load(Relaxed));
 
@@ -58,10 +56,7 @@ impl Sweep<'_> {
             }
             outcome.add(event);
             seeds.store(outcome.tally.seeds, Relaxed);
-            counts_faults.store(
-                counts_all || outcome.tally.faults.values().any(|(_, effects)| *effects == 0),
-                Relaxed,
-            );
+            counts_faults.store(counts_all || outcome.tally.lacks_effects(), Relaxed);
         };
 
         let driver = Driver { progress: &progress, ..driver.clone() };
@@ -110,14 +105,13 @@ impl Sweep<'_> {
 
     fn count(&self, trial: &Trial<'_>, counts_faults: bool) -> Result<Counted, Differs> {
         let seed = trial.seed;
-        if let Some((tally, violated, plan)) = self.source.as_ref().and_then(|source| source.count(trial)) {
-            return Ok(Counted::of(seed, tally, violated, &plan));
-        }
-
-        let (mut impact, mut digest) = (None, None);
+        let mut impact = None;
+        let mut digest = None;
+        let mut count = None;
         let mut counted = Tally::of_trial(&self.experiment, trial, &mut |sim| {
             sim.detach_all();
             impact = counts_faults.then(|| sim.observe(Impact::default()));
+            count = Some(self.counter.attach(sim));
             digest = self.twice.then(|| sim.observe_digest());
         });
         let Ok((run, tally)) = &mut counted else { return Ok(Counted::new(seed, counted)) };
@@ -128,12 +122,11 @@ impl Sweep<'_> {
             return Err(Differs { seed });
         }
 
+        let impact = impact.map(|impact| run.sim.observer(impact));
         if let Some(impact) = impact {
-            tally.add_drawn(&run.drawn, run.sim.observer(impact));
+            tally.add_drawn(&run.drawn, impact);
         }
-        for (target, has_matched) in run.sim.targets() {
-            *tally.targets.entry(target).or_default() |= has_matched;
-        }
+        count.expect("the run has begun")(run, impact, tally);
         Ok(Counted::new(seed, counted))
     }
 

@@ -7,7 +7,9 @@ use crate::base::sorted::Set;
 use crate::check::Sweep;
 use crate::check::driver::Remark;
 use crate::check::report::Document;
+use crate::check::search::rounds::FIRST_SEEDS;
 use crate::check::tally::{Gap, Lack, Tally, Unjudged, Verdict};
+use crate::faults::nemesis::Nemesis;
 use crate::faults::nemesis::table::SEEDS_FOR_ALL_KINDS;
 use crate::observe::record::{Observer, Record, What, kind_of};
 use crate::simulation::Engine;
@@ -64,11 +66,8 @@ impl Sweep<'_> {
 
     pub(crate) fn describe_gap(&self, gap: &Gap<'_>) -> String {
         let seeds = &self.seeds;
-        let allow = match gap.allowed_by() {
-            Some(allowed) if self.has_fixed_end() => format!("call set(\"allow\", [\"{}\"])", allowed.name()),
-            Some(allowed) => format!("call allow_{}()", allowed.name()),
-            None => String::new(),
-        };
+        let call = gap.allowed_by().map(self.policy.call_to_allow);
+        let allow = call.map(|call| format!("call {call}")).unwrap_or_default();
         match gap {
             Gap::Inconclusive { check, unjudged } if !unjudged.lack.may_hide_violation() => {
                 format!("no seed of {seeds:?} checks `{check}`{}", self.missing(check, unjudged, &allow))
@@ -154,6 +153,12 @@ impl Sweep<'_> {
             }
         }
 
+        // A longer timeout has not been tested.
+        if let Some(longest) = self.experiment.faults.nemesis.as_ref().and_then(Nemesis::longest_fault) {
+            let longest = if self.has_duration { longest.min(self.duration) } else { longest };
+            parts.push(format!("the longest faults of `all` take up to {}s", longest.as_secs_f64().ceil()));
+        }
+
         parts.extend(tally.describe_rarest());
 
         let absent = &tally.absent_types;
@@ -161,8 +166,11 @@ impl Sweep<'_> {
             .extend((!absent.is_empty()).then(|| format!("no node runs {}", quoted(absent.iter().copied()))));
         if self.has_script {
             parts.push("each run begins with the script".to_string());
-        } else if self.search_states == 0 {
-            parts.push("no other search strategy, because of search_states(0)".to_string());
+        }
+        if let Some(why) = self.why_no_search() {
+            parts.push(format!("no other search strategy, because {why}"));
+        } else if tally.seeds < FIRST_SEEDS.min(self.seeds.end - self.seeds.start) {
+            parts.push("no other search strategy, because the time is up".to_string());
         } else if !cfg!(feature = "explorer") {
             parts.push("no exhaustive search, because the feature `explorer` is off".to_string());
         }

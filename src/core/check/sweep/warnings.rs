@@ -32,7 +32,7 @@ impl Sweep<'_> {
         warnings.extend(self.lost_requests(tally));
         warnings.extend(self.unchecked_escapes(tally));
         if self.experiment.properties.iter().any(|property| property.needs_activity())
-            && !self.has_fixed_end()
+            && self.experiment.end.repairs()
             && let Ok(sim) = caught(|| (self.experiment.scenario)(self.seeds.start))
         {
             warnings.extend(self.no_lasting_faults(&sim, tally));
@@ -75,13 +75,10 @@ impl Sweep<'_> {
 
     /// Names the faults without an effect, in a sweep that is too short to fail for them.
     fn missed_faults(&self, tally: &Tally) -> Option<String> {
-        let kinds =
-            tally.faults.iter().filter(|(_, (_, effects))| *effects == 0).map(|(kind, _)| kind.as_str());
-        let targets =
-            tally.targets.iter().filter(|(_, has_matched)| !**has_matched).map(|(target, _)| target.as_str());
-        let missed = Vec::from_iter(kinds.chain(targets));
+        let kinds = tally.faults.keys().map(String::as_str).filter(|kind| !tally.has_had_effect(kind));
+        let missed = Vec::from_iter(kinds.chain(tally.unmatched_targets()));
 
-        let is_allowed = self.allowed.contains(&Allowed::InertFaults);
+        let is_allowed = self.policy.allowed.contains(&Allowed::InertFaults);
         (tally.seeds < SEEDS_FOR_ALL_KINDS && !missed.is_empty() && !is_allowed).then(|| {
             format!(
                 "seeds {:?} do not test {}; it takes {SEEDS_FOR_ALL_KINDS} seeds to use all faults",
@@ -93,7 +90,7 @@ impl Sweep<'_> {
 
     /// Names the requests without any answer, in a sweep that is too short to fail for them.
     fn lost_requests(&self, tally: &Tally) -> Vec<String> {
-        if !self.may_lose_requests(tally) || self.allowed.contains(&Allowed::Unanswered) {
+        if !self.may_lose_requests(tally) || self.policy.allowed.contains(&Allowed::Unanswered) {
             return Vec::new();
         }
         let gaps = tally.requests.unanswered(tally.seeds).map(|(role, kind, why)| Gap::Unanswered {

@@ -14,7 +14,10 @@ const RAREST: usize = 3;
 pub struct Coverage {
     messages: BTreeMap<String, u64>,
     timers: BTreeMap<String, u64>,
-    /// The reachable properties that walks have reached. Seeds count them in their checks.
+    /// The kinds of fault and the targets that have had an effect in walks. Seeds count them in their tally.
+    #[cfg_attr(feature = "data", serde(skip))]
+    pub(crate) effective: Set<String>,
+    /// The reachable properties that walks have reached, and the checks of safety that they have exercised.
     #[cfg_attr(feature = "data", serde(skip))]
     pub(crate) reached: Set<String>,
 }
@@ -25,7 +28,7 @@ impl Coverage {
             let named = kinds.all.iter().filter(|it| it.is_timer == is_timer && !it.name.is_empty());
             named.map(|it| (it.name.clone(), it.count)).collect()
         };
-        Coverage { messages: counts(false), timers: counts(true), reached: Set::new() }
+        Coverage { messages: counts(false), timers: counts(true), ..Coverage::default() }
     }
 
     pub(crate) fn merge(&mut self, other: &Coverage) {
@@ -34,6 +37,7 @@ impl Coverage {
                 *sums.entry(kind.clone()).or_default() += count;
             }
         }
+        self.effective.extend(other.effective.iter().cloned());
         self.reached.extend(other.reached.iter().cloned());
     }
 

@@ -4,13 +4,16 @@
 
 mod count;
 mod coverage;
+mod policy;
 mod requests;
 mod verdicts;
 
 pub use crate::judging::inconclusive::Lack;
 pub use coverage::Coverage;
+pub(crate) use policy::Targets;
+pub use policy::{Count, Counter, Policy};
 pub use requests::Requests;
-pub use verdicts::{Allowed, Extent, Gap, Policy, Status, Verdict, Verdicts};
+pub use verdicts::{Allowed, Extent, Gap, Status, Verdict, Verdicts};
 
 use crate::base::sorted::{Map, Set};
 use crate::check::experiment::{Experiment, is_built_in};
@@ -89,7 +92,7 @@ pub struct CheckTally {
     /// Whether a search strategy has violated it. A resumed or merged sweep searches again.
     #[cfg_attr(feature = "data", serde(skip))]
     pub is_violated_in_search: bool,
-    /// For a reachable property, whether a random walk has reached it.
+    /// Whether a random walk has reached it, or for a check of safety, has exercised it.
     #[cfg_attr(feature = "data", serde(skip))]
     is_reached_in_search: bool,
 }
@@ -173,6 +176,13 @@ impl Tally {
     /// Adds a violation that a search strategy has found.
     pub fn add_searched(&mut self, violated: &Checked) {
         self.check(&violated.name, violated.when, 0).is_violated_in_search = true;
+    }
+
+    /// Returns whether further seeds may show an effect of a fault or a key that has had none.
+    pub(crate) fn lacks_effects(&self) -> bool {
+        self.seeds == 0
+            || self.faults.values().any(|(_, effects)| *effects == 0)
+            || self.keys.values().any(Option::is_some)
     }
 
     pub fn lowest_failing(&self) -> Option<u64> {

@@ -1,18 +1,9 @@
 //! From a tally to the verdicts of a sweep, for Rust and for every command.
 
-use super::{CheckTally, Lack, Tally, Unjudged};
+use super::{CheckTally, Lack, Policy, Tally, Unjudged};
 use crate::faults::nemesis::table::SEEDS_FOR_ALL_KINDS;
 use crate::judging::assertions;
 use std::fmt;
-
-/// The evidence that a pass needs.
-pub struct Policy<'p> {
-    /// Returns whether the user has asked for the check with this name.
-    pub is_required: &'p dyn Fn(&str) -> bool,
-    pub allowed: &'p [Allowed],
-    /// The kinds of fault that need no effect.
-    pub may_be_inert: &'p [&'p str],
-}
 
 /// A kind of [`Gap`] that the user accepts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -97,7 +88,7 @@ pub struct Verdicts<'t> {
 }
 
 impl Tally {
-    pub fn verdicts(&self, policy: &Policy<'_>, extent: Extent) -> Verdicts<'_> {
+    pub fn verdicts(&self, policy: &Policy, extent: Extent) -> Verdicts<'_> {
         let checks: Vec<_> = self.checks.iter().map(|check| (check, check.verdict())).collect();
 
         let mut gaps = self.gaps(policy);
@@ -114,18 +105,20 @@ impl Tally {
         Verdicts { status: others.fold(of_extent, Status::max), checks, gaps }
     }
 
-    fn gaps(&self, policy: &Policy<'_>) -> Vec<Gap<'_>> {
+    fn gaps(&self, policy: &Policy) -> Vec<Gap<'_>> {
         // A harness may test by its commands alone.
         let has_substitute = |check: &str| check == assertions::CHECK && !self.assertions.is_empty();
-        let is_required = |check: &str| (policy.is_required)(check) && !has_substitute(check);
+        let is_required =
+            |check: &String, unjudged| policy.requires(check, unjudged) && !has_substitute(check);
 
         let mut gaps = Vec::new();
         for tally @ CheckTally { name: check, .. } in &self.checks {
             match tally.verdict() {
                 // A scenario may overload its model on purpose.
-                Verdict::Inconclusive(Unjudged { lack: Lack::Time, .. }) if !is_required(check) => {}
+                Verdict::Inconclusive(unjudged @ Unjudged { lack: Lack::Time, .. })
+                    if !is_required(check, unjudged) => {}
                 Verdict::Inconclusive(unjudged)
-                    if unjudged.lack.may_hide_violation() || is_required(check) =>
+                    if unjudged.lack.may_hide_violation() || is_required(check, unjudged) =>
                 {
                     gaps.push(Gap::Inconclusive { check, unjudged });
                 }
@@ -139,32 +132,41 @@ impl Tally {
         gaps.extend(self.caveats.unreadable().map(|record| Gap::Unreadable { record }));
         gaps.extend(self.assertions.missed().map(|message| Gap::MissedAssertion { message }));
 
-        let unmatched = self.targets.iter().filter(|(_, has_matched)| !**has_matched);
-        gaps.extend(unmatched.map(|(target, _)| Gap::UnmatchedTarget { target }));
-        let has_effect = self.faults.values().any(|(_, had_effect)| *had_effect > 0);
+        gaps.extend(self.unmatched_targets().map(|target| Gap::UnmatchedTarget { target }));
+        let has_effect = self.faults.keys().any(|kind| self.has_had_effect(kind));
         let inert = self.inert_kinds().filter(|kind| !(has_effect && self.optional.contains(*kind)));
-        let inert = inert.filter(|kind| !policy.may_be_inert.contains(kind));
+        let inert = inert.filter(|kind| policy.may_be_inert.iter().all(|other| other != kind));
         gaps.extend(inert.map(|kind| Gap::InertFaults { kind }));
         gaps
     }
 
     /// Returns the kinds of fault that have had their chance, but no effect.
     pub(crate) fn inert_kinds(&self) -> impl Iterator<Item = &str> {
-        let is_inert = |(occurred, had_effect): (u64, u64)| {
-            had_effect == 0 && (occurred > 0 || self.seeds >= SEEDS_FOR_ALL_KINDS)
-        };
-        self.faults.iter().filter(move |(_, counts)| is_inert(**counts)).map(|(kind, _)| kind.as_str())
+        let has_had_chance = |occurred: u64| occurred > 0 || self.seeds >= SEEDS_FOR_ALL_KINDS;
+        let tried = self.faults.iter().filter(move |(_, (occurred, _))| has_had_chance(*occurred));
+        tried.map(|(kind, _)| kind.as_str()).filter(|kind| !self.has_had_effect(kind))
+    }
+
+    /// Returns whether a kind of fault has had an effect under a seed or in a walk.
+    pub(crate) fn has_had_effect(&self, kind: &str) -> bool {
+        self.faults.get(kind).is_some_and(|(_, effects)| *effects > 0) || self.walked.effective.contains(kind)
+    }
+
+    pub(crate) fn unmatched_targets(&self) -> impl Iterator<Item = &str> {
+        let unmatched = self.targets.iter().filter(|(_, has_matched)| !**has_matched);
+        unmatched.map(|(target, _)| target.as_str()).filter(|target| !self.walked.effective.contains(*target))
     }
 }
 
 impl CheckTally {
     pub fn verdict(&self) -> Verdict<'_> {
+        let is_exercised = self.exercised > 0 || self.is_reached_in_search;
         match &self.unjudged {
             _ if self.violated > 0 || self.is_violated_in_search => Verdict::Violated,
-            Some(unjudged) if self.exercised == 0 || unjudged.lack.may_hide_violation() => {
+            Some(unjudged) if !is_exercised || unjudged.lack.may_hide_violation() => {
                 Verdict::Inconclusive(unjudged)
             }
-            _ if self.exercised == 0 => Verdict::NotRun,
+            None if self.exercised == 0 => Verdict::NotRun,
             _ if self.is_reachable() && self.reached == 0 && !self.is_reached_in_search => Verdict::Unreached,
             _ => Verdict::Holds,
         }

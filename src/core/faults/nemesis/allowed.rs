@@ -60,19 +60,10 @@ impl AllowedFaults {
 
     /// Returns whether a fault of the link could do this to a single message. The length of a delay does not matter.
     pub(crate) fn permits_edit(&self, from: NodeId, to: NodeId, change: Change) -> bool {
-        let reaches = |action: &Action| action.reaches(&[from], &[to], &self.servers);
         let slows =
             |fault: &Fault| matches!(fault, Fault::SlowLinks { links, .. } if links.contains(from, to));
-
-        match change {
-            Change::Drop => from != to && self.losses().any(reaches),
-            // Without a limit, `slow_links` says that the protocol relies on no bound of delays, not even for clients.
-            Change::Delay(_) => {
-                self.of(Kind::SlowLinks).any(|action| action.victims.is_none() || reaches(action))
-                    || self.planned.iter().any(slows)
-            }
-            Change::Duplicate(_) => from != to && self.of_any(AnyKind::Duplicates).any(reaches),
-        }
+        self.actions.iter().any(|action| action.permits_edit(from, to, &change, self.until, &self.servers))
+            || matches!(change, Change::Delay(_)) && self.planned.iter().any(slows)
     }
 
     /// Returns whether a pause could hold back any message to `node`.
@@ -81,10 +72,15 @@ impl AllowedFaults {
         self.of(Kind::Pauses).any(|action| action.victims.is_none()) || self.permits(&Fault::Pause(node))
     }
 
-    /// Returns by how many nanoseconds a single message may be late. A protocol that reads clocks may rely on a bound, so it only gets
-    /// the delays that one slow link has.
+    /// Returns whether messages only get the delays of one slow link. A protocol that reads clocks may rely on that bound, unless it
+    /// claims to tolerate [`all`](super::all) faults.
+    pub(crate) fn bounds_delays(&self, reads_clock: bool) -> bool {
+        reads_clock && !self.of(Kind::SlowLinks).any(Action::may_be_long)
+    }
+
+    /// Returns by how many nanoseconds a single message may be late.
     pub(super) fn max_delay(&self, from: NodeId, to: NodeId, reads_clock: bool) -> u64 {
-        if !reads_clock && self.permits_edit(from, to, Change::Delay(Duration::MAX)) {
+        if !self.bounds_delays(reads_clock) && self.permits_edit(from, to, Change::Delay(Duration::MAX)) {
             return u64::MAX;
         }
         let is_slow = self.of(Kind::SlowLinks).any(|action| action.reaches(&[from], &[to], &self.servers));
@@ -100,19 +96,8 @@ impl AllowedFaults {
         self.of(Kind::SlowLinks).next().is_some()
     }
 
-    /// Returns the kinds that can lose a single message. Partitions can if they are short.
-    fn losses(&self) -> impl Iterator<Item = &Action> {
-        self.of(Kind::Partitions)
-            .filter(|action| action.spans(self.until).0 <= nanoseconds_of(milliseconds(1)))
-            .chain(self.of_any(AnyKind::Losses))
-    }
-
     fn of(&self, kind: Kind) -> impl Iterator<Item = &Action> {
-        self.of_any(AnyKind::Listed(kind))
-    }
-
-    fn of_any(&self, kind: AnyKind) -> impl Iterator<Item = &Action> {
-        self.actions.iter().filter(move |action| action.kind == kind)
+        self.actions.iter().filter(move |action| action.kind == AnyKind::Listed(kind))
     }
 }
 
@@ -130,7 +115,31 @@ impl Action {
             }
     }
 
-    fn has_kind_of(&self, fault: &Fault) -> bool {
+    /// Returns whether one of its faults could do this to a single message, in a plan of `whole` nanoseconds.
+    pub(super) fn permits_edit(
+        &self,
+        from: NodeId,
+        to: NodeId,
+        change: &Change,
+        whole: u64,
+        servers: &[NodeId],
+    ) -> bool {
+        let reaches = || self.reaches(&[from], &[to], servers);
+        match (change, self.kind) {
+            (Change::Drop, AnyKind::Losses) | (Change::Duplicate(_), AnyKind::Duplicates) => {
+                from != to && reaches()
+            }
+            // A partition can lose a single message if it is short.
+            (Change::Drop, AnyKind::Listed(Kind::Partitions)) => {
+                from != to && self.spans(whole).0 <= nanoseconds_of(milliseconds(1)) && reaches()
+            }
+            // Without a limit, `slow_links` says that the protocol relies on no bound of delays, not even for clients.
+            (Change::Delay(_), AnyKind::Listed(Kind::SlowLinks)) => self.victims.is_none() || reaches(),
+            _ => false,
+        }
+    }
+
+    pub(super) fn has_kind_of(&self, fault: &Fault) -> bool {
         match fault {
             Fault::JumpClock { .. } => self.kind == AnyKind::Listed(Kind::ClockJumps),
             Fault::DriftClock { parts_per_million, .. } => {

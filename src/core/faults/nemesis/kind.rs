@@ -8,7 +8,7 @@ use crate::network::links::Links;
 use std::fmt;
 use std::time::Duration;
 
-const MILLISECOND: u64 = 1_000_000;
+pub(super) const MILLISECOND: u64 = 1_000_000;
 /// The longest delay of slow links, in nanoseconds.
 pub(crate) const SLOWEST: u64 = (MILLISECOND << 9) - 1;
 /// The drifts of clocks in parts per million, unless they have a bound.
@@ -105,7 +105,7 @@ impl Kind {
 }
 
 /// The longest time that a slow disk adds to a sync, in nanoseconds.
-const SLOWEST_DISK: u64 = (MILLISECOND << 12) - 1;
+pub(super) const SLOWEST_DISK: u64 = (MILLISECOND << 12) - 1;
 
 /// The delays of slow lookups, in nanoseconds. Resolvers wait five seconds for an answer.
 const LOOKUP_DELAYS: (u64, u64) = (125_000_000, 3_999_999_999);

@@ -19,36 +19,39 @@ pub(crate) struct Mishaps {
     pub(crate) allowed: AllowedFaults,
     pub(crate) reads_clock: bool,
     pub(crate) has_server_traffic: bool,
-    /// The number of messages so far, by the hash of their kind.
+    /// The number of messages so far, by the hash of their class.
     pub(crate) counts: Map<u64, u64>,
     pub(crate) edits: Vec<Edit>,
 }
 
 impl Mishaps {
-    /// Returns the edit of a message that is being sent, if it gets one. `fate` returns what the network would do with it.
+    /// Returns the edit of a message that is being sent, if it gets one. Messages of one `class` are treated alike. `fate`
+    /// returns what the network would do with it.
     pub(crate) fn draw(
         &mut self,
         now: Time,
         address: Address,
-        kind: String,
+        class: &str,
+        kind: impl FnOnce() -> String,
         fate: impl FnOnce() -> Fate,
     ) -> Option<Edit> {
         let Style { lost, late, copied, horizon, jitter, salt, density, .. } = self.style;
         let Address { from, to, .. } = address;
         let stream = &mut Stream::new(&self.random, Domain::Nemesis, fingerprint(&address) as u64);
-        let hash = fingerprint(&kind) as u64;
+        let hash = fingerprint(&class) as u64;
 
         let count = self.counts.entry(hash).or_default();
         *count += 1;
 
         // Rare kinds get as many edits as frequent ones.
         let is_hit = stream.chance(density)
-            && stream.below(*count) < 4 * (now.as_nanoseconds() / self.style.timeout + 1);
+            && stream.below(*count) < 4 * (self.style.timeouts_until(now.as_nanoseconds()) + 1);
         let [is_lost, is_late, is_copied] = [(0, lost), (1, late), (2, copied)]
             .map(|(edit, chance)| is_hit && (fingerprint(&(salt, hash, edit)) as u64) % 100 < chance);
         let is_inner = !self.has_server_traffic || self.allowed.is_server(from) && self.allowed.is_server(to);
         let has_jitter = jitter > 0 && stream.chance(density * 4 / 3) && is_inner && from != to;
-        if !(is_lost || is_late || is_copied || has_jitter) {
+        let held_for = self.held_for(now, address, hash);
+        if !(is_lost || is_late || is_copied || has_jitter || held_for > 0) {
             return None;
         }
 
@@ -59,7 +62,10 @@ impl Mishaps {
         // Where no message may be late, a loss has a similar effect, and a copy comes at once.
         let change = match max_delay {
             _ if is_lost => Change::Drop,
-            0 if is_late => Change::Drop,
+            0 if is_late || held_for > 0 => Change::Drop,
+            _ if held_for > 0 => {
+                Change::Delay(Duration::from_nanos(after.saturating_add(held_for.min(max_delay))))
+            }
             _ if is_late => Change::Delay(delay(horizon)),
             _ if is_copied => Change::Duplicate(delay(horizon)),
             0 => return None,
@@ -68,7 +74,22 @@ impl Mishaps {
         if !self.allowed.permits_edit(from, to, change.clone()) {
             return None;
         }
-        self.edits.push(Edit { address, kind: Some(kind), change });
+        self.edits.push(Edit { address, kind: Some(kind()), change });
         self.edits.last().cloned()
+    }
+
+    /// Returns for how long a message is held, or zero. A link holds all messages of a class up to the end of a period, so that no
+    /// retry overtakes the first attempt, while the other messages go on.
+    fn held_for(&self, now: Time, Address { from, to, .. }: Address, class: u64) -> u64 {
+        let Style { held, period, salt, .. } = self.style;
+        if held == 0 {
+            return 0;
+        }
+
+        // The periods of links begin at different times.
+        let offset = fingerprint(&(salt, class, from, to)) as u64 % period;
+        let time = now.as_nanoseconds().saturating_add(offset);
+        let is_held = (fingerprint(&(salt, class, from, to, time / period)) as u64) % 100 < held;
+        if is_held { period - time % period } else { 0 }
     }
 }

@@ -15,6 +15,7 @@ pub(crate) mod ambush;
 mod few;
 mod kind;
 mod lasting;
+mod long;
 mod lookups;
 mod mishaps;
 mod reactive;
@@ -54,6 +55,8 @@ pub struct Nemesis {
     until: Duration,
     /// Whether [`until`](Self::until) was called.
     has_end: bool,
+    /// The end of its [long] runs, if that is later than `until`.
+    horizon: Duration,
     /// Whether servers send each other messages, so that faults of their links can have an effect.
     has_server_traffic: bool,
     /// Whether a random walk may extend a crash of [`all`] to all servers.
@@ -75,6 +78,8 @@ struct Action {
     group: Group,
     /// The longest timeout of the nodes, if its faults are fitted to that, or else zero.
     timeout: Duration,
+    /// Whether it is in a [long] run.
+    is_long: bool,
     /// The nodes that it hits, if they are not those other than clients.
     victims: Option<Victims>,
     /// The grace periods of the nodes that do not have [`Fault::GRACE`].
@@ -120,6 +125,9 @@ struct Victims {
 ///
 /// A sweep first observes the timers of up to 30 seconds that the nodes set without faults. Faults and delays then last up to three
 /// times the longest, and the nemesis at least eight times, unless [`Nemesis::lasting`] or [`Nemesis::until`] say otherwise.
+///
+/// Leases and failure detectors often set no timer for their timeout. So in one of 47 seeds and in a few walks, faults last for up to three
+/// quarters of the nemesis, and that lasts a hundred times the longest periodic timer of the servers, unless `until` or the sweep's duration is set.
 pub fn all() -> Nemesis {
     Nemesis::of_group(table::ALL.map(|kind| (kind, Group::All)))
 }
@@ -313,6 +321,11 @@ pub(crate) struct AimedFault {
     node: NodeId,
 }
 
+/// Returns the name of a target in reports and tallies.
+pub(crate) fn describe_target(name: &str) -> String {
+    format!("the target `{name}`")
+}
+
 impl AimedFault {
     /// Returns the fault if the target is `node`.
     pub(crate) fn hitting(&self, node: NodeId) -> Fault {
@@ -357,6 +370,7 @@ impl Nemesis {
             drifts: DRIFTS,
             group: Group::Named,
             timeout: Duration::ZERO,
+            is_long: false,
             victims: None,
             graces: BTreeMap::new(),
             stays: false,
@@ -366,6 +380,7 @@ impl Nemesis {
             actions: vec![action],
             until: seconds(10),
             has_end: false,
+            horizon: Duration::ZERO,
             has_server_traffic: true,
             may_cut_power: true,
         }
@@ -419,7 +434,7 @@ impl Nemesis {
         if self.actions.is_empty() { Err("no kind of fault is left".to_string()) } else { Ok(self) }
     }
 
-    /// Sets the time at which the nemesis ends. The default is ten seconds.
+    /// Sets the time at which the nemesis ends. The default is ten seconds, or a longer duration of the sweep.
     #[must_use]
     pub fn until(mut self, span: Duration) -> Self {
         (self.until, self.has_end) = (span, true);
@@ -686,6 +701,8 @@ impl Action {
     fn pause(&self, stream: &mut Stream<'_>, whole: u64) -> u64 {
         match self.every {
             Some(every) => stream.between(1, 2 * nanoseconds_of(every).clamp(whole / MOST_FAULTS + 1, whole)),
+            // Long faults of all kinds at once would leave nothing of the system.
+            None if self.is_long => stream.between(1, whole / 4 * 3),
             None => magnitude(stream, whole / 200, whole / 7),
         }
     }
@@ -702,6 +719,7 @@ impl Action {
     fn spans(&self, whole: u64) -> (u64, u64) {
         match self.lasting {
             Some((shortest, longest)) => (nanoseconds_of(shortest), nanoseconds_of(longest)),
+            None if self.is_long => self.long_spans(whole),
             None => {
                 // A shorter termination would be a kill.
                 let shortest = match self.kind {

@@ -3,17 +3,19 @@
 //! - A **round** cuts off the busiest server in a minority, and releases the last one. It ends after some deliveries, so the next
 //!   cut falls between the steps of a takeover.
 //! - A **strike** restarts a server at once after a rare step, such as a vote, or when two successive majorities share it.
+//! - A **slow disk** gives a server time to act on a write that is not durable. The server restarts just before that sync would end.
 //!
-//! Both keep the limits of the nemesis: its kinds, their nodes, targets and durations, its end, and one fault of each kind at a time.
+//! All keep the limits of the nemesis: its kinds, their nodes, targets and durations, its end, and one fault of each kind at a time.
 
-use super::kind::{AnyKind, FLAPS, one_of};
-use super::{Action, Group, Kind, Nemesis, Style, magnitude};
+use super::kind::{AnyKind, FLAPS, MILLISECOND, SLOWEST_DISK, one_of};
+use super::{Action, Group, Kind, Nemesis, Style, describe_target, magnitude};
 use crate::base::node::NodeId;
 use crate::base::random::Stream;
 use crate::base::sorted::Set;
-use crate::base::time::{Time, nanoseconds_of};
-use crate::faults::fault::{Fault, FaultPlan, LinkFault};
+use crate::base::time::{Duration, Time, nanoseconds_of};
+use crate::faults::fault::{DiskFault, Edit, Fault, FaultPlan, LinkFault};
 use crate::network::links::Links;
+use std::collections::BTreeSet;
 
 /// Returns the node of a target.
 type Find<'f> = &'f dyn Fn(&str) -> Option<NodeId>;
@@ -27,6 +29,7 @@ pub(crate) struct Step {
     pub(crate) sender: Option<NodeId>,
     /// The messages that it has sent to other servers.
     pub(crate) sent: u64,
+    pub(crate) begins_sync: bool,
 }
 
 /// Times are nanoseconds.
@@ -54,8 +57,14 @@ pub(crate) struct Reactive<'n> {
     /// For each server, the messages that it has sent in this round.
     sent: Vec<u64>,
     round: Round,
+    /// The servers that sync their disks.
+    pub(crate) syncing: Vec<NodeId>,
+    /// The latest server with a slow disk, and the time that this adds to a sync.
+    slow_disk: Option<(NodeId, u64)>,
     /// The minority of the previous round.
     released: Set<NodeId>,
+    /// The faults that it has begun, each with its time and the index of its action.
+    begun: Vec<(Time, Fault, usize)>,
     /// The faults and repairs that the walk has yet to schedule.
     pub(crate) due: FaultPlan,
 }
@@ -81,10 +90,12 @@ impl<'n> Reactive<'n> {
             chosen
         };
 
-        let of_rounds = choose([Kind::Partitions, Kind::Isolations]);
-        let mut of_strikes = choose([Kind::Crashes, Kind::Kills]);
-        if style.has_slow_disks {
-            of_strikes.extend(nemesis.actions.iter().position(|it| it.kind == AnyKind::SlowDisks));
+        let mut of_rounds = choose([Kind::Partitions, Kind::Isolations]);
+        let of_strikes = choose([Kind::Crashes, Kind::Kills]);
+        let silencing =
+            Vec::from_iter((0..count).filter(|index| nemesis.actions[*index].silences_for_long()));
+        if !silencing.is_empty() {
+            of_rounds = silencing;
         }
 
         Reactive {
@@ -97,7 +108,10 @@ impl<'n> Reactive<'n> {
             free: vec![0; count],
             sent: vec![0; servers.len()],
             round: Round { latest_end: style.end, ..Round::default() },
+            syncing: Vec::new(),
+            slow_disk: None,
             released: Set::new(),
+            begun: Vec::new(),
             due: FaultPlan::default(),
         }
     }
@@ -119,7 +133,10 @@ impl<'n> Reactive<'n> {
             return;
         }
 
-        if let Some(Step { node, count, sender, sent }) = step {
+        if self.style.has_slow_disks {
+            self.slow_a_disk(at, find);
+        }
+        if let Some(Step { node, count, sender, sent, begins_sync }) = step {
             let Round { minority, deliveries_left, .. } = &mut self.round;
             if sender.is_some_and(|sender| !minority.contains(&sender) || !minority.contains(&node)) {
                 *deliveries_left = deliveries_left.saturating_sub(1);
@@ -127,10 +144,21 @@ impl<'n> Reactive<'n> {
             if let Ok(server) = self.servers.binary_search(&node) {
                 self.sent[server] += sent;
             }
+
             // A vote gets as many strikes as all heartbeats.
-            if self.stream.chance(self.style.strikes)
-                && self.stream.below(2 * count) <= at / self.style.timeout
+            let timeouts = self.style.timeouts_until(at);
+            // A target may be another node by the end of a sync.
+            let may_wait = self.of_strikes.iter().all(|index| self.nemesis.actions[*index].target.is_none());
+            if let Some((slow, delay)) = self.slow_disk
+                && begins_sync
+                && slow == node
+                && may_wait
             {
+                if self.stream.below(count) <= timeouts {
+                    let later = self.stream.between(delay / 2, delay - 1_000) / 1_000 * 1_000;
+                    self.strike(at + later, node, find);
+                }
+            } else if self.stream.chance(self.style.strikes) && self.stream.below(2 * count) <= timeouts {
                 self.strike(at, node, find);
             }
         }
@@ -143,13 +171,56 @@ impl<'n> Reactive<'n> {
                 return;
             }
             // With few servers, the next cut would only prolong this one.
-            let is_idle = self.servers.len() < 3 && !self.round.faults.is_empty();
+            let mut is_idle = self.servers.len() < 3 && !self.round.faults.is_empty();
+            // Before a long fault, the system starts or recovers.
+            if self.style.is_long {
+                is_idle = !self.round.faults.is_empty() || self.round.earliest_end == 0;
+            }
             let busiest = self.end_round(at);
             self.begin_round(at, busiest, is_idle, find);
             if self.style.strikes_overlap {
                 self.strike_overlap(at, find);
             }
         }
+    }
+
+    /// Returns whether it may begin a fault of one of these kinds.
+    pub(crate) fn may_use(&self, kinds: &BTreeSet<String>) -> bool {
+        let is_used = |index: usize, action: &Action| {
+            self.style.round > 0 && self.of_rounds.contains(&index)
+                || self.of_strikes.contains(&index)
+                || self.style.is_leaky && action.kind == AnyKind::Losses
+                || self.style.has_slow_disks && action.kind == AnyKind::SlowDisks
+        };
+        let mut actions = self.nemesis.actions.iter().enumerate();
+        actions.any(|(index, action)| is_used(index, action) && kinds.contains(&action.to_string()))
+    }
+
+    /// Returns the kinds and the targets of the faults that have had an effect, or that one of the `edits` stands for.
+    pub(crate) fn effective(
+        &self,
+        has_touched: &dyn Fn(Time, &Fault) -> bool,
+        edits: &[Edit],
+    ) -> Vec<String> {
+        let whole = nanoseconds_of(self.nemesis.until);
+        let touched = Vec::from_iter(self.begun.iter().filter(|(at, fault, _)| has_touched(*at, fault)));
+
+        let mut effective = Vec::new();
+        for (index, action) in self.nemesis.actions.iter().enumerate() {
+            let has_begun = |(_, fault, own): &&(Time, Fault, usize)| match fault {
+                // A leaky round has this fault in place of its partition.
+                Fault::Link { fault: LinkFault::TOTAL_LOSS, .. } => action.kind == AnyKind::Losses,
+                _ => *own == index,
+            };
+            let has_edited = |Edit { address, change, .. }: &Edit| {
+                action.permits_edit(address.from, address.to, change, whole, self.servers)
+            };
+            if touched.iter().any(has_begun) || action.target.is_none() && edits.iter().any(has_edited) {
+                effective.push(action.to_string());
+                effective.extend(action.target.as_deref().map(describe_target));
+            }
+        }
+        effective
     }
 
     /// Repairs the faults of the round. Returns the server that has taken over in it.
@@ -165,7 +236,7 @@ impl<'n> Reactive<'n> {
     }
 
     fn begin_round(&mut self, at: u64, busiest: Option<NodeId>, is_idle: bool, find: Find<'_>) {
-        let Style { timeout, end, round, is_mixed, .. } = self.style;
+        let Style { timeout, end, round, is_mixed, is_long, .. } = self.style;
         let action = one_of(&self.of_rounds, &mut self.stream);
         let victim = if is_idle || is_mixed && self.stream.chance(50) { None } else { busiest };
         let faults = if is_idle { Vec::new() } else { self.begin(action, at, victim, find) };
@@ -178,14 +249,18 @@ impl<'n> Reactive<'n> {
         };
 
         let (shortest, longest) = if faults.is_empty() { (0, u64::MAX) } else { self.durations(action) };
-        let duration = self.stream.between(3 * timeout / 2, 9 * timeout / 2).clamp(shortest, longest);
+        let duration = if is_long && !faults.is_empty() {
+            magnitude(&mut self.stream, shortest, longest)
+        } else {
+            self.stream.between(3 * timeout / 2, 9 * timeout / 2).clamp(shortest, longest)
+        };
         let servers = self.servers.len().max(1) as u64;
         self.round = Round {
             action,
             faults,
             minority,
             deliveries_left: magnitude(&mut self.stream, servers, servers * round),
-            earliest_end: at.saturating_add(shortest),
+            earliest_end: at.saturating_add(if is_long { duration } else { shortest }),
             latest_end: at.saturating_add(duration).min(end),
         };
     }
@@ -196,6 +271,29 @@ impl<'n> Reactive<'n> {
         let (shortest, longest) = action.spans(nanoseconds_of(self.nemesis.until));
         let cuts = if action.kind == AnyKind::Listed(Kind::Flapping) { FLAPS } else { 1 };
         (shortest.div_ceil(cuts), longest.div_ceil(cuts))
+    }
+
+    /// Slows the disk of some server for a few timeouts, unless one is slow already.
+    fn slow_a_disk(&mut self, at: u64, find: Find<'_>) {
+        let Some(index) = self.nemesis.actions.iter().position(|it| it.kind == AnyKind::SlowDisks) else {
+            return;
+        };
+        if at < self.free[index] || self.syncing.is_empty() {
+            return;
+        }
+
+        let victim = one_of(&self.syncing, &mut self.stream);
+        let timeout = self.style.timeout;
+        let delay =
+            magnitude(&mut self.stream, timeout / 4 + 1, 2 * timeout).clamp(MILLISECOND, SLOWEST_DISK);
+        let mut faults = self.choose(index, at, Some(victim), find);
+        let [Fault::Disk { node, fault }] = &mut faults[..] else { return };
+        *fault = DiskFault::Slow(Duration::from_nanos(delay));
+        self.slow_disk = Some((*node, delay));
+
+        let (shortest, longest) = self.durations(index);
+        self.add(index, at, &faults);
+        self.repair(index, &faults, at.saturating_add((2 * timeout).clamp(shortest, longest)));
     }
 
     /// Strikes a server that is in the majority of this round and of the previous one. The released servers depend on its memory.
@@ -225,6 +323,12 @@ impl<'n> Reactive<'n> {
 
     /// Begins the faults of an action, at `victim` if the action allows that. Returns none if it is not free.
     fn begin(&mut self, index: usize, at: u64, victim: Option<NodeId>, find: Find<'_>) -> Vec<Fault> {
+        let faults = self.choose(index, at, victim, find);
+        self.add(index, at, &faults);
+        faults
+    }
+
+    fn choose(&mut self, index: usize, at: u64, victim: Option<NodeId>, find: Find<'_>) -> Vec<Fault> {
         let action = &self.nemesis.actions[index];
         let nodes = action.nodes(self.servers);
         let victim = action.target.as_deref().map_or(victim.filter(|it| nodes.contains(it)), find);
@@ -233,12 +337,15 @@ impl<'n> Reactive<'n> {
             return Vec::new();
         }
 
-        let faults = self.draw(action, victim);
-        for fault in &faults {
+        self.draw(action, victim)
+    }
+
+    fn add(&mut self, index: usize, at: u64, faults: &[Fault]) {
+        for fault in faults {
             self.due.add(Time::from_nanoseconds(at), fault.normalized());
+            self.begun.push((Time::from_nanoseconds(at), fault.normalized(), index));
             self.free[index] = u64::MAX;
         }
-        faults
     }
 
     fn draw(&mut self, action: &Action, victim: Option<NodeId>) -> Vec<Fault> {

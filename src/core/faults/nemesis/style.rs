@@ -9,11 +9,15 @@ use crate::base::random::Stream;
 pub(crate) struct Style {
     /// The timeout of the protocol.
     pub(crate) timeout: u64,
+    /// The time at which it begins, from which the next two count until it is [moved](Self::beginning_at).
+    pub(super) start: u64,
     /// The walk ends with the first round after its `length`, and by `end` in any case.
     pub(crate) length: u64,
     pub(crate) end: u64,
     /// The max number of deliveries in a round, for each server. Zero for a walk without rounds.
     pub(super) round: u64,
+    /// Whether each round silences a server with a [long](super::long) fault, however many messages the others exchange.
+    pub(crate) is_long: bool,
     /// The chance of a fault after a rare step.
     pub(super) strikes: u64,
     /// Whether each round begins with a fault at a server that stays in the majority.
@@ -22,7 +26,7 @@ pub(crate) struct Style {
     pub(super) is_mixed: bool,
     /// Whether a round loses all new messages, so that late ones still cross its cut.
     pub(super) is_leaky: bool,
-    /// Whether strikes also slow disks.
+    /// Whether some server has a slow disk at all times.
     pub(super) has_slow_disks: bool,
     /// The effort for runs through all liveness phases, in percent of that for the faults.
     pub(crate) liveness: u64,
@@ -32,6 +36,9 @@ pub(crate) struct Style {
     pub(super) lost: u64,
     pub(super) late: u64,
     pub(super) copied: u64,
+    /// The chance that a link holds the messages of a kind during a `period`.
+    pub(super) held: u64,
+    pub(super) period: u64,
     /// Selects the kinds that get edits.
     pub(super) salt: u64,
     /// The chance that a message of a rare kind gets its edit.
@@ -94,8 +101,49 @@ impl Style {
         }
     }
 
+    /// Returns a style in which links hold some kinds of message. Either others give up on a request that is still under way, or servers
+    /// restart while a peer lags behind.
+    pub(crate) fn holding(timeouts: &[u64], end: u64, stream: &mut Stream<'_>) -> Style {
+        let Style { timeout, length, salt, .. } = Style::draw(timeouts, end, stream);
+        let plain = Style { timeout, length, end, period: timeout, liveness: 25, salt, ..Style::default() };
+        if stream.chance(60) {
+            Style { held: 10, ..plain }
+        } else {
+            Style { held: 25, strikes: 100, ..plain }
+        }
+    }
+
+    /// Returns the style of a walk with long faults, whose nemesis ends at `end`.
+    pub(crate) fn long(timeout: u64, end: u64) -> Style {
+        Style {
+            timeout,
+            length: end / 3,
+            end,
+            round: 1,
+            is_long: true,
+            is_mixed: true,
+            liveness: 25,
+            ..Style::default()
+        }
+    }
+
+    /// Moves it to the end of a script.
+    pub(crate) fn beginning_at(self, start: u64) -> Style {
+        Style {
+            start,
+            length: start.saturating_add(self.length),
+            end: start.saturating_add(self.end),
+            ..self
+        }
+    }
+
+    /// Returns the number of timeouts since it has begun.
+    pub(super) fn timeouts_until(&self, time: u64) -> u64 {
+        time.saturating_sub(self.start) / self.timeout
+    }
+
     pub(crate) fn has_edits(&self) -> bool {
-        [self.lost, self.late, self.copied, self.jitter] != [0; 4]
+        [self.lost, self.late, self.copied, self.held, self.jitter] != [0; 5]
     }
 
     /// Returns a similar style whose walks have fewer faults and edits.

@@ -156,6 +156,9 @@ impl Use {
 /// So many seeds in succession use all kinds of a nemesis.
 pub(crate) const SEEDS_FOR_ALL_KINDS: u64 = 3;
 
+/// One of so many seeds is [long](is_long).
+const LONG_PERIOD: u64 = 47;
+
 /// The seeds whose runs without faults show which clients are meant to return.
 pub(crate) const REFERENCE_SEEDS: std::ops::Range<u64> = 0..2;
 
@@ -183,6 +186,16 @@ pub(crate) fn partitions_clients(seed: u64) -> bool {
 /// Returns whether faults do not wait for the end of the start-up.
 pub(crate) fn strikes_start_up(seed: u64) -> bool {
     is_last_of(8, seed)
+}
+
+/// Returns whether the faults of [`all`](super::all) are [long](super::long). In all seeds, they would hide the bugs that need many faults.
+pub(crate) fn is_long(seed: u64) -> bool {
+    is_last_of(LONG_PERIOD, seed)
+}
+
+/// Returns the first long seed from this one on.
+pub(crate) fn next_long(seed: u64) -> u64 {
+    seed.saturating_add(LONG_PERIOD - 1 - seed % LONG_PERIOD)
 }
 
 /// Returns whether a run waits longer before it takes a client for a load generator. A low seed would often have to be shrunk.

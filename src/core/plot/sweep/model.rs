@@ -4,10 +4,11 @@ use super::data::{Key, SweepData};
 use super::fold::{Folding, Wanted};
 use super::runs::Runs;
 use crate::base::time::{Duration, Time};
+use crate::check::driver::{Driver, Job};
 use crate::check::experiment::{End, Experiment, NO_PANIC, Trial};
 use crate::check::faults::FaultSchedule;
-use crate::check::seeds::in_parallel;
 use crate::check::shrink::Failure;
+use crate::check::tally::Tally;
 use crate::judging::judge::violation_of;
 use crate::observe::metrics::Metrics;
 use crate::plot::description::Plot;
@@ -15,9 +16,9 @@ use crate::plot::drawing::{Drawing, PlotError};
 use crate::plot::windows::default_window;
 use crate::protocol::process::Value;
 use crate::simulation::Simulation;
+use std::convert::Infallible;
 use std::fmt::Debug;
 use std::ops::Range;
-use std::sync::Mutex;
 
 /// The runs of a model for each combination of the values of its parameters. See [`plots`](crate::guide::plots).
 ///
@@ -163,22 +164,12 @@ impl<T: Clone> Settings<T> {
     where
         T: Sync,
     {
-        let settings = Vec::from_iter(self.empty(duration).into_iter().map(Mutex::new));
-        let count = settings.len() as u64;
-        let threads = std::thread::available_parallelism().map_or(1, usize::from);
-        in_parallel(
-            seeds.end.saturating_sub(seeds.start).saturating_mul(count),
-            threads,
-            &|_| true,
-            &|task| {
-                let (seed, index) = (seeds.start + task / count, (task % count) as usize);
-                let run = self.options.measure(seed, duration, |sim| set_up(self.all[index].1.clone(), sim));
-                settings[index].lock().expect("adding a run does not panic").merge(&run);
-            },
-        );
-        let settings =
-            settings.into_iter().map(|runs| runs.into_inner().expect("adding a run does not panic"));
-        Sweep::finished(self.keys, settings.collect())
+        let mut settings = self.empty(duration);
+        let run = |index: usize, seed| {
+            self.options.measure(seed, duration, |sim| set_up(self.all[index].1.clone(), sim))
+        };
+        add_runs(&mut settings, seeds, duration, &run);
+        Sweep::finished(self.keys, settings)
     }
 
     /// Like [`run_parallel`](Self::run_parallel) and with the same result, but on the current thread, so `set_up` need not be `Sync`.
@@ -242,15 +233,7 @@ impl Options {
         let (now, end) = (sim.now(), Time::ZERO + duration);
         assert!(now <= end, "the set-up has run until {now}, but the sweep ends at {end}");
 
-        // The phases are those of a scenario without checks, which is never set up again.
-        let experiment = Experiment {
-            scenario: Box::new(|_| unreachable!("only checks repeat a run")),
-            faults: FaultSchedule::default(),
-            properties: Vec::new(),
-            promises: Vec::new(),
-            end: End::At(end),
-        };
-        let (built_in, _) = experiment.judge(&mut sim, &Trial::of(seed), Time::ZERO);
+        let (built_in, _) = without_checks(end).judge(&mut sim, &Trial::of(seed), Time::ZERO);
         if let Some(panic) = violation_of(&built_in, NO_PANIC) {
             panic!("under seed {seed}: {}", Failure::of(panic).how);
         }
@@ -263,4 +246,39 @@ impl Options {
         let metrics = if self.types.is_empty() { metrics } else { metrics.of_types(&self.types) };
         Wanted::by(&self.empty(&[], duration)).fold(&metrics, start_up)
     }
+}
+
+/// Returns the experiment of runs that have the phases of a scenario without checks, and are never set up again.
+fn without_checks(end: Time) -> Experiment<'static> {
+    Experiment {
+        scenario: Box::new(|_| unreachable!("only checks repeat a run")),
+        faults: FaultSchedule::default(),
+        properties: Vec::new(),
+        promises: Vec::new(),
+        end: End::At(end),
+    }
+}
+
+/// The sums of a run, with a tally that has no checks.
+struct Measured(Runs, Tally);
+
+impl AsRef<Tally> for Measured {
+    fn as_ref(&self) -> &Tally {
+        &self.1
+    }
+}
+
+/// Runs each setting under each seed, on all cores.
+fn add_runs(
+    settings: &mut [Runs],
+    seeds: Range<u64>,
+    duration: Duration,
+    run: &(dyn Fn(usize, u64) -> Runs + Sync),
+) {
+    let experiment = without_checks(Time::ZERO + duration);
+    let jobs = vec![Job::new(&experiment, seeds); settings.len()];
+
+    let run =
+        |index, trial: &Trial<'_>| Ok::<_, Infallible>(Measured(run(index, trial.seed), Tally::default()));
+    let Ok(()) = Driver::run_all(&jobs, &run, &mut |index, run| settings[index].merge(&run.0));
 }

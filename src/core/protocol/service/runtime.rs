@@ -497,6 +497,16 @@ impl Wakeup {
     pub(super) fn is_work(&self) -> bool {
         self.purpose == Purpose::Work
     }
+
+    /// Returns its kind, and the place that has set it.
+    pub(crate) fn origin(&self) -> (&'static str, Place) {
+        let kind = match self.purpose {
+            Purpose::Sleep => "Sleep",
+            Purpose::Timeout => "Timeout",
+            Purpose::Work => "Work",
+        };
+        (kind, self.at)
+    }
 }
 
 impl fmt::Debug for Wakeup {

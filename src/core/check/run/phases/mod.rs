@@ -142,7 +142,7 @@ impl<'r, 'j> Runner<'r, 'j> {
         self.ask()
     }
 
-    fn start_up(&mut self, healed: Time) -> Result<(), Cut> {
+    pub(in crate::check) fn start_up(&mut self, healed: Time) -> Result<(), Cut> {
         if self.sim.become_ready() && self.sim.stage.is_none() {
             return Ok(());
         }

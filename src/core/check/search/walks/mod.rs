@@ -15,16 +15,34 @@ use crate::base::sorted::LargeMap;
 use crate::base::time::nanoseconds_of;
 use crate::check::experiment::Experiment;
 use crate::check::tally::Coverage;
-use crate::faults::nemesis::Style;
-use crate::faults::nemesis::table::Use;
+use crate::faults::nemesis::table::{self, Use};
+use crate::faults::nemesis::{AllowedFaults, Style};
+use std::collections::BTreeSet;
 use std::ops::Range;
 use std::sync::{Mutex, PoisonError};
 use walk::Walked;
 
 /// The set-up and the faults of a seed take about as long as so many events.
 const EVENTS_OF_SET_UP: u64 = 250;
-/// The smallest sweep takes so many walks, so that it has most styles.
-const MIN_WALKS: u64 = 16;
+
+/// The kinds of walk. Each has an effort of its own, since long walks would otherwise take most of it.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Family {
+    Dense,
+    Holding,
+    Long,
+}
+
+impl Family {
+    /// Returns the events of its walks in percent of those of the seeds, and its walks in the smallest sweep, which then has most styles.
+    fn effort(self) -> (u64, u64) {
+        match self {
+            Family::Dense => (128, 16),
+            Family::Holding => (15, 2),
+            Family::Long => (6, 1),
+        }
+    }
+}
 
 /// Which walks go through all liveness phases.
 #[derive(Clone, Copy)]
@@ -45,6 +63,13 @@ pub(crate) struct Walks<'e> {
     phases: Phases,
     /// The end of the nemesis.
     end: u64,
+    family: Family,
+    /// The numbers of the walks that were taken.
+    taken: Range<u64>,
+    /// The seeds of the simulations, if not every seed will do.
+    seeds: Option<Range<u64>>,
+    /// The kinds of fault that have had no effect before the current batch.
+    inert: BTreeSet<String>,
     /// The events of the walks before the current batch.
     spent: u64,
     pub(super) coverage: Coverage,
@@ -62,7 +87,8 @@ impl<'e> Walks<'e> {
         if habits.is_costly {
             return None;
         }
-        let end = nanoseconds_of(experiment.faults.nemesis.as_ref()?.end());
+        let nemesis = experiment.faults.nemesis.as_ref()?;
+        let end = nanoseconds_of(nemesis.end());
         let mut timeouts: Vec<u64> = habits.timeouts().filter(|it| *it > end / 1_000).collect();
         if timeouts.is_empty() {
             timeouts = vec![end / 500 + 1, end / 50 + 1];
@@ -75,29 +101,63 @@ impl<'e> Walks<'e> {
             habits: habits.clone(),
             phases: if has_safety(experiment) { phases } else { Phases::Always },
             end,
+            family: Family::Dense,
+            taken: 0..0,
+            seeds: None,
+            inert: nemesis.kinds(),
             spent: 0,
             coverage: Coverage::default(),
             batch: Mutex::default(),
         })
     }
 
-    /// Takes the walks after those that were `taken`, until all of them have had the effort that so many seeds earn.
+    /// Returns the walks of a sweep, of each family that its nemesis allows.
+    pub(super) fn of_sweep(
+        experiment: &'e Experiment<'e>,
+        habits: &Habits,
+        seeds: &Range<u64>,
+        events_of_seed: u64,
+    ) -> Vec<Self> {
+        // Sweeps of other seeds take other walks.
+        let first = seeds.start.wrapping_mul(1 << 10) & (u64::MAX >> 1);
+        // A script may not pass under other seeds than those of its sweep.
+        let seeds = if habits.has_script { Some(seeds.clone()) } else { None };
+
+        let mut families = vec![Family::Dense];
+        if let Some(nemesis) = &experiment.faults.nemesis {
+            if AllowedFaults::new(Some(nemesis), Vec::new()).has_delays() {
+                families.push(Family::Holding);
+            }
+            if nemesis.has_long_runs() {
+                families.push(Family::Long);
+            }
+        }
+
+        let walks = |family| {
+            let walks = Walks::new(experiment, habits, Phases::Sampled(events_of_seed))?;
+            Some(Walks { family, taken: first..first, seeds: seeds.clone(), ..walks })
+        };
+        families.into_iter().filter_map(walks).collect()
+    }
+
+    /// Takes further walks, until all of them have had the effort that so many seeds earn.
     pub(super) fn spend(
         &mut self,
         seeds: u64,
         events_of_seed: u64,
-        taken: &mut Range<u64>,
         threads: usize,
         goes_on: GoesOn<'_>,
         say: &dyn Fn(Remark),
     ) -> Option<Seen> {
-        let events = seeds.saturating_mul((events_of_seed + EVENTS_OF_SET_UP) * 4 / 3);
-        while (self.spent < events || taken.end - taken.start < MIN_WALKS) && goes_on() {
+        let (percent, min_walks) = self.family.effort();
+        let events = seeds.saturating_mul((events_of_seed + EVENTS_OF_SET_UP) * percent / 100);
+        while (self.spent < events || self.taken.end - self.taken.start < min_walks) && goes_on() {
             // Walks differ in length, so a batch is never larger than the sample that predicts its events.
-            let count = taken.end - taken.start;
+            let count = self.taken.end - self.taken.start;
             let each = (self.spent / count.max(1)).max(1);
-            let next = taken.end..taken.end + (events.saturating_sub(self.spent) / each).clamp(1, count + 4);
-            taken.end = next.end;
+            let size = (events.saturating_sub(self.spent) / each).clamp(1, count + min_walks.div_ceil(4));
+            let next = self.taken.end..self.taken.end + size;
+            self.taken.end = next.end;
             if let Some(run) = self.first_violation(next, threads, goes_on, say) {
                 return Some(run);
             }
@@ -106,6 +166,7 @@ impl<'e> Walks<'e> {
             for (events, coverage) in batch.values() {
                 self.spent += events.max(&1);
                 self.coverage.merge(coverage);
+                self.inert.retain(|kind| !coverage.effective.contains(kind));
             }
         }
         None
@@ -113,6 +174,22 @@ impl<'e> Walks<'e> {
 
     pub(crate) fn style(&self, random: &Random) -> Style {
         Style::draw(&self.timeouts, self.end, &mut Use::Style.stream(random))
+    }
+
+    /// Returns the seed of a walk's simulation.
+    fn seed_of(&self, number: u64) -> u64 {
+        let seeds = self.seeds.clone().unwrap_or(0..u64::MAX);
+        let seed = seeds.start + number % (seeds.end - seeds.start);
+
+        // Only a long seed has a first phase that is long enough.
+        let long = table::next_long(seed);
+        if self.family == Family::Long && seeds.contains(&long) { long } else { seed }
+    }
+
+    fn long_style(&self, seed: u64) -> Style {
+        let horizon =
+            self.experiment.faults.nemesis.as_ref().map(|it| it.horizon_in(seed)).unwrap_or_default();
+        Style::long(self.timeouts[self.timeouts.len() - 1], self.end.max(nanoseconds_of(horizon)))
     }
 
     /// Takes the walks with these numbers, and returns the first violation.
@@ -127,14 +204,19 @@ impl<'e> Walks<'e> {
 }
 
 impl Sampler for Walks<'_> {
-    fn sample(&self, seed: u64, goes_on: GoesOn<'_>) -> Option<Seen> {
-        let random = Random::new(seed);
-        let style = self.style(&random);
+    fn sample(&self, number: u64, goes_on: GoesOn<'_>) -> Option<Seen> {
+        let seed = self.seed_of(number);
+        let random = Random::new(number);
+        let style = match self.family {
+            Family::Dense => self.style(&random),
+            Family::Holding => Style::holding(&self.timeouts, self.end, &mut Use::Style.stream(&random)),
+            Family::Long => self.long_style(seed),
+        };
         let watchdog = Watchdog::new(goes_on);
         let Walked { events, coverage, seen } =
             self.take(seed, style, &random, &watchdog).unwrap_or_default();
 
-        self.batch.lock().unwrap_or_else(PoisonError::into_inner).insert(seed, (events, coverage));
+        self.batch.lock().unwrap_or_else(PoisonError::into_inner).insert(number, (events, coverage));
         if watchdog.has_fired() { None } else { seen }
     }
 

@@ -17,7 +17,8 @@ pub(super) struct Steps {
     /// For each node, whether its messages count for rounds.
     pub(super) is_inner: Vec<bool>,
     pub(super) kinds: Kinds,
-    counts: Map<Signature, u64>,
+    /// By the signature, and whether the step has begun a sync.
+    counts: Map<(Signature, bool), u64>,
     /// The kind that has begun the sync of each node. An async node handles other events meanwhile.
     syncing: Map<NodeId, usize>,
     latest: Option<(Step, Signature)>,
@@ -26,7 +27,7 @@ pub(super) struct Steps {
 impl Steps {
     pub(super) fn take(&mut self) -> Option<Step> {
         let (step, signature) = self.latest.take()?;
-        let count = self.counts.entry(signature).or_default();
+        let count = self.counts.entry((signature, step.begins_sync)).or_default();
         *count += 1;
         Some(Step { count: *count, ..step })
     }
@@ -38,7 +39,7 @@ impl Observer for Steps {
             |Address { from, to, .. }| from != to && self.is_inner[from.index()] && self.is_inner[to.index()];
         let begin = |node, sender, kind, is_synced: bool| {
             Some((
-                Step { node, count: 0, sender, sent: 0 },
+                Step { node, count: 0, sender, sent: 0, begins_sync: false },
                 (kind, is_synced, !is_synced && self.syncing.contains_key(&node), 0),
             ))
         };
@@ -56,7 +57,10 @@ impl Observer for Steps {
                 self.syncing.remove(&node);
             }
             (What::Fault { fault: Fault::Restart(node), .. }, _) => _ = self.syncing.remove(node),
-            (What::Syncing { node, .. }, Some((_, (kind, ..)))) => _ = self.syncing.insert(node, *kind),
+            (What::Syncing { node, .. }, Some((step, (kind, ..)))) => {
+                step.begins_sync = true;
+                self.syncing.insert(node, *kind);
+            }
             (What::Sent { address, message }, Some((step, (.., sent)))) => {
                 step.sent += u64::from(is_inner(address));
                 *sent |= 1 << (self.kinds.add(message, false, 0) % 64);

@@ -9,18 +9,21 @@ use crate::base::time::{Duration, Time};
 use crate::check::experiment::{NO_PANIC, OnEvent, Stop, Trial};
 use crate::check::faults::servers;
 use crate::check::pulse::Pulse;
-use crate::check::run::{Judgement, Started, observe_promises};
+use crate::check::run::{Judgement, healed, observe_promises};
 use crate::check::search::runs::{Seen, Watchdog, is_unsafe};
+use crate::check::search::start::{self, play_script};
 use crate::check::shrink::{Case, Spell};
 use crate::check::tally::Coverage;
 use crate::faults::fault::{Change, Edit, Fault, FaultPlan};
 use crate::faults::nemesis::table::Use;
-use crate::faults::nemesis::{AllowedFaults, Mishaps, Reactive, SLOWEST, Style};
+use crate::faults::nemesis::{AllowedFaults, Drawn, Mishaps, Reactive, SLOWEST, Style};
 use crate::judging::judge::{Checked, Haste, Judge, first_violated};
 use crate::judging::promise::Promise;
 use crate::judging::property::{Phase, When};
 use crate::network::links::Links;
+use crate::observe::impact::Impact;
 use crate::simulation::{Engine, Observed};
+use std::ops::Range;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 /// A fault and the set-up of a node take about as long as so many events. An edit takes half an event.
@@ -44,6 +47,8 @@ struct Walk<'w> {
     steps: Observed<Steps>,
     /// The faults and repairs that it has generated.
     plan: FaultPlan,
+    /// The checks of safety that have had something to check.
+    exercised: Vec<String>,
 }
 
 impl Walks<'_> {
@@ -56,15 +61,27 @@ impl Walks<'_> {
         watchdog: &Watchdog<'_>,
     ) -> Option<Walked> {
         let experiment = self.experiment;
-        let mut case = Case::new(seed, &experiment.faults.plan, &[]);
-        let Started { mut sim, healed, .. } =
-            Started::new(experiment, &Trial::case(&case), &mut Engine::detach_all).ok()?;
-        let end_of_faults = experiment.end.of_faults(&sim, healed);
+        let mut sim = start::set_up(experiment, seed)?;
+        let seen = observe_promises(experiment, &mut sim);
+        let mut judge = Judge::new(&experiment.properties, Time::MAX);
+        let start = play_script(experiment, &mut sim, &mut judge, watchdog)?;
+
+        let mut case = Case::new(seed, &start::from(start, &experiment.faults.plan), &[]);
+        case.apply(&mut sim).ok()?;
         let servers = servers(sim.world());
         let has_server_traffic = self.habits.has_server_traffic;
 
         let mut nemesis = experiment.faults.nemesis_in(sim.world(), seed)?;
         nemesis.may_cut_power &= self.habits.is_durable();
+        let mut healed = healed(experiment, &experiment.faults.plan, &Drawn::default(), &Trial::case(&case));
+        if style.is_long {
+            healed = healed.max(Time::ZERO + nemesis.horizon_in(seed));
+            nemesis.lengthen();
+        }
+
+        let healed = start + (healed - Time::ZERO);
+        let end_of_faults = experiment.end.of_faults(&sim, healed);
+        style = style.beginning_at(start.as_nanoseconds());
         style.end = style.end.min(end_of_faults.as_nanoseconds());
 
         let mut stream = Use::Walk.stream(random);
@@ -84,19 +101,29 @@ impl Walks<'_> {
             edits: Vec::new(),
         }));
         let mut reactive = Reactive::new(&nemesis, &servers, style, stream);
+        reactive.syncing.extend(servers.iter().filter(|node| self.habits.syncing.contains(node)));
         if style.is_quiet && has_server_traffic && !nemesis.limits_durations() {
             let end = Time::from_nanoseconds(style.length.min(style.end));
-            self.cut_off_clients(&sim, end.max(sim.now()), &mut reactive.due);
+            let begin = start.max(sim.now());
+            self.cut_off_clients(&sim, begin..end.max(begin), &mut reactive.due);
         }
 
         let mut steps = Steps::default();
         let is_inner = |node| !has_server_traffic || !sim.world().is_client(node);
         steps.is_inner = sim.world().ids().map(is_inner).collect();
         let steps = sim.observe(steps);
-        let seen = observe_promises(experiment, &mut sim);
+        let impact = reactive.may_use(&self.inert).then(|| sim.observe(Impact::default()));
         let pulse = Pulse::of_run(&sim, &Trial::case(&case), end_of_faults);
-        let judge = Judge::new(&experiment.properties, healed);
-        let mut walk = Walk { walks: self, watchdog, sim, judge, steps, plan: FaultPlan::default() };
+        let judge = judge.healed_at(healed);
+        let mut walk = Walk {
+            walks: self,
+            watchdog,
+            sim,
+            judge,
+            steps,
+            plan: FaultPlan::default(),
+            exercised: Vec::new(),
+        };
         let walked = caught(|| walk.disturb(&mut reactive, pulse.as_deref()));
         drop(pulse);
 
@@ -121,18 +148,24 @@ impl Walks<'_> {
                 walk.probe(&case, &seen, end, healed.min(end_of_faults), patience)
             }
         };
-        Some(walk.conclude(case, checks))
+
+        let has_touched =
+            |at, fault: &Fault| impact.is_some_and(|it| walk.sim.observer(it).touched(at, fault));
+        let effective = reactive.effective(&has_touched, &case.edits);
+        let mut walked = walk.conclude(case, checks);
+        walked.coverage.effective.extend(effective);
+        Some(walked)
     }
 
     /// Async clients are spared, because their code may unwrap a result after a few attempts.
-    fn cut_off_clients(&self, sim: &Engine, end: Time, plan: &mut FaultPlan) {
+    fn cut_off_clients(&self, sim: &Engine, Range { start, end }: Range<Time>, plan: &mut FaultPlan) {
         let world = sim.world();
         let clients = Vec::from_iter(world.ids().filter(|it| world.is_client(*it) && !world.is_async(*it)));
         let links = Links::between(clients.clone(), servers(world)).normalized();
         let cut = Fault::Partition(links.clone());
         if !clients.is_empty() && self.experiment.faults.allowed(world).permits(&cut) {
-            plan.add(sim.now(), cut);
-            plan.add(sim.now() + (end - sim.now()) * 3 / 4, Fault::HealPartition(links));
+            plan.add(start, cut);
+            plan.add(start + (end - start) * 3 / 4, Fault::HealPartition(links));
         }
     }
 }
@@ -174,6 +207,7 @@ impl Walk<'_> {
         let mut coverage = Coverage::of(&self.sim.observer(self.steps).kinds);
         let reached = checks.iter().filter(|it| it.reached && it.must_hold(When::Reachable));
         coverage.reached.extend(reached.map(|check| check.name.clone()));
+        coverage.reached.extend(self.exercised.iter().cloned());
 
         // Late messages may be to blame for a missed deadline.
         let is_late = |edit: &Edit| match edit.change {
@@ -231,8 +265,21 @@ impl Walk<'_> {
         let mut judge = self.judge.healed_at(healed);
         judge.haste = Haste::ToHold;
         let on_event = Some(OnEvent(&on_event));
-        let mut checks =
-            Judgement::with_ids(experiment, &mut self.sim, &trial, healed, judge, seen, on_event).checks;
+        let Judgement { mut checks, evidence, .. } =
+            Judgement::with_ids(experiment, &mut self.sim, &trial, healed, judge, seen, on_event);
+
+        for (index, (check, inconclusive)) in checks.iter().zip(&evidence.inconclusive).enumerate() {
+            let is_exercised = match experiment.properties.get(index) {
+                Some(property) => {
+                    property.when == When::Always && property.unmet_precondition(self.sim.world()).is_none()
+                }
+                None => experiment.promises.iter().any(|it| it.holds_before() && it.name() == check.name),
+            };
+            if is_exercised && inconclusive.is_none() {
+                self.exercised.push(check.name.clone());
+            }
+        }
+
         // Some guarantees need the rest of the run.
         if is_cut.load(Relaxed) {
             checks.retain(|check| check.when != Promise::WHEN || is_unsafe(experiment, check));

@@ -31,7 +31,7 @@ impl Sweep<'_> {
     #[track_caller]
     pub(in crate::check::sweep) fn run_given(mut self, reported: &Reported, place: &Place) {
         assert!(self.expected.is_none(), "a case cannot expect a violation; use `#[should_panic]`");
-        self.shrinking.runs = 0;
+        self.budgets.shrink_runs = 0;
         self = self.adapted_to(reported);
 
         let check = reported.check.as_deref().map(|check| self.full_name(check));
@@ -81,7 +81,7 @@ impl Sweep<'_> {
             let known = quoted(run.checks.iter().map(|it| &*it.name));
             return Some(format!("no check is named `{name}`; the checks are {known}"));
         };
-        if check.is_judged() || self.allowed.contains(&Allowed::Inconclusive) {
+        if check.is_judged() || self.policy.allowed.contains(&Allowed::Inconclusive) {
             return None;
         }
         Some(format!("`{name}` is inconclusive: {}", run.unjudged()?))

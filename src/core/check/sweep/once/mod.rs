@@ -103,7 +103,7 @@ impl Sweep<'_> {
             warn(&format!("{SEED} has no effect beside {CASE}"));
         }
         // The few operations of a shrunk case may get no answer, also once its bug is fixed.
-        self.allowed.push(Allowed::Unanswered);
+        self.policy.allowed.push(Allowed::Unanswered);
 
         // The duration includes that of the plan, which proptest generates anew.
         let Some(duration) = reported.duration else { return self };

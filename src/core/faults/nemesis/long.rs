@@ -1,0 +1,70 @@
+//! The long faults of a few seeds and walks.
+//!
+//! Leases and failure detectors compare clocks or count ticks, so their timeouts set no timer, and can be many times the longest one.
+
+use super::kind::{AnyKind, Kind};
+use super::{Action, Group, Nemesis, table};
+use std::time::Duration;
+
+/// A long run has the time of so many ticks.
+const TICKS: u32 = 100;
+
+impl Nemesis {
+    /// Lets long runs go on after its end, unless the user has set that.
+    pub(crate) fn extend_long_runs(&mut self, tick: Duration) {
+        if !self.has_end {
+            self.horizon = TICKS * tick;
+        }
+    }
+
+    /// Lets it last for the `duration` that the user has set for all runs, unless it has an end of its own.
+    pub(crate) fn stretch(&mut self, duration: Duration) {
+        if !self.has_end {
+            self.until = self.until.max(duration);
+            self.horizon = Duration::ZERO;
+        }
+    }
+
+    pub(crate) fn has_long_runs(&self) -> bool {
+        self.actions.iter().any(Action::may_be_long)
+    }
+
+    /// Returns whether a seed has long faults.
+    pub(crate) fn is_long_in(&self, seed: u64) -> bool {
+        table::is_long(seed) && self.has_long_runs()
+    }
+
+    /// Returns the time up to which the faults of a seed extend the first phase of their run, or zero.
+    pub(crate) fn horizon_in(&self, seed: u64) -> Duration {
+        if self.is_long_in(seed) { self.horizon } else { Duration::ZERO }
+    }
+
+    /// Returns the max duration of its long faults, if it has any.
+    pub(crate) fn longest_fault(&self) -> Option<Duration> {
+        if self.has_long_runs() { Some(self.until.max(self.horizon) / 4 * 3) } else { None }
+    }
+
+    /// Makes it the nemesis of a long run.
+    pub(crate) fn lengthen(&mut self) {
+        self.until = self.until.max(self.horizon);
+        for action in &mut self.actions {
+            action.is_long = action.may_be_long();
+        }
+    }
+}
+
+impl Action {
+    pub(super) fn may_be_long(&self) -> bool {
+        self.group == Group::All && self.lasting.is_none()
+    }
+
+    /// Returns whether it has long faults that keep a node from renewing a lease or from sending heartbeats.
+    pub(super) fn silences_for_long(&self) -> bool {
+        self.is_long && matches!(self.kind, AnyKind::Listed(Kind::Partitions | Kind::Pauses | Kind::Crashes))
+    }
+
+    /// Returns how long a long fault lasts at least and at most, in a plan of `whole` nanoseconds.
+    pub(super) fn long_spans(&self, whole: u64) -> (u64, u64) {
+        (self.beyond_timeout().clamp(whole / 100, whole / 8) + 1, whole / 4 * 3 + 1)
+    }
+}

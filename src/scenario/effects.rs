@@ -1,0 +1,85 @@
+//! Counts whether the faults and keys of a scenario have an effect.
+
+use crate::file::Scenario;
+use crate::file::file_fault::{FileFault, place};
+use crate::file::unused::UnusedKeys;
+use netsplit::check::experiment::Run;
+use netsplit::check::tally::{Allowed, Count, Counter, Tally};
+use netsplit::impact::Impact;
+use netsplit::simulation::{Engine, Observed};
+use std::sync::Arc;
+
+/// The faults and keys of a scenario that may have no effect.
+#[derive(Clone)]
+pub(crate) struct Effects {
+    pub(crate) scenario: Arc<Scenario>,
+    pub(crate) faults: Vec<FileFault>,
+    /// How many of them must have an effect. The others come from flags, and only get a warning.
+    pub(crate) own_faults: usize,
+    pub(crate) unused: Option<UnusedKeys>,
+}
+
+impl Effects {
+    pub(crate) fn observe(&self, sim: &mut Engine) -> Option<Observed<UnusedKeys>> {
+        self.unused.clone().map(|unused| sim.observe(unused))
+    }
+
+    /// Returns the entries of `[[faults]]`, at their times in a run.
+    pub(crate) fn entries(&self, sim: &Engine) -> Vec<FileFault> {
+        place(&self.faults, sim.world().ready_at().unwrap_or(sim.now()), sim.cues())
+    }
+
+    /// Adds the effects to the tally of a run. Returns the file's own faults that must have one, and have had none.
+    pub(crate) fn count(
+        &self,
+        run: &Run,
+        unused: Option<Observed<UnusedKeys>>,
+        impact: Option<&Impact>,
+        tally: &mut Tally,
+    ) -> Vec<String> {
+        let entries = self.entries(&run.sim);
+        unused.inspect(|unused| run.sim.observer(*unused).add_to(tally, &entries));
+        let Some(impact) = impact else { return Vec::new() };
+
+        let is_allowed = self.scenario.content.allow.contains(&Allowed::InertFaults);
+        let mut inert = Vec::new();
+        for (index, entry) in entries.iter().enumerate() {
+            let Some(name) = &entry.counted_as else { continue };
+            let (has_occurred, had_effect) = entry.effect(&run.plan, impact);
+            // Unlike a kind of the nemesis, an event has its chance under every seed.
+            tally.add_fault(name, (has_occurred || entry.cue.is_some(), had_effect));
+
+            if !is_allowed && !entry.may_be_inert && !entry.is_empty() {
+                let why = entry.missed.as_deref().unwrap_or("it touches nothing");
+                if !entry.is_zero {
+                    tally.add_key(&entry.label, (!had_effect).then(|| why.to_string()));
+                }
+                if !had_effect && index < self.own_faults {
+                    inert.push(entry.label.clone());
+                }
+            }
+        }
+        inert
+    }
+
+    /// Returns the kinds of fault that flags have added, except for those that the file requires, too.
+    pub(crate) fn added_kinds(&self) -> Vec<String> {
+        let (own, added) = self.faults.split_at(self.own_faults);
+        let required = own.iter().filter(|entry| !entry.may_be_inert && !entry.is_zero);
+        let required = Vec::from_iter(required.filter_map(|entry| entry.counted_as.as_ref()));
+
+        let kinds = added.iter().filter_map(|entry| entry.counted_as.as_ref());
+        kinds.filter(|kind| !required.contains(kind)).cloned().collect()
+    }
+}
+
+impl Counter for Effects {
+    fn kinds(&self) -> Vec<String> {
+        self.scenario.fault_kinds().into_iter().collect()
+    }
+
+    fn attach(&self, sim: &mut Engine) -> Count<'_> {
+        let unused = self.observe(sim);
+        Box::new(move |run, impact, tally| _ = self.count(run, unused, impact, tally))
+    }
+}
