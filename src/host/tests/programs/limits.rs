@@ -23,18 +23,14 @@ fn processes() {
 
 #[test]
 #[ignore = "takes 35 s of CPU time; .ci/long runs it"]
-fn a_run_ends_although_a_thread_spins_and_another_makes_syscalls() {
-    let script = "
-import threading, time
-def tick():
-    while True: time.sleep(0.001)
-threading.Thread(target=tick).start()
-while True: pass";
+fn a_run_ends_although_its_program_keeps_computing_between_syscalls() {
+    let script = "import os\nwhile True: sum(range(3_000_000)), os.sched_yield()";
     let mut sim: Simulation<Packet> = Simulation::new(1);
     sim.add("node", python(script));
-    let story = sim.observe(netsplit::story::Story::whole());
     sim.run_for(seconds(3));
-    assert!(sim.observer(story).draw().contains("goes on in real time"));
+
+    let caveats = sim.caveats().to_string();
+    assert!(caveats.contains("goes on in real time"), "{caveats}");
 }
 
 #[test]
