@@ -247,22 +247,27 @@ fn further_columns_are_not_taken_for_the_regions_of_a_list() {
 #[test]
 fn addresses_are_names_like_any_other() {
     let directory = empty_directory("addresses");
+    // The path must not be renamed.
+    let report = |table: &str| {
+        let report = report(&directory, TOPOLOGY, table);
+        report.map(|text| text.replace(&directory.display().to_string(), ""))
+    };
     let tables =
         ["A B 40ms\nA C 60ms\nB C 90ms\n", "A,B,40\nA,C,60\nB,C,90\n", "rtt,A,B\nA,1,40\nB,40,1\nC,9,9\n"];
 
     for table in tables {
-        let expected = report(&directory, TOPOLOGY, table).expect(table);
+        let expected = report(table).expect(table);
         for address in ["10.0.0.N", "192.168.100.10N", "10.0.0.N:7000", "2001:db8::N", "[::N]:80"] {
             let rename = |text: &str| {
                 let names =
                     [("A", "1"), ("B", "2"), ("C", "3")].map(|(name, n)| (name, address.replace('N', n)));
                 names.iter().fold(text.to_string(), |text, (name, address)| text.replace(name, address))
             };
-            assert_eq!(report(&directory, TOPOLOGY, rename(table)), Ok(rename(&expected)));
+            assert_eq!(report(&rename(table)), Ok(rename(&expected)));
         }
     }
 
-    let error = report(&directory, TOPOLOGY, "A B 40 7\nA C 60 8\n").expect_err("two columns of times");
+    let error = report("A B 40 7\nA C 60 8\n").expect_err("two columns of times");
     assert!(error.contains("without a header: add one"), "{error}");
 }
 
