@@ -3,6 +3,7 @@
 mod failures;
 mod own;
 mod steps;
+mod verdicts;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
