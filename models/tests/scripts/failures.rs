@@ -165,3 +165,32 @@ fn a_failure_after_a_script_shrinks_replays_and_is_kept() {
     let (passes, fixed) = run(&[("FIXED", "1")]);
     assert!(passes, "{fixed}");
 }
+
+#[test]
+#[ignore = "another test runs it"]
+fn summarized() {
+    let test = || scenario(Paxos).nemesis("all").set("allow", ["inconclusive", "inert_faults"]).seeds(0..3);
+    test().script(|run| run.crash("acceptor-2"));
+    test().script(|run| run.wait(milliseconds(1)));
+    test().seeds(45..48).script(|run| run.wait(milliseconds(1)));
+    test().search_states(0).run();
+    test().search_states(1).run();
+}
+
+#[test]
+fn the_summary_says_what_a_sweep_has_not_tried() {
+    let mut command = Command::new(env::current_exe().unwrap());
+    let output =
+        command.args(["--ignored", "--exact", "failures::summarized", "--nocapture"]).output().unwrap();
+    let stderr = String::from_utf8(output.stderr).unwrap();
+    assert!(output.status.success(), "{stderr}");
+
+    let summaries = Vec::from_iter(stderr.lines().filter(|line| line.contains(" passed under ")));
+    let with = |words: &str| Vec::from_iter(summaries.iter().map(|summary| summary.contains(words)));
+    assert_eq!(
+        with("crash of acceptor-2 lasts to the end of the script"),
+        [true, false, false, false, false]
+    );
+    assert_eq!(with("it takes 47 seeds to use the longest faults"), [true, true, false, true, false]);
+    assert_eq!(with("the longest faults of `all` take up to"), [false, false, true, false, true]);
+}

@@ -34,7 +34,8 @@ impl Budgets {
             return u64::MAX;
         }
 
-        // A run that passes ends soon after the faults, and does not wait like one that violates liveness.
+        // A run that passes ends soon after the faults, and does not wait like one that violates liveness. A long seed gets the budget
+        // of a usual one, so that its report takes no longer.
         let (End::At(end) | End::Settled { heal: end, .. }) = experiment.end;
         let first_phase = end - Time::ZERO;
         let length = finding.failure().time - Time::ZERO;

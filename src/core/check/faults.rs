@@ -86,9 +86,7 @@ impl FaultSchedule {
         let Some(mut nemesis) = self.nemesis_in(world, seed) else { return Drawn::default() };
         let servers = servers(world);
 
-        if nemesis.is_long_in(seed) {
-            nemesis.lengthen();
-        }
+        nemesis.lengthen_in(seed);
         if table::focuses_on_small_roles(seed) {
             nemesis.focus(&outnumbered(world, &servers));
         }
@@ -103,9 +101,7 @@ impl FaultSchedule {
         let Some(nemesis) = &self.nemesis else { return FaultPlan::default() };
         let servers = servers(sim.world());
         let mut nemesis = nemesis.with_clients(sim.world().ids(), &servers, false);
-        if nemesis.is_long_in(seed) {
-            nemesis.lengthen();
-        }
+        nemesis.lengthen_in(seed);
         nemesis.draw_lasting(seed, &servers, &sim.quorums, victim)
     }
 

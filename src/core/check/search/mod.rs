@@ -18,4 +18,5 @@ pub use remark::Remark;
 #[cfg(feature = "explorer")]
 pub use remark::Untimed;
 pub(super) use runs::{Watchdog, is_unsafe, violated_by};
+pub(super) use start::faults_after_script;
 pub(super) use walks::{Phases, Walks};

@@ -32,6 +32,11 @@ impl Start {
     }
 }
 
+/// Returns the faults that are in force where the script of a seed ends, in words.
+pub(in crate::check) fn faults_after_script(experiment: &Experiment<'_>, seed: u64) -> Option<String> {
+    Start::of(experiment, seed, &|| true)?.sim.world().lasting_faults()
+}
+
 /// Returns the simulation of a seed, without observers and without the faults of the experiment.
 pub(super) fn set_up(experiment: &Experiment<'_>, seed: u64) -> Option<Engine> {
     let case = Case { seed, ..Case::default() };

@@ -7,10 +7,10 @@ use crate::base::sorted::Set;
 use crate::check::Sweep;
 use crate::check::driver::Remark;
 use crate::check::report::Document;
+use crate::check::search::faults_after_script;
 use crate::check::search::rounds::FIRST_SEEDS;
 use crate::check::tally::{Gap, Lack, Tally, Unjudged, Verdict};
-use crate::faults::nemesis::Nemesis;
-use crate::faults::nemesis::table::SEEDS_FOR_ALL_KINDS;
+use crate::faults::nemesis::table::{SEEDS_FOR_ALL_KINDS, next_long};
 use crate::observe::record::{Observer, Record, What, kind_of};
 use crate::simulation::Engine;
 use crate::world::World;
@@ -153,12 +153,7 @@ impl Sweep<'_> {
             }
         }
 
-        // A longer timeout has not been tested.
-        if let Some(longest) = self.experiment.faults.nemesis.as_ref().and_then(Nemesis::longest_fault) {
-            let longest = if self.has_duration { longest.min(self.duration) } else { longest };
-            parts.push(format!("the longest faults of `all` take up to {}s", longest.as_secs_f64().ceil()));
-        }
-
+        parts.extend(self.describe_long_faults(tally));
         parts.extend(tally.describe_rarest());
 
         let absent = &tally.absent_types;
@@ -166,6 +161,12 @@ impl Sweep<'_> {
             .extend((!absent.is_empty()).then(|| format!("no node runs {}", quoted(absent.iter().copied()))));
         if self.has_script {
             parts.push("each run begins with the script".to_string());
+        }
+        if self.has_script
+            && self.experiment.faults.nemesis.is_some()
+            && let Some(faults) = faults_after_script(&self.experiment, self.seeds.start)
+        {
+            parts.push(format!("{faults} of the script, which can hide bugs from the nemesis"));
         }
         if let Some(why) = self.why_no_search() {
             parts.push(format!("no other search strategy, because {why}"));
@@ -178,6 +179,21 @@ impl Sweep<'_> {
             remarks.iter().filter_map(|remark| remark.to_string().lines().next().map(str::to_string)),
         );
         format!("netsplit: {}", parts.join("; ")).into()
+    }
+
+    /// Says how long the faults of `all` have been, since a longer timeout has not been tested.
+    fn describe_long_faults(&self, tally: &Tally) -> Option<String> {
+        let longest = self.experiment.faults.nemesis.as_ref()?.longest_fault()?;
+
+        // Walks take a long seed of their own, unless a script ties them to those of the sweep.
+        let has_long_walks = tally.has_walks() && !self.has_script;
+        let needed = next_long(self.seeds.start) - self.seeds.start + 1;
+        if tally.seeds < needed && !has_long_walks {
+            return Some(format!("it takes {needed} seeds to use the longest faults of `all`"));
+        }
+
+        let longest = if self.has_duration { longest.min(self.duration) } else { longest };
+        Some(format!("the longest faults of `all` take up to {}s", longest.as_secs_f64().ceil()))
     }
 }
 

@@ -41,7 +41,6 @@ impl Coverage {
         self.reached.extend(other.reached.iter().cloned());
     }
 
-    #[cfg(feature = "data")]
     pub(super) fn is_empty(&self) -> bool {
         *self == Coverage::default()
     }
@@ -54,6 +53,10 @@ impl super::Tally {
         for check in &mut self.checks {
             check.is_reached_in_search |= coverage.reached.contains(&check.name);
         }
+    }
+
+    pub(crate) fn has_walks(&self) -> bool {
+        !self.walked.is_empty()
     }
 
     /// Returns the kinds of `messages` and of `timers` with their counts, the rarest first.

@@ -8,6 +8,8 @@ use std::time::Duration;
 
 /// A long run has the time of so many ticks.
 const TICKS: u32 = 100;
+/// The longest fault takes so many quarters of its run.
+const LONGEST_QUARTERS: u32 = 3;
 
 impl Nemesis {
     /// Lets long runs go on after its end, unless the user has set that.
@@ -30,7 +32,7 @@ impl Nemesis {
     }
 
     /// Returns whether a seed has long faults.
-    pub(crate) fn is_long_in(&self, seed: u64) -> bool {
+    fn is_long_in(&self, seed: u64) -> bool {
         table::is_long(seed) && self.has_long_runs()
     }
 
@@ -41,12 +43,19 @@ impl Nemesis {
 
     /// Returns the max duration of its long faults, if it has any.
     pub(crate) fn longest_fault(&self) -> Option<Duration> {
-        if self.has_long_runs() { Some(self.until.max(self.horizon) / 4 * 3) } else { None }
+        if self.has_long_runs() { Some(self.until.max(self.horizon) / 4 * LONGEST_QUARTERS) } else { None }
     }
 
-    /// Makes it the nemesis of a long run.
-    pub(crate) fn lengthen(&mut self) {
-        self.until = self.until.max(self.horizon);
+    /// Makes its faults long if those of this seed are.
+    pub(crate) fn lengthen_in(&mut self, seed: u64) {
+        if self.is_long_in(seed) {
+            self.lengthen(self.horizon);
+        }
+    }
+
+    /// Makes its faults long, and lets them go on up to `horizon` if that is after its end.
+    pub(crate) fn lengthen(&mut self, horizon: Duration) {
+        self.until = self.until.max(horizon);
         for action in &mut self.actions {
             action.is_long = action.may_be_long();
         }
@@ -65,6 +74,6 @@ impl Action {
 
     /// Returns how long a long fault lasts at least and at most, in a plan of `whole` nanoseconds.
     pub(super) fn long_spans(&self, whole: u64) -> (u64, u64) {
-        (self.beyond_timeout().clamp(whole / 100, whole / 8) + 1, whole / 4 * 3 + 1)
+        (self.beyond_timeout().clamp(whole / 100, whole / 8) + 1, whole / 4 * u64::from(LONGEST_QUARTERS) + 1)
     }
 }

@@ -9,7 +9,7 @@ use crate::base::random::Stream;
 pub(crate) struct Style {
     /// The timeout of the protocol.
     pub(crate) timeout: u64,
-    /// The time at which it begins, from which the next two count until it is [moved](Self::beginning_at).
+    /// The end of the script, or zero. See [`beginning_at`](Self::beginning_at).
     pub(super) start: u64,
     /// The walk ends with the first round after its `length`, and by `end` in any case.
     pub(crate) length: u64,

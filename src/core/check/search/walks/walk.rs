@@ -75,8 +75,9 @@ impl Walks<'_> {
         nemesis.may_cut_power &= self.habits.is_durable();
         let mut healed = healed(experiment, &experiment.faults.plan, &Drawn::default(), &Trial::case(&case));
         if style.is_long {
-            healed = healed.max(Time::ZERO + nemesis.horizon_in(seed));
-            nemesis.lengthen();
+            let horizon = nemesis.horizon_in(seed);
+            healed = healed.max(Time::ZERO + horizon);
+            nemesis.lengthen(horizon);
         }
 
         let healed = start + (healed - Time::ZERO);
