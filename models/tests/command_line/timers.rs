@@ -10,6 +10,7 @@ use std::mem::ManuallyDrop;
 use std::path::Path;
 
 const EARLY: &str = "timers fire before their answers come";
+const LONG: &str = "nobody is served until a long timer has fired";
 
 fn run(line: &str) -> Output {
     netsplit_line(Path::new(TEMPORARY), &format!("run {line} --no-shrink"))
@@ -201,6 +202,18 @@ fn a_timer_that_is_too_short_is_named_first() {
 
         let output = run(&format!("{line} --set {key}=5s"));
         assert!(!output.assert_code(0).stderr.contains(EARLY), "{line}: {output:?}");
+    }
+}
+
+/// The warning is true: nobody is served, unless the run is longer or the named timer shorter.
+#[test]
+fn a_timer_that_outlasts_the_run_is_named() {
+    for (timeout, duration, is_too_long) in [("2s", "1s", true), ("2s", "5s", false), ("150ms", "1s", false)]
+    {
+        let output = run(&format!("raft --set election_timeout={timeout} --duration {duration} --json"));
+        let is_named = output.stderr.contains(LONG) && output.stderr.contains("(election_timeout)");
+        assert_eq!(is_named, is_too_long, "{output:?}");
+        assert_eq!(output.json()["metrics"]["operations"]["ok"] == 0, is_too_long, "{output:?}");
     }
 }
 

@@ -1,6 +1,6 @@
-//! Tests whether timers are too short, with a run that has no faults.
+//! Tests whether timers are too short or too long, with a run that has no faults.
 
-use super::experiment::{Experiment, Faults, Trial};
+use super::experiment::{End, Experiment, Faults, Trial};
 use super::run::start::Started;
 use crate::base::caught::caught;
 use crate::faults::fault::FaultPlan;
@@ -12,7 +12,7 @@ const MAX_EVENTS: usize = 20_000;
 
 impl Experiment<'_> {
     /// Begins the run of a seed without faults and loss. If it serves too few operations, or the caller knows that it `is_stuck`,
-    /// returns the timers that fire before their answers come.
+    /// returns the timers that fire before their answers come, or the one that keeps the whole run waiting.
     pub fn early_timers(&self, seed: u64, is_stuck: bool) -> Vec<EarlyTimer> {
         let no_faults = FaultPlan::default();
         let trial = Trial { faults: Faults::Plan(&no_faults), ..Trial::of(seed) };
@@ -26,6 +26,16 @@ impl Experiment<'_> {
 
         // The run that is checked reports a panic.
         let ran = caught(|| (0..MAX_EVENTS).take_while(|_| sim.step()).count());
-        if ran.is_ok() { sim.observer(observed).found(is_stuck) } else { Vec::new() }
+        if ran.is_err() {
+            return Vec::new();
+        }
+
+        let timers = sim.observer(observed);
+        let early = timers.found(is_stuck);
+        if !early.is_empty() {
+            return early;
+        }
+        let (End::At(end) | End::Settled { heal: end, .. }) = self.end;
+        Vec::from_iter(timers.too_long(end))
     }
 }

@@ -1,4 +1,4 @@
-//! Finds the timers that fire before their answers come.
+//! Finds the timers that fire before their answers come, or else one that is too long for its run.
 //!
 //! A handler that sets a timer and sends a message asks a question. The timer is early if a message that follows from the question
 //! arrives after it has fired. Such a message to the same node is the answer.
@@ -31,6 +31,8 @@ pub struct EarlyTimer {
     pub after: Duration,
     /// The time until the first answer after it had fired, if one came.
     pub answer: Option<Duration>,
+    /// Whether it is too long instead: nobody is served before it fires, and the run is over by then.
+    pub is_long: bool,
     /// The parameters that set it, if they are known.
     pub keys: Vec<String>,
 }
@@ -38,8 +40,11 @@ pub struct EarlyTimer {
 impl EarlyTimer {
     /// Returns one sentence about all of them.
     pub fn describe(timers: &[EarlyTimer]) -> String {
-        let timers = Vec::from_iter(timers.iter().map(EarlyTimer::to_string));
-        format!("without faults, timers fire before their answers come: {}", timers.join("; "))
+        let list = Vec::from_iter(timers.iter().map(EarlyTimer::to_string)).join("; ");
+        if timers.iter().any(|timer| timer.is_long) {
+            return format!("without faults, nobody is served until a long timer has fired: {list}");
+        }
+        format!("without faults, timers fire before their answers come: {list}")
     }
 }
 
@@ -57,6 +62,7 @@ impl fmt::Display for EarlyTimer {
 
         match self.answer {
             Some(answer) => write!(f, ", the first answer after {}", three_digits(answer)),
+            None if self.is_long => Ok(()),
             None => f.write_str(", with its request still under way"),
         }
     }
@@ -127,6 +133,8 @@ pub(crate) struct EarlyTimers {
     failed: u64,
     /// The number of operations that have succeeded, or that the application has refused by its rules.
     served: u64,
+    /// The time of the first of those, and the longest timer that had fired by then.
+    first_served: Option<(Time, Option<usize>)>,
     has_faults: bool,
     now: Time,
 }
@@ -141,12 +149,11 @@ impl EarlyTimers {
 
         let mut kinds: BTreeMap<(&str, &str), Vec<&Timer>> = BTreeMap::new();
         for timer in self.timers.iter().filter(|timer| self.has_waited(timer)) {
-            let name = &self.names[&self.handlers[timer.set_by].node];
-            kinds.entry((role_of(name), &timer.kind)).or_default().push(timer);
+            kinds.entry((self.role_of(timer), &timer.kind)).or_default().push(timer);
         }
 
         let mut found = Vec::new();
-        for ((role, kind), timers) in kinds {
+        for timers in kinds.into_values() {
             let mut early = Vec::from_iter(timers.iter().filter(|timer| timer.is_early()));
             let is_usual = early.len() > timers.iter().filter(|timer| timer.is_long_enough()).count();
             let answered = early.iter().filter(|timer| timer.late_answer.is_some()).count();
@@ -163,11 +170,35 @@ impl EarlyTimers {
 
             early.retain(|timer| answered == 0 || timer.late_answer.is_some());
             early.sort_by_key(|timer| timer.after);
-            let Timer { after, late_answer: answer, .. } = **early[early.len() / 2];
-            found.push(EarlyTimer { role: role.into(), kind: kind.into(), after, answer, keys: Vec::new() });
+            found.push(self.report(early[early.len() / 2]));
         }
         found.sort_by_key(|timer| Reverse(timer.after));
         found
+    }
+
+    /// Returns the timer that takes most of the wait for the first answer, if that comes after `end` in a run without faults.
+    pub(crate) fn too_long(&self, end: Time) -> Option<EarlyTimer> {
+        let (served_at, longest) = self.first_served?;
+        let timer = &self.timers[longest?];
+        if self.has_faults || served_at <= end || 2 * timer.after < served_at - Time::ZERO {
+            return None;
+        }
+        Some(EarlyTimer { is_long: true, answer: None, ..self.report(timer) })
+    }
+
+    fn role_of(&self, timer: &Timer) -> &str {
+        role_of(&self.names[&self.handlers[timer.set_by].node])
+    }
+
+    fn report(&self, timer: &Timer) -> EarlyTimer {
+        EarlyTimer {
+            role: self.role_of(timer).to_string(),
+            kind: timer.kind.clone(),
+            after: timer.after,
+            answer: timer.late_answer,
+            is_long: false,
+            keys: Vec::new(),
+        }
     }
 
     /// Returns whether a timer has waited for an answer, and is over.
@@ -246,6 +277,9 @@ impl EarlyTimers {
         if is_served && self.served == 0 {
             self.open.clear();
             self.failed = 0;
+
+            let fired = (0..self.timers.len()).filter(|timer| self.timers[*timer].fired_in.is_some());
+            self.first_served = Some((self.now, fired.max_by_key(|timer| self.timers[*timer].after)));
         }
         self.served += u64::from(is_served);
         self.failed += u64::from(!is_served);

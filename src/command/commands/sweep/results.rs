@@ -190,6 +190,6 @@ fn warn_of_early_timers(shared: &Shared) {
         warn(&if settings.is_empty() { warning } else { format!("{settings}: {warning}") });
     }
     if let more @ 1.. = warnings.count() {
-        warn(&format!("timers also fire too early in {more} other rows"));
+        warn(&format!("timers are also too short or too long in {more} other rows"));
     }
 }
