@@ -198,6 +198,8 @@ const OF_A_PAGE = {
     await assertAccessible(page);
 
     await page.locator("#cause .message button").first().click();
+    // The next frame may open the details, and a key that is pressed before would close them again.
+    await page.locator("#cause").waitFor({ state: "hidden" });
     await showDetails(page);
     const [, receiver] = /^(?:each of )?([\w-]+)/.exec(cause.rows.find(({ kind }) => kind === "message").text) ?? [];
     assert.match((await page.locator(".what").textContent()) ?? "", new RegExp(receiver));
