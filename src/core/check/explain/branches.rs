@@ -126,7 +126,8 @@ impl Alteration {
     }
 }
 
-#[cfg(test)]
+// The test needs all of a sweep, which takes long to optimize. So only debug builds have it, as in `.ci/run assertions`.
+#[cfg(all(test, debug_assertions))]
 mod tests {
     use super::super::SingleFault;
     use super::*;

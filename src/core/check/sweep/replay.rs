@@ -223,5 +223,6 @@ pub(crate) fn is_generated() -> bool {
     with_generated(|generated| generated.plan.is_some() || generated.has_workload)
 }
 
-#[cfg(test)]
+// The test needs all of a sweep, which takes long to optimize. So only debug builds have it, as in `.ci/run assertions`.
+#[cfg(all(test, debug_assertions))]
 mod tests;
