@@ -91,6 +91,7 @@ impl<'r> Reproduction<'r> {
     /// Shrinks a case. Returns `None` if the violation does not occur again.
     pub(super) fn shrink(&self, case: &Case, shrinking: &Shrinking<'_>, memo: &Memo) -> Option<Shrunk> {
         let Reproduction { experiment, violated } = *self;
+        let case = &up_to_violation(case, violated);
         let is_cancelled = shrinking.is_cancelled;
         let budget = Budget::new(shrinking.events).with_gains();
         let is_stopped = || budget.has_spent(100) || (shrinking.is_stopped)();
@@ -182,6 +183,18 @@ impl<'r> Reproduction<'r> {
         let named = memo.reuse(|| self.named_failure(&trial)).filter(|_| !is_cancelled());
         Some(Shrunk { failure: named.unwrap_or(shrunk.failure), ..shrunk })
     }
+}
+
+/// Leaves out the faults after a violation of safety. A run that goes on has aimed faults there, which one that stops has not, and both
+/// must shrink alike.
+fn up_to_violation(case: &Case, violated: &Checked) -> Case {
+    let mut case = case.clone();
+    if let Some(breach) = &violated.breach
+        && violated.must_hold(When::Always)
+    {
+        case.faults.retain(|spell| spell.at <= breach.at);
+    }
+    case
 }
 
 /// Returns the [kept](Engine::keep_in_shrinking) nodes that a case leaves out, or stops without a repair.
