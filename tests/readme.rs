@@ -44,7 +44,12 @@ fn the_readme_shows_these_programs_and_what_they_print() {
         blocks.map(str::to_string).collect::<Vec<_>>()
     };
     let [story, program] = &blocks("rust")[..] else { panic!("expected two programs") };
-    assert!(story.split("\n\n").all(|part| include_str!("scenarios/paxos.rs").contains(part)), "{story}");
+
+    // The README's story saves no diagram.
+    let lines = include_str!("scenarios/paxos.rs").split_inclusive('\n');
+    let stories = String::from_iter(lines.filter(|line| !line.starts_with("    story.")));
+    let stories = stories.replace("let story = ", "");
+    assert!(story.split("\n\n").all(|part| stories.contains(part)), "{story}");
     assert!(source.contains(program), "tests/readme.rs does not have this program:\n{program}");
     let panic = std::panic::catch_unwind(a_request_is_counted_once).expect_err("it fails");
     let printed = panic

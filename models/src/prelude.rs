@@ -6,6 +6,28 @@ pub use {
     netsplit_models_messaging::prelude::*, netsplit_models_storage::prelude::*,
 };
 
+// The list of the public API would name these items by their paths here.
+#[cfg(not(api_listing))]
+#[doc(no_inline)]
+pub use crate::{
+    arq::Arq,
+    balancing::Balancing,
+    broadcast::Broadcast,
+    calls::Calls,
+    chandy_lamport::ChandyLamport,
+    chubby::Chubby,
+    clocks::LogicalClocks,
+    detector::{Heartbeats, Membership},
+    election::{BullyElection, LeaseElection, RingElection},
+    handshake::Handshake,
+    http::Http,
+    lock::LockService,
+    mm1::Mm1,
+    redlock::Redlock,
+    serverless::Serverless,
+    tcp::Tcp,
+};
+
 use std::process::ExitCode;
 use std::sync::Arc;
 

@@ -4,7 +4,7 @@ use netsplit_models::prelude::*;
 
 #[test]
 fn an_available_store_is_stale_and_then_converges() {
-    scenario(Dynamo).script(|run| {
+    let story = scenario(Dynamo).script(|run| {
         run.partition("replica-0 client-0", "the rest");
         let value = run.write("client-0").unwrap();
         assert_eq!(run.read("client-1"), Ok(None));
@@ -15,11 +15,12 @@ fn an_available_store_is_stale_and_then_converges() {
         run.wait(seconds(1));
         assert_eq!(run.read("client-1"), Ok(Some(value)));
     });
+    story.save_diagram(crate::slide("an_available_store_is_stale_and_then_converges"));
 }
 
 #[test]
 fn a_consistent_store_answers_only_on_the_majority_side() {
-    scenario(Abd).script(|run| {
+    let story = scenario(Abd).script(|run| {
         run.partition("replica-0 client-0", "the rest");
         let value = run.write("client-1").unwrap();
         assert_eq!(run.read("client-0"), Err(NoReply));
@@ -27,11 +28,12 @@ fn a_consistent_store_answers_only_on_the_majority_side() {
         run.heal();
         assert_eq!(run.read("client-0"), Ok(Some(value)));
     });
+    story.save_diagram(crate::slide("a_consistent_store_answers_only_on_the_majority_side"));
 }
 
 #[test]
 fn the_last_writer_wins() {
-    scenario(Dynamo).set("read_quorum", 3).script(|run| {
+    let story = scenario(Dynamo).set("read_quorum", 3).script(|run| {
         run.partition("replica-0 client-0", "the rest");
         run.write("client-1").unwrap();
         let last = run.write("client-0").unwrap();
@@ -39,20 +41,22 @@ fn the_last_writer_wins() {
         run.heal();
         assert_eq!(run.read("client-2"), Ok(Some(last)));
     });
+    story.save_diagram(crate::slide("the_last_writer_wins"));
 }
 
 #[test]
 fn overlapping_quorums_see_the_last_write() {
-    scenario(Dynamo).set("read_quorum", 2).set("write_quorum", 2).script(|run| {
+    let story = scenario(Dynamo).set("read_quorum", 2).set("write_quorum", 2).script(|run| {
         run.hold("replica-2 receives Put");
         let value = run.write("client-0").unwrap();
         assert_eq!(run.read("client-2"), Ok(Some(value)));
     });
+    story.save_diagram(crate::slide("overlapping_quorums_see_the_last_write"));
 }
 
 #[test]
 fn a_read_writes_back_what_it_returns() {
-    scenario(Abd).script(|run| {
+    let story = scenario(Abd).script(|run| {
         run.hold("replica-0 sends Put");
         let value = run.start_write("client-0");
         run.until("replica-0 sends Put");
@@ -63,14 +67,49 @@ fn a_read_writes_back_what_it_returns() {
         run.crash("replica-0");
         assert_eq!(run.read("client-2"), Ok(Some(value)));
     });
+    story.save_diagram(crate::slide("a_read_writes_back_what_it_returns"));
 }
 
 #[test]
 fn an_available_store_is_not_linearizable() {
-    scenario(Dynamo).expect_violation("the history is linearizable").script(|run| {
+    let story = scenario(Dynamo).expect_violation("the history is linearizable").script(|run| {
         run.hold("replica sends Put");
         run.write("client-0").unwrap();
         run.wait(milliseconds(1));
         run.read("client-1").unwrap();
     });
+    story.save_diagram(crate::slide("an_available_store_is_not_linearizable"));
+}
+
+#[test]
+fn one_read_sees_an_unfinished_write_and_the_next_does_not() {
+    let store = scenario(Dynamo).set("read_quorum", 2).set("write_quorum", 2).set("read_repair", false);
+    let story = store.expect_violation("the history is linearizable").script(|run| {
+        run.hold("replica sends Put");
+        let value = run.start_write("client-0");
+        run.until("replica-0 sends Put");
+        run.partition("replica-2", "replica-1");
+        assert_eq!(run.read("client-1"), Ok(Some(value)));
+
+        run.heal();
+        run.partition("replica-2", "replica-0");
+        assert_eq!(run.read("client-2"), Ok(None));
+    });
+    story.save_diagram(crate::slide("one_read_sees_an_unfinished_write_and_the_next_does_not"));
+}
+
+#[test]
+fn a_read_repairs_a_stale_replica() {
+    let story = scenario(Dynamo).set("read_quorum", 2).set("write_quorum", 2).script(|run| {
+        run.crash("replica-2");
+        let value = run.write("client-0").unwrap();
+        run.crash("replica-0");
+        run.restart("replica-2");
+        assert_eq!(run.get::<Replica>("replica-2").value(), None);
+
+        assert_eq!(run.read("client-1"), Ok(Some(value)));
+        run.wait(milliseconds(50));
+        assert_eq!(run.get::<Replica>("replica-2").value(), Some(value));
+    });
+    story.save_diagram(crate::slide("a_read_repairs_a_stale_replica"));
 }

@@ -4,7 +4,7 @@ use netsplit_models::prelude::*;
 
 #[test]
 fn the_higher_ballot_wins_the_duel() {
-    scenario(Paxos).script(|run| {
+    let story = scenario(Paxos).script(|run| {
         run.hold("proposer sends Accept");
         run.propose("proposer-0");
         run.until("proposer-0 sends Accept");
@@ -15,11 +15,12 @@ fn the_higher_ballot_wins_the_duel() {
         run.deliver("proposer-1 sends Accept");
         assert_eq!(run.learned("proposer-1"), Some(second));
     });
+    story.save_diagram(crate::slide("the_higher_ballot_wins_the_duel"));
 }
 
 #[test]
 fn a_later_proposer_adopts_an_accepted_value() {
-    scenario(Paxos).script(|run| {
+    let story = scenario(Paxos).script(|run| {
         run.hold("proposer-0 sends Accept");
         let first = run.propose("proposer-0");
         run.deliver("proposer-0 sends Accept to acceptor-0");
@@ -28,11 +29,12 @@ fn a_later_proposer_adopts_an_accepted_value() {
         run.propose("proposer-1");
         assert_eq!(run.learned("proposer-1"), Some(first));
     });
+    story.save_diagram(crate::slide("a_later_proposer_adopts_an_accepted_value"));
 }
 
 #[test]
 fn nothing_is_chosen_without_a_majority() {
-    scenario(Paxos).script(|run| {
+    let story = scenario(Paxos).script(|run| {
         run.crash("acceptor-0 acceptor-1");
         let value = run.propose("proposer-0");
         assert_eq!(run.learned("proposer-0"), None);
@@ -40,27 +42,30 @@ fn nothing_is_chosen_without_a_majority() {
         run.restart("acceptor-0");
         assert_eq!(run.learned("proposer-0"), Some(value));
     });
+    story.save_diagram(crate::slide("nothing_is_chosen_without_a_majority"));
 }
 
 #[test]
 fn a_promise_survives_a_restart() {
-    scenario(Paxos).script(|run| {
+    let story = scenario(Paxos).script(|run| {
         run.hold("proposer sends Accept");
         run.propose("proposer-0");
         run.until("proposer-0 sends Accept");
         run.propose("proposer-1");
-        run.until("proposer-1 receives Promise #3");
-        run.crash("acceptor");
-        run.restart("acceptor");
+        run.until("acceptor-0 sends Promise to proposer-1");
+        run.crash("acceptor-0");
+        run.restart("acceptor-0");
 
-        run.deliver("proposer-0 sends Accept");
-        assert!(run.each::<Acceptor>().all(|it| it.vote().is_none()));
+        run.deliver("proposer-0 sends Accept to acceptor-0");
+        run.until("acceptor-0 sends Rejected to proposer-0");
+        assert_eq!(run.get::<Acceptor>("acceptor-0").vote(), None);
     });
+    story.save_diagram(crate::slide("a_promise_survives_a_restart"));
 }
 
 #[test]
 fn a_chosen_value_survives_a_power_failure() {
-    scenario(Paxos).script(|run| {
+    let story = scenario(Paxos).script(|run| {
         let first = run.propose("proposer-0");
         assert_eq!(run.learned("proposer-0"), Some(first));
         run.crash("acceptor");
@@ -69,11 +74,12 @@ fn a_chosen_value_survives_a_power_failure() {
         run.propose("proposer-1");
         assert_eq!(run.learned("proposer-1"), Some(first));
     });
+    story.save_diagram(crate::slide("a_chosen_value_survives_a_power_failure"));
 }
 
 #[test]
 fn answers_to_an_old_ballot_do_not_count() {
-    scenario(Paxos).script(|run| {
+    let story = scenario(Paxos).script(|run| {
         run.hold("acceptor sends Accepted");
         run.propose("proposer-0");
         run.until("acceptor sends Accepted #3");
@@ -83,4 +89,41 @@ fn answers_to_an_old_ballot_do_not_count() {
         run.deliver("acceptor sends Accepted");
         assert_eq!(run.get::<Proposer>("proposer-0").decided(), None);
     });
+    story.save_diagram(crate::slide("answers_to_an_old_ballot_do_not_count"));
+}
+
+#[test]
+fn a_value_that_is_seen_but_not_chosen_is_adopted() {
+    let story = scenario(Paxos).set("acceptors", 5).script(|run| {
+        run.partition("proposer-0", "acceptor-3 acceptor-4");
+        run.partition("proposer-1", "acceptor-0 acceptor-1");
+        run.hold("proposer-0 sends Accept");
+        let value = run.propose("proposer-0");
+        run.deliver("proposer-0 sends Accept to acceptor-2");
+
+        run.propose("proposer-1");
+        assert_eq!(run.learned("proposer-1"), Some(value));
+        run.release("proposer-0 sends Accept");
+        assert_eq!(run.learned("proposer-0"), Some(value));
+    });
+    story.save_diagram(crate::slide("a_value_that_is_seen_but_not_chosen_is_adopted"));
+}
+
+#[test]
+fn two_proposers_can_defeat_each_other_for_ever() {
+    let story = scenario(Paxos).script(|run| {
+        run.hold("proposer sends Accept");
+        run.propose("proposer-0");
+        run.until("proposer-0 sends Accept");
+        run.propose("proposer-1");
+        for round in 1..=3 {
+            run.part(&format!("round {round}"));
+            run.until("proposer-1 sends Accept");
+            run.deliver("proposer-0 sends Accept");
+            run.until("proposer-0 sends Accept");
+            run.deliver("proposer-1 sends Accept");
+        }
+        assert!(run.each::<Proposer>().all(|it| it.decided().is_none()));
+    });
+    story.diagram().part("round 2").save(crate::slide("livelock"));
 }

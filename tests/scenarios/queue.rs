@@ -15,17 +15,18 @@ fn the_tail_grows_with_the_load() {
 
 #[test]
 fn a_lost_acknowledgement_repeats_the_message() {
-    queue(Guarantee::AtLeastOnce).script(|run| {
+    let story = queue(Guarantee::AtLeastOnce).script(|run| {
         let message = run.publish("producer-0");
         run.drop("consumer sends Acknowledge");
         run.wait(seconds(2));
         assert_eq!(run.times_processed(message), 2);
     });
+    story.save_diagram(crate::slide("a_lost_acknowledgement_repeats_the_message"));
 }
 
 #[test]
 fn at_most_once_loses_the_message_of_a_crashed_consumer() {
-    queue(Guarantee::AtMostOnce).script(|run| {
+    let story = queue(Guarantee::AtMostOnce).script(|run| {
         let message = run.publish("producer-0");
         run.until("consumer receives Deliver");
         run.crash("consumer-0");
@@ -33,11 +34,12 @@ fn at_most_once_loses_the_message_of_a_crashed_consumer() {
         run.wait(seconds(2));
         assert_eq!(run.times_processed(message), 0);
     });
+    story.save_diagram(crate::slide("at_most_once_loses_the_message_of_a_crashed_consumer"));
 }
 
 #[test]
 fn at_least_once_redelivers_the_message_of_a_crashed_consumer() {
-    queue(Guarantee::AtLeastOnce).script(|run| {
+    let story = queue(Guarantee::AtLeastOnce).script(|run| {
         let message = run.publish("producer-0");
         run.until("consumer receives Deliver");
         run.crash("consumer-0");
@@ -46,22 +48,24 @@ fn at_least_once_redelivers_the_message_of_a_crashed_consumer() {
         run.wait(seconds(2));
         assert_eq!(run.times_processed(message), 1);
     });
+    story.save_diagram(crate::slide("at_least_once_redelivers_the_message_of_a_crashed_consumer"));
 }
 
 #[test]
 fn exactly_once_recognizes_a_repeated_publication() {
-    queue(Guarantee::ExactlyOnce).script(|run| {
+    let story = queue(Guarantee::ExactlyOnce).script(|run| {
         let message = run.publish("producer-0");
         run.drop("broker sends Confirmed");
         run.duplicate("producer sends Publish");
         run.wait(seconds(1));
         assert_eq!(run.times_processed(message), 1);
     });
+    story.save_diagram(crate::slide("exactly_once_recognizes_a_repeated_publication"));
 }
 
 #[test]
 fn a_confirmed_message_survives_a_crash_of_the_broker() {
-    queue(Guarantee::AtLeastOnce).script(|run| {
+    let story = queue(Guarantee::AtLeastOnce).script(|run| {
         run.crash("consumer-0");
         let message = run.publish("producer-0");
         assert_eq!(run.outcome(message), Outcome::Ok);
@@ -71,4 +75,34 @@ fn a_confirmed_message_survives_a_crash_of_the_broker() {
         run.wait(seconds(2));
         assert_eq!(run.times_processed(message), 1);
     });
+    story.save_diagram(crate::slide("a_confirmed_message_survives_a_crash_of_the_broker"));
+}
+
+#[test]
+fn a_paused_consumer_loses_its_message_to_another() {
+    let story = scenario(Queue).set("consumers", 2).script(|run| {
+        let message = run.publish("producer-0");
+        run.until("consumer receives Deliver");
+        let slow = run.find("@receiver");
+        run.apply("pause @receiver");
+
+        run.until("consumer receives Deliver");
+        assert_ne!(run.find("@receiver"), slow);
+        run.apply(format!("resume {slow}"));
+        run.wait(seconds(1));
+        assert_eq!(run.times_processed(message), 2);
+    });
+    story.save_diagram(crate::slide("a_paused_consumer_loses_its_message_to_another"));
+}
+
+#[test]
+fn a_lost_confirmation_duplicates_a_message() {
+    let story = queue(Guarantee::AtLeastOnce).script(|run| {
+        let message = run.publish("producer-0");
+        run.drop("broker sends Confirmed");
+        assert_eq!(run.outcome(message), Outcome::Ok);
+        run.wait(seconds(1));
+        assert_eq!(run.times_processed(message), 2);
+    });
+    story.save_diagram(crate::slide("a_lost_confirmation_duplicates_a_message"));
 }

@@ -5,6 +5,7 @@ pub mod paxos_commit;
 pub mod prelude;
 pub mod saga;
 pub mod snapshot;
+pub mod steps;
 pub mod three_phase_commit;
 pub mod two_phase;
 pub mod two_phase_commit;

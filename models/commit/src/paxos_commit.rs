@@ -94,8 +94,8 @@ impl ResourceManager {
         if self.ledger.decision(transaction).is_some() {
             return;
         }
-        let is_locked = self.locks.is_locked(transaction, ctx.id(), &self.ledger);
-        if is_locked {
+        let refuses = self.locks.refuses(transaction, ctx.id(), &self.ledger);
+        if refuses {
             // No ballot can choose another vote for it, so this is the outcome.
             self.ledger.write(LogEntry::Decided(transaction, Decision::Abort), ctx);
             ctx.sync();
@@ -107,7 +107,7 @@ impl ResourceManager {
             ctx.set_timer(InquiryDue(transaction), self.inquiry_interval);
         }
         let vote =
-            BTreeMap::from([(ctx.id(), (0, if is_locked { Decision::Abort } else { Decision::Commit }))]);
+            BTreeMap::from([(ctx.id(), (0, if refuses { Decision::Abort } else { Decision::Commit }))]);
         let majority = &self.acceptors[..=self.acceptors.len() / 2];
         ctx.broadcast(majority, Message::Phase2a(transaction, 0, vote));
     }

@@ -3,7 +3,15 @@
 // The list of the public API would name these items by their paths here.
 #[cfg(not(api_listing))]
 #[doc(no_inline)]
-pub use crate::two_phase_commit::{self, CommitSteps, Coordinator, Decision, Participant, TwoPhaseCommit};
+pub use crate::{
+    counting::command::TwoPhase,
+    paxos_commit::{self, PaxosCommit, ResourceManager},
+    saga::{self, Saga},
+    snapshot::{self, SnapshotStore},
+    steps::{TransactionStates, VoteSteps},
+    three_phase_commit::{self, Site, ThreePhaseCommit},
+    two_phase_commit::{self, CommitSteps, Coordinator, Decision, Participant, TwoPhaseCommit},
+};
 #[doc(no_inline)]
 pub use netsplit_scenario::prelude::*;
 

@@ -115,7 +115,7 @@ impl Site {
         if self.ledger.knows(transaction) {
             return;
         }
-        if self.locks.is_locked(transaction, ctx.id(), &self.ledger) {
+        if self.locks.refuses(transaction, ctx.id(), &self.ledger) {
             self.ledger.write(LogEntry::Decided(transaction, Decision::Abort), ctx);
             ctx.sync();
             return self.end(transaction, Decision::Abort, ctx);

@@ -4,7 +4,7 @@
 
 mod steps;
 
-pub use steps::StoreSteps;
+pub use steps::{StoreSteps, StoredValue};
 
 use netsplit::client::{
     Client, ClientOptions, KeyValueOperation, KeyValueOptions, KeyValueResponse, KeyValueWorkload, Protocol,

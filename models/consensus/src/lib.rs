@@ -22,6 +22,8 @@ pub mod prelude;
 pub mod raft;
 #[cfg(feature = "models")]
 pub mod reconfiguration;
+#[cfg(feature = "stories")]
+pub mod steps;
 #[cfg(feature = "models")]
 pub mod viewstamped;
 

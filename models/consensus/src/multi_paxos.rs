@@ -27,6 +27,7 @@
 
 mod acceptor;
 mod checks;
+mod labels;
 mod learner;
 pub mod parameters;
 mod replica;

@@ -1,15 +1,24 @@
 //! The imports of a [story](netsplit::guide::stories) about consensus.
 
 // The list of the public API would name these items by their paths here.
+#[cfg(all(feature = "models", not(api_listing)))]
+#[doc(no_inline)]
+pub use crate::{
+    diskless::{self, Diskless},
+    hotstuff::{self, HotStuff},
+    reconfiguration::{self, Reconfiguration},
+    viewstamped::{self, Viewstamped},
+};
 #[cfg(not(api_listing))]
 #[doc(no_inline)]
 pub use crate::{
     multi_paxos::{self, MultiPaxos},
     paxos::{self, Acceptor, Paxos, PaxosSteps, Proposer},
     raft::{self, Raft},
+    steps::ElectionSteps,
 };
 #[doc(no_inline)]
-pub use netsplit_models_common::key_value::StoreSteps;
+pub use netsplit_models_common::key_value::{StoreSteps, StoredValue};
 #[doc(no_inline)]
 pub use netsplit_scenario::prelude::*;
 

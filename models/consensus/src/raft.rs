@@ -63,6 +63,8 @@ mod server;
 mod service;
 mod store;
 mod table;
+#[cfg(feature = "stories")]
+mod text;
 mod transfer;
 
 pub use checks::{

@@ -4,6 +4,16 @@
 #[cfg(not(api_listing))]
 #[doc(no_inline)]
 pub use crate::queue::{self, Broker, Consumer, Guarantee, Producer, Queue, QueueSteps};
+#[cfg(all(feature = "models", not(api_listing)))]
+#[doc(no_inline)]
+pub use crate::{
+    kafka::{self, Kafka},
+    kafka_transactions::{self, KafkaTransactions},
+    mqtt::{self, Mqtt},
+    pubsub::{self, JetStream, Nats, ZeroMq},
+    rabbitmq::{self, RabbitMq},
+    streams::{self, Streams},
+};
 #[doc(no_inline)]
 pub use netsplit_scenario::prelude::*;
 

@@ -3,9 +3,17 @@
 // The list of the public API would name these items by their paths here.
 #[cfg(not(api_listing))]
 #[doc(no_inline)]
-pub use crate::store::{self, Abd, Dynamo, Replica};
+pub use crate::{
+    cache::{self, Cache},
+    chord::{self, Chord},
+    editing::{self, Editing},
+    replication::{self, Replication},
+    scuttlebutt::{self, Scuttlebutt},
+    sharding::{self, Sharding},
+    store::{self, Abd, Dynamo, Replica},
+};
 #[doc(no_inline)]
-pub use netsplit_models_common::key_value::StoreSteps;
+pub use netsplit_models_common::key_value::{StoreSteps, StoredValue};
 #[doc(no_inline)]
 pub use netsplit_scenario::prelude::*;
 

@@ -132,6 +132,9 @@ fn each_picture_is_what_the_command_above_it_writes() {
         );
         pictures += 1;
     }
+
+    // A test of `tests/scenarios` checks the diagrams of stories.
+    pictures += gallery.matches("```rust").count();
     assert_eq!(pictures, fs::read_dir(docs().join("figures")).expect("the pictures").count());
 }
 

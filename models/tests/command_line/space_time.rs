@@ -236,7 +236,7 @@ fn a_shrunk_failure_ends_with_its_violation() {
     let printed = netsplit_line(&directory, "sweep zoo/paxos_small_quorum").text();
     let file = printed.split_whitespace().find(|word| word.starts_with("netsplit-failures/"));
     let svg = checked(&directory, &format!("replay {}", file.expect("a failure")), "0s..1h");
-    assert!(svg.contains("violated: "));
+    assert!(svg.contains("” is violated"));
 }
 
 #[test]

@@ -1,7 +1,9 @@
 //! Scenarios and scripts as Rust tests. The stories themselves are in `tests/scenarios`.
 
+mod diagrams;
 mod failures;
 mod own;
+mod reports;
 mod steps;
 mod verdicts;
 

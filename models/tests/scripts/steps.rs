@@ -2,6 +2,8 @@
 
 use crate::fails;
 use netsplit_models::prelude::*;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
 #[track_caller]
 fn refuses(words: &str, steps: fn(&mut Script)) {
@@ -88,48 +90,176 @@ fn a_target_keeps_its_name_after_its_crash() {
 }
 
 #[test]
-fn a_diagram_ends_with_its_script() {
-    let path = concat!(env!("CARGO_TARGET_TMPDIR"), "/slides/prepare.svg");
-    let story = scenario(Paxos).script(|run| {
-        run.propose("proposer-0");
-        run.duplicate("proposer sends Prepare");
+fn a_step_sees_what_the_event_of_the_previous_one_has_caused() {
+    scenario(TwoPhaseCommit).script(|run| {
+        run.begin("client-0");
+        run.until("client-0 sends");
+        run.until("coordinator receives Prepared");
+        let then = run.now();
+        run.until("coordinator sends Prepare to participant-1");
+        run.until("coordinator sends Prepare to participant-2");
+        assert_eq!(run.now(), then);
     });
-    story.save_diagram(path);
-    let svg = std::fs::read_to_string(path).unwrap();
-    assert!(svg.contains("Prepare") && !svg.contains("Accepted"), "{svg}");
-    fails(&["expected the extension"], || story.save_diagram("prepare.csv"));
+
+    // A fault, or time that passes, ends that.
+    for between in [|run: &mut Script| run.wait(microseconds(1)), |run: &mut Script| run.crash("client-1")] {
+        fails(&["the event never occurs"], || {
+            scenario(TwoPhaseCommit).script(move |run| {
+                run.begin("client-0");
+                run.until("coordinator receives Prepared");
+                between(run);
+                run.until("coordinator sends Prepare");
+            })
+        });
+    }
 }
 
 #[test]
-fn a_diagram_leaves_out_what_only_repeats() {
-    let draw = |name: &str, story: netsplit::check::Played| {
-        let path = format!("{}/slides/{name}.svg", env!("CARGO_TARGET_TMPDIR"));
-        story.save_diagram(&path);
-        std::fs::read_to_string(path).unwrap()
-    };
-    let blocking =
-        scenario(TwoPhaseCommit).set("participants", 2).set("clients", 1).seeds(0..1).script(|run| {
-            run.begin("client-0");
-            run.until("coordinator receives Prepared");
-            run.crash("coordinator");
-            run.wait(minutes(1));
-            run.restart("coordinator");
-            run.wait(seconds(1));
+fn a_second_wait_for_a_broadcast_is_for_the_next_one() {
+    scenario(Paxos).script(|run| {
+        run.drop_all("acceptor sends");
+        run.propose("proposer-0");
+        run.until("proposer-0 sends Prepare");
+        let first = run.now();
+        run.until("proposer-0 sends Prepare");
+        assert!(first.as_seconds() < 0.01 && run.now() > first + milliseconds(100));
+        run.release("acceptor sends");
+    });
+}
+
+#[test]
+fn a_write_that_is_synced_survives_a_crash() {
+    let survivals = |verb: &'static str| {
+        let count = Arc::new(AtomicU64::new(0));
+        let counted = count.clone();
+        scenario(Paxos).script(move |run| {
+            run.propose("proposer-0");
+            run.until(&format!("acceptor {verb} vote"));
+            run.crash("@node");
+            run.restart("@node");
+            counted.fetch_add(u64::from(run.get::<Acceptor>("@node").vote().is_some()), Relaxed);
         });
-    let svg = draw("blocking", blocking);
-    assert!(svg.contains("Decided") && svg.contains("repeated messages"), "{svg}");
-
-    let redelivery = scenario(Queue).set("consumers", 1).seeds(0..1).script(|run| {
-        run.publish("producer-0");
-        run.drop("consumer sends Acknowledge");
-        run.wait(seconds(3));
+        count.load(Relaxed)
+    };
+    assert!(survivals("writes") < 20 && survivals("syncs") >= 20);
+    fails(&["only the step of a script"], || {
+        scenario(Paxos).fault("crash acceptor when acceptor syncs").run()
     });
-    assert_eq!(draw("redelivery", redelivery).matches("Deliver(m1)").count(), 2);
+}
 
-    let failover = scenario(Raft).set("clients", 1).seeds(0..1).script(|run| {
+#[test]
+fn targets_name_the_nodes_of_the_last_event() {
+    scenario(Paxos).script(|run| {
+        run.propose("proposer-1");
+        run.deliver("proposer sends Accept to acceptor-2");
+        assert_eq!([run.find("@sender"), run.find("@receiver")], ["proposer-1", "acceptor-2"]);
+    });
+    refuses("@receiver needs an earlier step", |run| run.crash("@receiver"));
+}
+
+#[test]
+fn apply_takes_the_words_of_a_fault() {
+    scenario(Paxos).script(|run| {
+        let [proposer, acceptor] = ["proposer-0", "acceptor-0"].map(|name| run.node(name));
+        run.apply("partition acceptor > proposer-0 for 1s");
+        assert!(run.world().connected(proposer, acceptor) && !run.world().connected(acceptor, proposer));
         run.wait(seconds(1));
-        run.crash("@leader");
-        run.wait(seconds(2));
+        assert!(run.world().is_whole());
+
+        run.apply("clock acceptor-0 +2s");
+        assert!(!run.world().is_whole());
+        run.apply("set clock acceptor-0");
     });
-    assert!(draw("failover", failover).contains("crashes"));
+    refuses("did you mean \"pause\"", |run| run.apply("paus coordinator"));
+    refuses("did you mean \"coordinator\"", |run| run.apply("pause coordinater"));
+    refuses("a step happens now", |run| run.apply("pause coordinator at 1s"));
+    refuses("changes nothing", |run| run.apply("resume coordinator"));
+    fails(&["pass a `Fault`"], || netsplit::check(Simulation::<()>::new).script(|run| run.apply("heal")));
+}
+
+#[test]
+fn a_drop_stays_in_force_until_it_is_released() {
+    scenario(Paxos).script(|run| {
+        run.drop_all("proposer sends Accept");
+        run.propose("proposer-0");
+        run.wait(seconds(1));
+        assert_eq!(votes(run), 0);
+
+        run.deliver("proposer sends Accept to acceptor-0");
+        run.wait(seconds(1));
+        assert_eq!(votes(run), 1);
+        run.release("proposer sends Accept");
+        assert!(run.learned("proposer-0").is_some());
+    });
+    refuses("matches no message", |run| run.drop_all("coordinator sends Commit"));
+}
+
+#[test]
+fn any_server_can_be_elected_and_a_retry_finds_it() {
+    let raft = || scenario(Raft);
+    for model in [raft(), raft().set("pre_vote", false), raft().set("replicas", 5), scenario(MultiPaxos)] {
+        model.seeds(0..5).script(|run| {
+            for server in ["replica-2", "replica-0", "replica-1"] {
+                run.elect(server);
+                assert_eq!(run.find("@leader"), server);
+                run.retry(|run| run.write("client-0"));
+                run.wait(milliseconds(100));
+            }
+        });
+    }
+
+    fails(&["no majority votes for replica-0"], || {
+        raft().script(|run| {
+            run.apply("isolate replica-0");
+            run.elect("replica-0");
+        })
+    });
+    fails(&["each attempt ends with NoReply"], || {
+        raft().script(|run| {
+            run.crash("replica-0 replica-1");
+            run.retry(|run| run.write("client-0"));
+        })
+    });
+    refuses("no server of Raft or Multi-Paxos", |run| run.elect("coordinator"));
+}
+
+#[test]
+fn the_election_timer_starts_an_election() {
+    scenario(Raft).set("leader", 0).seeds(0..5).script(|run| {
+        run.wait(seconds(1));
+        let then = run.now();
+        run.fire("replica-2", "Election");
+        run.until("replica-2 sends RequestPreVote");
+        assert!(run.now() < then + milliseconds(5));
+    });
+}
+
+#[test]
+fn a_replica_of_any_store_has_the_written_value() {
+    fn story<P: Process + StoredValue>(run: &mut Script) {
+        assert_eq!(run.get::<P>("replica-2").value(), None);
+        let value = run.retry(|run| run.write("client-0"));
+        run.wait_until(|world| world.each::<P>().all(|it| it.value() == Some(value)));
+    }
+    scenario(Abd).seeds(0..3).script(story::<Replica>);
+    scenario(Raft).seeds(0..3).script(story::<raft::Server>);
+    scenario(MultiPaxos).seeds(0..3).script(story::<multi_paxos::Replica>);
+}
+
+#[test]
+fn a_participant_of_any_commit_protocol_can_vote_no() {
+    for model in [scenario(TwoPhaseCommit), scenario(ThreePhaseCommit), scenario(PaxosCommit)] {
+        model.seeds(0..5).script(|run| {
+            run.vote_no("participant-1");
+            for expected in [Decision::Abort, Decision::Commit] {
+                let transaction = run.begin("client-0");
+                assert_eq!(run.decision(transaction), Some(expected));
+            }
+        });
+    }
+}
+
+#[test]
+fn a_request_that_the_model_lacks_lists_those_that_it_has() {
+    refuses("`publish a message`; client takes `send a request`", |run| _ = run.publish("client-0"));
 }

@@ -35,7 +35,7 @@ pub mod report;
 mod reproduce;
 mod run;
 pub mod scene;
-mod script;
+pub(crate) mod script;
 #[doc(hidden)]
 #[allow(missing_debug_implementations, reason = "internal")]
 pub mod search;
@@ -65,7 +65,7 @@ pub use released::{Report, Small, Violation, Way};
 #[doc(hidden)]
 pub use released::{opening, spread};
 pub use scene::Scene;
-pub use script::Script;
+pub use script::{Applied, Script};
 pub use sweep::script::Played;
 #[doc(hidden)]
 pub use {budgets::Budgets, script::Steps, sweep::expected::MustRun};

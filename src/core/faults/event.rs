@@ -7,12 +7,13 @@
 //! NODE writes   [RECORD] [#N]             [, DURATION later]
 //! ```
 //!
-//! A name can be in backticks. Kept failures also have `earlier`.
+//! A name can be in backticks. Kept failures also have `earlier`, and scripts `NODE syncs [RECORD]`: a write becomes durable.
 
 use crate::base::time::{nanoseconds_of, parse_span};
 
 const EXPECTED: &str = "expected an event such as \"coordinator receives Vote #3\", \"a sends Accept #2 to b\" or \
-                        \"a writes log, 5ms later\"; the verbs are sends, receives, fires and writes";
+                        \"a writes log, 5ms later\"; the verbs are sends, receives, fires and writes, and in a script syncs";
+pub(crate) const ONLY_IN_SCRIPTS: &str = "only the step of a script can wait for `syncs`";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Verb {
@@ -20,6 +21,7 @@ pub(crate) enum Verb {
     Receives,
     Fires,
     Writes,
+    Syncs,
 }
 
 /// An event as it is written.
@@ -51,6 +53,7 @@ impl<'t> EventText<'t> {
             ("receives", _) => (Verb::Receives, rest, None),
             ("fires", _) => (Verb::Fires, rest, None),
             ("writes", _) => (Verb::Writes, rest, None),
+            ("syncs", _) => (Verb::Syncs, rest, None),
             _ => return Err(EXPECTED.to_string()),
         };
         let (name, ordinal) = match rest {

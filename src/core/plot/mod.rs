@@ -54,6 +54,6 @@ pub use presets::varied_key;
 pub use reference::Reference;
 pub use released::*;
 #[doc(hidden)]
-pub use spacetime::{SpaceTime, Undrawable};
+pub use spacetime::{Diagram, SpaceTime, Undrawable};
 pub use sweep::model::{Settings, Sweep};
 pub use values::{Kind, Names, Scale, Size, Unit};

@@ -11,6 +11,8 @@ use std::ops::Range;
 
 /// The length of the longer side in pixels: sharp on a projector, and 600 dpi in the column of a paper.
 const LENGTH: f32 = 2000.0;
+/// The diagram of a long story gets more pixels, so that its text stays legible.
+const MIN_SCALE: f32 = 0.6;
 /// Levels of anti-aliasing: few enough for the colours of most figures to fit into a palette.
 const SHADES: f32 = 8.0;
 /// The number of rows that are painted together. In each strip, a long line covers few columns.
@@ -20,7 +22,7 @@ const COMPRESSION: u8 = 3;
 
 /// Returns a PNG file, with a palette if the image has at most 256 colours, which cuts the size to a third.
 pub(super) fn png(canvas: &Canvas) -> Vec<u8> {
-    let scale = LENGTH / canvas.size.0.max(canvas.size.1) as f32;
+    let scale = (LENGTH / canvas.size.0.max(canvas.size.1) as f32).max(MIN_SCALE);
     let [width, height] = [canvas.size.0, canvas.size.1].map(|size| (size as f32 * scale).round() as usize);
     let mut rgb = vec![WHITE; width * height];
     let mut coverage = Rasterizer::new(0, 0);

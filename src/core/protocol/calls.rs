@@ -335,7 +335,7 @@ impl CallTimer {
 
 impl fmt::Debug for CallTimer {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} (call {:?})", self.origin().0, self.id)
+        write!(f, "{}{}", self.origin().0, super::exchange::OfCall(self.id))
     }
 }
 

@@ -4,6 +4,7 @@ use super::request::{Reply, RequestId};
 use super::value::{AnyMessage, Value};
 use crate::base::node::NodeId;
 use std::any::type_name;
+use std::cell::Cell;
 use std::fmt;
 use std::hash::{Hash, Hasher};
 
@@ -74,7 +75,7 @@ pub struct Call<R> {
 
 impl<R: fmt::Debug> fmt::Debug for Call<R> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{:?} (call {:?})", self.request, self.id)
+        write!(f, "{:?}{}", self.request, OfCall(self.id))
     }
 }
 
@@ -103,7 +104,37 @@ impl Answer {
 
 impl fmt::Debug for Answer {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Reply {:?} (call {:?})", self.response, self.id)
+        if HIDES_CALL_IDS.get() && self.response.downcast_ref::<()>().is_some() {
+            return f.write_str("Reply");
+        }
+        write!(f, "Reply {:?}{}", self.response, OfCall(self.id))
+    }
+}
+
+thread_local! {
+    static HIDES_CALL_IDS: Cell<bool> = const { Cell::new(false) };
+}
+
+/// Calls `format`, in which the messages and timers of calls print without their ids.
+#[cfg(feature = "plot")]
+pub(crate) fn without_call_ids(format: impl FnOnce()) {
+    struct Restore(bool);
+    impl Drop for Restore {
+        fn drop(&mut self) {
+            HIDES_CALL_IDS.set(self.0);
+        }
+    }
+
+    let _restore = Restore(HIDES_CALL_IDS.replace(true));
+    format();
+}
+
+/// The end of the text of a call's message or timer.
+pub(super) struct OfCall(pub(super) RequestId);
+
+impl fmt::Display for OfCall {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if HIDES_CALL_IDS.get() { Ok(()) } else { write!(f, " (call {:?})", self.0) }
     }
 }
 

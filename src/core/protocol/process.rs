@@ -103,6 +103,11 @@ pub trait Process: Value {
         None
     }
 
+    /// Describes the end of its replicated log in a few words. The diagram of a story shows them wherever they change. Nothing by default.
+    fn shown_log(&self) -> Option<String> {
+        None
+    }
+
     /// Returns the requests that a reader in the lab can let this node make now, each as a verb phrase: `publish a message`. None
     /// by default.
     fn manual_requests(&self) -> &'static [&'static str] {
@@ -199,6 +204,14 @@ impl Status {
         Status::new(text, Status::ROUTINE)
     }
 }
+
+/// The fact that a handler has [continued](Context::continue_timer) a timeout.
+#[derive(Clone, Debug, Hash)]
+pub(crate) struct TimerContinues;
+
+/// The fact that a process has this [log](Process::shown_log) after an event.
+#[derive(Clone, Debug, Hash)]
+pub(crate) struct ShownLog(pub(crate) String);
 
 /// A handler's access to its node: messages, timers, clock, random numbers and storage.
 ///
@@ -345,6 +358,13 @@ impl<P: Process> Context<'_, P> {
     pub fn set_timer(&mut self, timer: P::Timer, after: Duration) {
         let slot = self.timers.set(timer);
         self.core.effects.push(Effect::SetTimer { slot, after, is_work: false });
+    }
+
+    /// Like [`set_timer`](Self::set_timer), for the next part of a timeout whose timer has just fired. A script that
+    /// [fires](crate::check::Script::fire) the timeout goes through all its parts.
+    pub fn continue_timer(&mut self, timer: P::Timer, after: Duration) {
+        self.set_timer(timer, after);
+        self.report_fact(TimerContinues);
     }
 
     /// Sets `timer` to expire when the node has worked for `duration`. A pause suspends the work, so 10 s of work with a pause of

@@ -8,7 +8,7 @@ use crate::base::node::NodeId;
 use crate::base::sorted::Set;
 use crate::base::time::{Duration, Time};
 use crate::base::warning::warn_once;
-use crate::faults::event::{EventText, Verb};
+use crate::faults::event::{EventText, ONLY_IN_SCRIPTS, Verb};
 use crate::faults::fault::{Change, Edit, Fault};
 use crate::network::Address;
 use crate::observe::record::{Observer, Record};
@@ -32,7 +32,7 @@ pub enum Reaction {
 #[derive(Clone)]
 pub struct Cue {
     text: String,
-    pattern: Pattern,
+    pub(crate) pattern: Pattern,
     ordinal: usize,
     delay: Duration,
     reaction: Reaction,
@@ -55,13 +55,25 @@ impl Cue {
     /// # Errors
     /// If the text is malformed, names an unknown node, or does not fit the reaction.
     pub fn new(text: &str, reaction: Reaction, world: &World) -> Result<Cue, String> {
+        if EventText::parse(text)?.verb == Verb::Syncs {
+            return Err(ONLY_IN_SCRIPTS.to_string());
+        }
+        Cue::of_any_verb(text, reaction, world)
+    }
+
+    /// Creates a cue without a consequence, to which a script passes the events itself.
+    pub(crate) fn of_script(text: &str, world: &World) -> Result<Cue, String> {
+        Cue::of_any_verb(text, Reaction::Faults { find: Arc::new(|_| Vec::new()), lasting: None }, world)
+    }
+
+    fn of_any_verb(text: &str, reaction: Reaction, world: &World) -> Result<Cue, String> {
         let event @ EventText { verb, ordinal, offset, .. } = EventText::parse(text)?;
         let delay = u64::try_from(offset).map_err(|_| "a fault cannot come earlier than its event")?;
         let is_edit = matches!(reaction, Reaction::Edit(_));
         if is_edit && (verb, delay) != (Verb::Sends, 0) {
             return Err("a message is altered when it is sent: expected `sends`, without `later`".to_string());
         }
-        if matches!(verb, Verb::Writes | Verb::Fires) && !super::programs::has_local_events(world) {
+        if !matches!(verb, Verb::Sends | Verb::Receives) && !super::programs::has_local_events(world) {
             return Err(
                 "the writes and timers of programs are no events: expected `sends` or `receives`".to_string()
             );
@@ -107,13 +119,17 @@ impl Cue {
     }
 
     /// Counts an event that is known by these names. Returns whether it is the awaited one.
-    fn count(&mut self, names: &[String]) -> bool {
+    pub(crate) fn count(&mut self, names: &[String], now: Time) -> bool {
         if self.pattern.has_name(names) {
             self.count += 1;
         } else if self.other_names.len() < MAX_NAMES {
             self.other_names.extend(names.iter().filter(|name| !name.is_empty()).cloned());
         }
-        self.count == self.ordinal
+
+        if self.count == self.ordinal {
+            self.due = Some(now + self.delay);
+        }
+        self.due.is_some()
     }
 }
 
@@ -216,26 +232,6 @@ impl Engine {
         self.add_cue(Cue { armed_from: Time::MAX, ..cue.clone() });
     }
 
-    /// Adds a last cue without a consequence, for a script that waits for its event.
-    #[track_caller]
-    pub(crate) fn push_awaited(&mut self, event: &str) -> Result<(), String> {
-        let nothing = Reaction::Faults { find: Arc::new(|_| Vec::new()), lasting: None };
-        let cue = Cue::new(event, nothing, &self.world)?;
-        self.declare_cue(&Cue { caller: Some(Location::caller()), ..cue });
-        Ok(())
-    }
-
-    pub(crate) fn has_awaited_occurred(&self) -> bool {
-        self.cues.all.last().is_some_and(|cue| cue.due.is_some())
-    }
-
-    /// Removes that cue, and returns when it is [due](Cue::due).
-    pub(crate) fn pop_awaited(&mut self) -> Result<Time, String> {
-        let cue = self.cues.all.pop().expect("a cue is awaited");
-        self.cues.waiting -= usize::from(cue.due.is_none());
-        cue.due()
-    }
-
     fn add_cue(&mut self, cue: Cue) {
         self.cues.all.push(cue);
         self.cues.waiting += 1;
@@ -333,11 +329,11 @@ impl Engine {
             let cue = &mut self.cues.all[index];
             // The faults of a scenario file begin where a script ends.
             let is_waiting = cue.due.is_none() && (cue.caller.is_some() || self.stage.is_none());
-            if !is_waiting || !cue.pattern.watches(node, verb, peer) || !cue.count(names) {
+            if !is_waiting || !cue.pattern.watches(node, verb, peer) || !cue.count(names, self.now) {
                 continue;
             }
 
-            let due = *cue.due.insert(self.now + cue.delay);
+            let due = self.now + cue.delay;
             self.cues.waiting -= 1;
             match cue.reaction.clone() {
                 Reaction::Edit(_) if change.is_some() => {

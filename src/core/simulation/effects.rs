@@ -46,13 +46,10 @@ impl Engine {
         if let Some(next_draw) = self.backlogs.next_draw_mut(node) {
             environment.draw_ahead(next_draw);
         }
-        if self.wants_states
-            && let Some((state, status)) = self.world.watched(node, true)
-        {
-            let what = What::State { node, state, status: status.as_ref() };
-            Self::notify(&mut self.observers, Record { time: self.now, what });
-        }
         let (count, misled) = (environment.draws, environment.misled.get());
+        if self.wants_states {
+            self.record_state(node);
+        }
         if observed && count > draws {
             self.record(What::Drew { node, count });
         }

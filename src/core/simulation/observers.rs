@@ -49,6 +49,11 @@ impl Engine {
         self.observer_at(observed.index).downcast_ref().expect("the observer is attached to this simulation")
     }
 
+    /// Returns the first observer of a type.
+    pub(crate) fn find_observer<O: Observer>(&self) -> Option<&O> {
+        (0..self.observers.len()).find_map(|index| self.observer_at(index).downcast_ref())
+    }
+
     #[cfg(feature = "plot")]
     pub(crate) fn has_observer<O: Observer>(&self, observed: Observed<O>) -> bool {
         observed.index < self.observers.len() && self.observer_at(observed.index).is::<O>()
@@ -102,8 +107,22 @@ impl Engine {
         self.label = Some(label);
     }
 
-    pub(super) fn record_fact(&mut self, node: NodeId, fact: &dyn AnyValue) {
+    pub(crate) fn record_fact(&mut self, node: NodeId, fact: &dyn AnyValue) {
         self.observers.iter_mut().for_each(|observer| observer.observe_fact(self.now, node, fact));
+    }
+
+    /// Records the state of a node after an event. Only the diagram of a script shows logs.
+    #[inline(never)]
+    pub(super) fn record_state(&mut self, node: NodeId) {
+        if let Some((state, status)) = self.world.watched(node, true) {
+            let what = What::State { node, state, status: status.as_ref() };
+            Self::notify(&mut self.observers, Record { time: self.now, what });
+        }
+        if self.stage.is_some()
+            && let Some(log) = self.world.shown_log(node)
+        {
+            self.record_fact(node, &crate::protocol::process::ShownLog(log));
+        }
     }
 
     /// Records the states that no event has: those before the start, and after a panic.

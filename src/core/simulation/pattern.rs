@@ -31,23 +31,30 @@ impl Pattern {
     }
 
     /// Returns whether an event matches, apart from its name.
-    pub(super) fn watches(&self, node: NodeId, verb: Verb, peer: NodeId) -> bool {
+    pub(crate) fn watches(&self, node: NodeId, verb: Verb, peer: NodeId) -> bool {
         self.verb == verb
             && self.nodes.contains(&node)
             && self.peers.as_ref().is_none_or(|peers| peers.contains(&peer))
     }
 
-    pub(super) fn watches_link(&self, Address { from, to, .. }: Address) -> bool {
+    pub(crate) fn watches_link(&self, Address { from, to, .. }: Address) -> bool {
         self.watches(from, Verb::Sends, to) || self.watches(to, Verb::Receives, from)
     }
 
-    pub(super) fn has_name(&self, names: &[String]) -> bool {
+    pub(crate) fn has_name(&self, names: &[String]) -> bool {
         self.name.as_ref().is_none_or(|name| names.contains(name))
+    }
+
+    /// Returns the number of words in which an event differs from it.
+    pub(crate) fn distance(&self, node: NodeId, verb: Verb, peer: NodeId, names: &[String]) -> usize {
+        let has_peer = self.peers.as_ref().is_none_or(|peers| peers.contains(&peer));
+        let words = [self.nodes.contains(&node), self.verb == verb, self.has_name(names), has_peer];
+        words.into_iter().filter(|is_equal| !is_equal).count()
     }
 }
 
 /// Returns the names by which a pattern can mean a message.
-pub(super) fn names_of(message: &dyn AnyValue) -> [String; 2] {
+pub(crate) fn names_of(message: &dyn AnyValue) -> [String; 2] {
     [kind_of(message), kind_of(message.unlabelled())]
 }
 

@@ -3,10 +3,11 @@
 use super::Engine;
 use super::pattern::{Pattern, names_of};
 use super::pending::{Message, Pending};
-use crate::base::node::{NodeId, Nodes};
+use crate::base::node::{Names, NodeId, Nodes};
 use crate::base::sorted::Set;
 use crate::network::Address;
 use crate::observe::record::DropReason;
+use crate::protocol::process::Process;
 use std::any::Any;
 use std::panic::Location;
 use std::sync::Arc;
@@ -19,6 +20,9 @@ pub(crate) struct Stage {
     pub(crate) script: Arc<dyn Any + Send + Sync>,
     /// Whether the script's own code runs, and no handler or property. This tells whose a panic is.
     pub(crate) is_acting: bool,
+    /// The names that ids print in the script's own code. There are none, except in a run that only words a failure.
+    pub(crate) names: Names,
+    /// The last one that matches a message decides.
     pub(crate) holds: Vec<Hold>,
     /// In the order of their arrival.
     pub(crate) held: Vec<Message>,
@@ -33,10 +37,16 @@ pub(crate) struct Hold {
     pub(crate) pattern: Pattern,
     pub(crate) text: String,
     pub(crate) caller: &'static Location<'static>,
+    /// The number of its step, if it drops the messages.
+    pub(crate) dropping_step: Option<usize>,
     pub(crate) has_matched: bool,
     /// The names of the other messages on its links.
     pub(crate) other_names: Set<String>,
 }
+
+/// The fact that the rule of the step with this number drops the next lost message.
+#[derive(Clone, Debug, Hash)]
+pub(crate) struct DroppedBy(pub(crate) usize);
 
 /// The fact that a script has ended.
 #[derive(Clone, Debug, Hash)]
@@ -57,6 +67,7 @@ impl Engine {
         self.stage = Some(Box::new(Stage {
             script,
             is_acting: false,
+            names: Names::default(),
             holds: Vec::new(),
             held: Vec::new(),
             unstarted: Vec::new(),
@@ -108,6 +119,10 @@ impl Engine {
         }
     }
 
+    pub(crate) fn process_mut<P: Process>(&mut self, node: NodeId) -> Option<&mut P> {
+        self.world.get_mut(node)
+    }
+
     pub(crate) fn is_starting(&mut self, node: NodeId) -> bool {
         self.backlogs.awaited(node).is_some() && !self.backlogs.is_busy(node)
     }
@@ -123,22 +138,27 @@ impl Engine {
         self.world.is_client(node) && takes_requests || self.start_up.after_script.contains(&node)
     }
 
-    /// Holds a message if a rule matches it, and returns whether one does.
+    /// Holds or drops a message if a rule matches it, and returns whether one does.
     pub(crate) fn try_hold(&mut self, message: Message) -> bool {
         let names = names_of(self.mail.message(message.letter));
         let stage = self.stage();
 
         let mut is_held = false;
+        let mut dropping_step = None;
         for hold in stage.holds.iter_mut().filter(|hold| hold.pattern.watches_link(message.address)) {
             if hold.pattern.has_name(&names) {
                 hold.has_matched = true;
                 is_held = true;
+                dropping_step = hold.dropping_step;
             } else {
                 hold.other_names.extend(names.clone());
             }
         }
 
-        if is_held {
+        if let Some(step) = dropping_step {
+            self.record_fact(message.address.to, &DroppedBy(step));
+            self.drop_message(message, DropReason::Edit);
+        } else if is_held {
             stage.held.push(message);
         }
         is_held

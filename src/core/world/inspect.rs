@@ -120,6 +120,11 @@ impl World {
         Some((process.process(), if has_started { Names::of(self).scope(|| process.status()) } else { None }))
     }
 
+    /// See [`Process::shown_log`](crate::process::Process::shown_log).
+    pub(crate) fn shown_log(&self, node: NodeId) -> Option<String> {
+        Names::of(self).scope(|| self.nodes[node.index()].process.as_ref()?.get().shown_log())
+    }
+
     /// See [`Process::manual_requests`](crate::process::Process::manual_requests).
     pub(crate) fn manual_requests(&self, node: NodeId) -> &'static [&'static str] {
         self.nodes[node.index()].process.as_ref().map_or(&[], |process| process.get().manual_requests())

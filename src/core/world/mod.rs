@@ -226,6 +226,10 @@ impl World {
         added.map(NodeId::new)
     }
 
+    pub(crate) fn get_mut<P: Process>(&mut self, id: NodeId) -> Option<&mut P> {
+        self.nodes[id.index()].process.as_mut()?.get_mut().downcast_mut()
+    }
+
     /// See [`Process::servers_to_ask`].
     pub(crate) fn servers_to_ask(&mut self, id: NodeId) -> &mut [NodeId] {
         self.nodes[id.index()].process.as_mut().map_or(&mut [], |process| process.get_mut().servers_to_ask())

@@ -38,6 +38,7 @@ pub(crate) trait AnyProcess: Any + Debug + Send + Sync {
     fn timers(&self) -> Vec<usize>;
     fn manual_requests(&self) -> &'static [&'static str];
     fn status(&self) -> Option<Status>;
+    fn shown_log(&self) -> Option<String>;
     fn waiting_tasks(&self) -> Vec<String>;
     fn unfinished(&self) -> Option<Unfinished>;
     fn servers_to_ask(&mut self) -> &mut [NodeId];
@@ -56,6 +57,10 @@ impl dyn AnyProcess {
     #[inline]
     pub(crate) fn downcast<P: Process>(&self) -> Option<&P> {
         Some(&(self as &dyn Any).downcast_ref::<TypedProcess<P>>()?.process)
+    }
+
+    pub(super) fn downcast_mut<P: Process>(&mut self) -> Option<&mut P> {
+        Some(&mut (self as &mut dyn Any).downcast_mut::<TypedProcess<P>>()?.process)
     }
 
     /// Decides before the start of the process whether its events are [routed](Self::route).
@@ -165,6 +170,10 @@ impl<P: Process> AnyProcess for TypedProcess<P> {
 
     fn manual_requests(&self) -> &'static [&'static str] {
         self.process.manual_requests()
+    }
+
+    fn shown_log(&self) -> Option<String> {
+        self.process.shown_log()
     }
 
     fn timers(&self) -> Vec<usize> {

@@ -28,9 +28,9 @@ pub struct FileFault {
     pub(crate) is_zero: bool,
     /// Zero for an entry with an event, until it is [placed](place) in a run.
     pub(crate) at: Time,
-    pub(super) until: Option<Time>,
+    pub(crate) until: Option<Time>,
     /// Empty if the entry is aimed at a target.
-    pub(super) faults: Vec<Fault>,
+    pub(crate) faults: Vec<Fault>,
     /// Their nodes. Searching `faults` for each of them would take quadratic time.
     pub(super) nodes: BTreeSet<NodeId>,
     /// Their repairs at `until`.

@@ -1,5 +1,6 @@
 //! Scenarios as Rust tests, which run the command's code. See [Test a scenario](netsplit::guide::stories).
 
+mod fault_words;
 #[cfg(feature = "plot")]
 mod measured;
 mod subject;
@@ -152,6 +153,10 @@ impl Scenario {
     pub fn script(mut self, steps: impl Fn(&mut Script<'_>) + Send + Sync + 'static) -> Played<'static> {
         let mut runner = self.take_runner();
         let goes_on = runner.scenario.has_faults() || self.settings.iter().any(|it| it.key() == "duration");
+        let steps = move |run: &mut Script<'_>| {
+            run.read_faults_with(fault_words::read);
+            steps(run);
+        };
         runner.experiment = runner.experiment.with_script(Arc::new(steps), goes_on);
         self.sweep(runner).play(goes_on)
     }

@@ -22,10 +22,13 @@ pub(crate) struct Locks<M> {
     timeout: Duration,
     /// Requests for a vote with their senders, oldest first. A crash loses them.
     waiting: Vec<(TransactionId, NodeId, M)>,
+    /// Whether a script has told it to vote no on the next transaction.
+    pub refuses_next: bool,
 }
 
 impl<M> Locks<M> {
-    pub const NONE: Self = Locks { keys: 0, timeout: Duration::ZERO, waiting: Vec::new() };
+    pub const NONE: Self =
+        Locks { keys: 0, timeout: Duration::ZERO, waiting: Vec::new(), refuses_next: false };
 
     /// `limit` is the parameter after which the protocol aborts a transaction whose vote is missing.
     pub fn new(keys: u64, timeout: Duration, (name, limit): (&str, Duration)) -> Result<Self, String> {
@@ -37,7 +40,7 @@ impl<M> Locks<M> {
                 "lock_timeout is {timeout:?}: expected at most {name}, {limit:?}, which also ends a wait"
             ));
         }
-        Ok(Locks { keys, timeout, waiting: Vec::new() })
+        Ok(Locks { keys, timeout, waiting: Vec::new(), refuses_next: false })
     }
 
     /// Returns whether this transaction needs a key that another has locked at `node`. Locks follow from the log, and so outlast a crash.
@@ -46,6 +49,12 @@ impl<M> Locks<M> {
         self.keys > 0
             && !ledger.knows(transaction)
             && ledger.in_doubt().any(|other| key(other) == key(transaction))
+    }
+
+    /// Returns whether it must vote no, because it was asked to or its key is locked.
+    pub fn refuses(&mut self, transaction: TransactionId, node: NodeId, ledger: &Ledger) -> bool {
+        let is_asked = !ledger.knows(transaction) && std::mem::take(&mut self.refuses_next);
+        is_asked || self.is_locked(transaction, node, ledger)
     }
 
     fn is_waiting(&self, transaction: TransactionId) -> bool {

@@ -149,7 +149,7 @@ impl Participant {
         if ctx.chance(self.refusal_percent, 100) {
             ctx.mark(transaction, Mark::Refused);
             self.abort_alone(transaction, ctx);
-        } else if self.locks.is_locked(transaction, ctx.id(), &self.ledger) {
+        } else if self.locks.refuses(transaction, ctx.id(), &self.ledger) {
             self.abort_alone(transaction, ctx);
         } else {
             self.ledger.write(LogEntry::Prepared(transaction), ctx);

@@ -51,3 +51,9 @@ impl StoreSteps for Script<'_> {
         }
     }
 }
+
+/// The value that a replica of any of these stores has.
+pub trait StoredValue {
+    /// Returns its value of `x`, which compares with the result of a [write](StoreSteps::write). A replica with a log has applied it.
+    fn value(&self) -> Option<RequestId>;
+}

@@ -10,6 +10,35 @@ pub fn assignment(key: u64, write: RequestId) -> String {
     format!("{} = {write:?}", KeyValueOperation::variable(key))
 }
 
+/// Returns `x = 1` or `read x`.
+pub fn operation(operation: KeyValueOperation) -> String {
+    match operation {
+        KeyValueOperation::Read { key } => format!("read {}", KeyValueOperation::variable(key)),
+        KeyValueOperation::Write { key, value } => assignment(key, value),
+    }
+}
+
+/// Returns the text on the arrow of a client's request.
+pub fn request(requested: KeyValueOperation) -> String {
+    format!("Request({})", operation(requested))
+}
+
+/// Returns the text on the arrow of its response.
+pub fn done(response: KeyValueResponse) -> String {
+    match response {
+        KeyValueResponse::Read(None) => "Done(no value)".to_string(),
+        KeyValueResponse::Read(Some(value)) => format!("Done(read {value:?})"),
+        KeyValueResponse::Written => "Done(written)".to_string(),
+    }
+}
+
+/// Returns the last entries of a log, one in each line. They come newest first.
+pub fn log(entries: impl Iterator<Item = String>) -> String {
+    let mut last = Vec::from_iter(entries.take(3));
+    last.reverse();
+    last.join("\n")
+}
+
 /// Returns the status of a client.
 pub fn client<P>(activity: &Activity<'_, P>) -> String
 where

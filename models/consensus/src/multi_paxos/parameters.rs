@@ -173,6 +173,10 @@ impl Model for MultiPaxos {
         vec![("leader", latest_leader)]
     }
 
+    fn label(message: &Message) -> Option<String> {
+        Some(super::labels::label(message))
+    }
+
     fn outcome(&self, run: &Ended<'_>) -> Vec<String> {
         let describe =
             || crate::outcome::describe(run, "ballot", |replica: &Replica| replica.leads()?.number());

@@ -114,6 +114,14 @@ impl Replica {
         }
     }
 
+    pub(crate) fn campaigns(&self) -> bool {
+        matches!(self.role, Role::Candidate(_))
+    }
+
+    pub(crate) fn stored(&self, key: u64) -> Option<RequestId> {
+        self.learner.stored(key)
+    }
+
     /// Returns the replica that it follows, if any.
     pub fn follows(&self) -> Option<NodeId> {
         match self.role {
@@ -361,6 +369,10 @@ impl Process for Replica {
         self.acceptor = Acceptor::recovered(ctx);
         self.round = self.promised().map_or(0, |ballot| ballot.round);
         self.await_leader(ctx);
+    }
+
+    fn shown_log(&self) -> Option<String> {
+        Some(super::labels::shown(self.acceptor.votes()))
     }
 
     fn status(&self) -> Option<Status> {

@@ -2,7 +2,7 @@
 //! vote for it. Otherwise a server that was cut off would come back with a higher term, and depose a working leader.
 
 use super::server::{Progress, Role, Timer};
-use super::{Command, Index, Mistake, Rpc, Server, Service, Term};
+use super::{Command, Index, Mistake, Reads, Rpc, Server, Service, Term};
 use netsplit::prelude::*;
 use netsplit::sorted::Set;
 use std::time::Duration;
@@ -59,7 +59,7 @@ impl<S: Service> Server<S> {
         self.may_have_granted = false;
         if self.pre_vote && self.leader.take().is_some() {
             let rest = ctx.span_between(Duration::ZERO, self.election_timeout_range);
-            ctx.set_timer(Timer::Election, rest);
+            ctx.continue_timer(Timer::Election, rest);
         } else if !self.is_needed(ctx) {
             // It was removed, or not yet added.
         } else if self.pre_vote {
@@ -89,7 +89,20 @@ impl<S: Service> Server<S> {
     /// does not update its term or grant its vote."
     pub(super) fn ignores(&self, message: &Rpc<S>) -> bool {
         let is_request = matches!(message, Rpc::RequestVote { .. } | Rpc::RequestPreVote { .. });
-        self.pre_vote && (self.leader.is_some() || self.may_have_granted) && is_request
+        is_request && self.ignores_candidates()
+    }
+
+    pub(crate) fn ignores_candidates(&self) -> bool {
+        self.pre_vote && (self.leader.is_some() || self.may_have_granted)
+    }
+
+    /// Returns whether it can be elected while another server leads. That would break a lease.
+    pub(crate) fn may_be_disruptive(&self) -> bool {
+        self.reads != Reads::Lease
+    }
+
+    pub(crate) fn campaigns(&self) -> bool {
+        matches!(self.role, Role::PreCandidate(_) | Role::Candidate(_))
     }
 
     /// Answers whether it would vote for the sender in the next term.
@@ -181,7 +194,7 @@ impl<S: Service> Server<S> {
                 false => ctx.cancel_timer(&Timer::Election),
             }
             // With this entry, it commits those of earlier terms.
-            if self.mistake != Mistake::CountsOldTerms {
+            if self.begins_with_entry && self.mistake != Mistake::CountsOldTerms {
                 self.lead_with(Command::Nothing, ctx);
             }
             // "Upon election: send initial empty AppendEntries RPCs (heartbeat) to each server." Here they carry this entry.

@@ -5,7 +5,8 @@ use super::checks::{
     office, one_leader_per_term,
 };
 use super::{
-    Administrator, Committed, Leaders, Message, Operator, Parameters, Raft, Requests, Server, latest_leader,
+    Administrator, Committed, Leaders, Message, Operator, Parameters, Raft, Reads, Requests, Server,
+    latest_leader,
 };
 use crate::key_value;
 use crate::preconditions::clients_reach;
@@ -36,6 +37,8 @@ netsplit_scenario::parameters! {
         batch_size: usize = 0,
         /// index of the replica that campaigns at the start, or random: the first whose election timeout expires
         leader: FirstLeader = FirstLeader::Random,
+        /// whether a new leader appends an empty entry; if not, older entries wait for the next request, as in Figure 8 of the paper
+        no_op: bool = true,
     }
 }
 
@@ -49,6 +52,12 @@ impl MoreParameters<Raft> for Tuning {
     ) -> Result<Simulation<Message>, String> {
         if !self.check_quorum && !parameters.pre_vote {
             return Err("check_quorum has no effect: expected pre_vote=true".into());
+        }
+        if !self.no_op && (parameters.reads != Reads::Log || parameters.spares > 0) {
+            return Err(
+                "no_op is false: expected reads=log and no spares, which need an entry of the leader's term"
+                    .into(),
+            );
         }
         if let FirstLeader::Index(leader) = self.leader {
             crate::validate_leader(leader, parameters.replicas)?;
@@ -71,6 +80,7 @@ fn simulation(
     let servers = sim.add_group("replica", replicas + spares, |id, all| Server {
         campaigns_at_start: tuning.leader == FirstLeader::Index(id.index()),
         check_quorum: tuning.check_quorum && parameters.pre_vote,
+        begins_with_entry: tuning.no_op,
         batch_size: tuning.batch_size,
         ..Server::new(&all[..replicas], parameters)
     });
@@ -170,6 +180,10 @@ impl Model for Raft {
 
     fn targets(&self) -> Vec<(&'static str, Target)> {
         vec![("leader", latest_leader), ("follower", follower)]
+    }
+
+    fn label(message: &Message) -> Option<String> {
+        super::text::label(message)
     }
 
     fn outcome(&self, run: &Ended<'_>) -> Vec<String> {

@@ -71,6 +71,8 @@ pub struct Server<S: Service = StateMachine> {
     pub(super) check_quorum: bool,
     /// Whether it starts an election at once. After a crash, it waits like the others.
     pub(super) campaigns_at_start: bool,
+    /// Whether it appends an empty entry when it is elected.
+    pub(super) begins_with_entry: bool,
     /// The number of new entries at which a leader sends them without waiting for more; 0 for no limit.
     pub(super) batch_size: usize,
     /// The first of the initial members, which names the group in measures.
@@ -143,6 +145,7 @@ impl<S: Service> Server<S> {
             pre_vote,
             check_quorum: pre_vote,
             campaigns_at_start: false,
+            begins_with_entry: true,
             batch_size: 0,
             group: members.first().copied(),
             snapshot_interval,
@@ -348,6 +351,11 @@ impl<S: Service> Process for Server<S> {
 
     fn refuse(message: &Message<S>) -> Option<Message<S>> {
         S::CONNECTIONS.and_then(|_| message.refuse())
+    }
+
+    #[cfg(feature = "stories")]
+    fn shown_log(&self) -> Option<String> {
+        Some(super::text::shown(&self.log))
     }
 
     fn status(&self) -> Option<Status> {

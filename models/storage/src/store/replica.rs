@@ -289,6 +289,12 @@ impl Replica {
     }
 }
 
+impl netsplit_models_common::key_value::StoredValue for Replica {
+    fn value(&self) -> Option<RequestId> {
+        self.stored(0).map(|stored| stored.value)
+    }
+}
+
 impl Process for Replica {
     type Message = Message;
     type Timer = Timer;

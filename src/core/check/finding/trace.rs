@@ -4,6 +4,7 @@ use super::account::account;
 use crate::base::caught::caught;
 use crate::base::node::Names;
 use crate::check::experiment::{Experiment, Stop, Trial};
+use crate::check::script::Listing;
 use crate::check::search::Watchdog;
 use crate::check::shrink::Base;
 use crate::judging::judge::violation_of;
@@ -78,5 +79,6 @@ fn end_of_long_run(experiment: &Experiment<'_>, trial: &Trial<'_>, check: &str) 
     let diagram = Diagram { footnote, ..Names::of(world).scope(|| story.diagram()) };
     let breach = violation_of(&run.checks, check)?.breach.as_ref()?;
     let headline = breach.how.lines().next().unwrap_or_default().to_string();
-    Some(Cause { headline, check: check.to_string(), diagram, ..Cause::default() })
+    let steps = Listing::of(&run.sim).text;
+    Some(Cause { headline, check: check.to_string(), steps, diagram, ..Cause::default() })
 }

@@ -16,7 +16,7 @@ use super::ties::{Action, Event, Tie, quotable};
 use crate::base::node::NodeId;
 use crate::base::time::{Time, format_span, parse_span};
 use crate::check::shrink::{Case, ParseCaseError, read_line};
-use crate::faults::event::{EventText, Verb};
+use crate::faults::event::{EventText, ONLY_IN_SCRIPTS, Verb};
 use crate::world::World;
 use std::time::Duration;
 
@@ -110,6 +110,7 @@ impl Tie {
             Verb::Receives => Action::Receives(peer()?),
             Verb::Fires => Action::Fires,
             Verb::Writes => Action::Writes,
+            Verb::Syncs => return Err(ONLY_IN_SCRIPTS.to_string()),
         };
 
         let name = name.unwrap_or_default().to_string();

@@ -20,6 +20,9 @@ impl Cause {
     /// Returns everything but the states.
     pub(crate) fn events(&self) -> Document {
         let mut document = Document::default();
+        if !self.steps.is_empty() {
+            document.prose(format!("\n{}\n", self.steps));
+        }
         if !self.ids.is_empty() {
             let ids: Vec<String> = self.ids.iter().map(|(id, name)| format!("{id} is {name}")).collect();
             document.prose(format!("    ({})", ids.join(", ")));

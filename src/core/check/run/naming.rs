@@ -2,14 +2,15 @@
 //!
 //! Verdicts are reached with ids, so that names cannot change one. A violated check is then asked again, only for its reason.
 
+use super::phases::{Purpose, Runner};
 use super::start::Started;
 use super::trace::run_to_violation;
 use crate::base::caught::caught;
 use crate::base::node::Names;
 use crate::base::time::Time;
-use crate::check::experiment::{Experiment, Reporting, Trial};
+use crate::check::experiment::{Experiment, Reporting, SCRIPT_PASSES, Trial};
 use crate::judging::involved::{Reason, unnamed};
-use crate::judging::judge::{Breach, Checked};
+use crate::judging::judge::{Breach, Checked, Judge};
 use crate::judging::promise::{Ended, Promise};
 use crate::judging::property::{Memory, Property};
 use crate::simulation::Engine;
@@ -62,6 +63,7 @@ impl Naming<'_> {
     /// Rewords the other reasons, by repeating the trial up to their moments.
     pub(in crate::check) fn by_repeating(&self, trial: &Trial<'_>, world: &World, checks: &mut [Checked]) {
         for check in wanted(checks, self.reporting) {
+            self.in_script(trial, world, check);
             if self.lacking_names(check, world).is_none() {
                 continue;
             }
@@ -74,6 +76,34 @@ impl Naming<'_> {
             let memory =
                 run_to_violation(self.experiment, &mut sim, healed, check, &mut |_| trial.is_interrupted());
             self.with_memory(sim.world(), &memory, check);
+        }
+    }
+
+    /// Rewords the failed assertion of a script, by repeating the trial with names in the script's own code.
+    pub(in crate::check) fn in_script(&self, trial: &Trial<'_>, world: &World, check: &mut Checked) {
+        let Some(breach) = &mut check.breach else { return };
+        if check.name != SCRIPT_PASSES || unnamed(&breach.how, world).is_empty() {
+            return;
+        }
+        let Ok(Started { mut sim, healed, .. }) =
+            Started::new(self.experiment, trial, &mut Engine::detach_all)
+        else {
+            return;
+        };
+
+        sim.stage().names = Names::of(sim.world());
+        let mut judge = Judge::new(&[], healed);
+        let mut is_over = |_: &Engine, _: &mut Judge<'_>| trial.is_interrupted();
+        let ended = caught(|| {
+            Runner::new(self.experiment, trial, &mut sim, &mut judge, &mut is_over, Purpose::Verdicts)
+                .start_up(healed)
+        });
+
+        // A script that makes use of printed ids takes another course.
+        if let Err(how) = ended
+            && sim.now() == breach.at
+        {
+            breach.how = how;
         }
     }
 

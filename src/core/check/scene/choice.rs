@@ -6,6 +6,7 @@ use crate::base::sorted::{Map, Set};
 use crate::base::time::{Time, nanoseconds};
 use crate::check::experiment::{Experiment, NO_PANIC, SCRIPT_PASSES};
 use crate::check::run::observe_promises;
+use crate::check::script::Listing;
 use crate::check::shrink::Case;
 use crate::faults::fault::Fault;
 use crate::judging::involved::{Reason, Seen, describe_nodes, needed, summarize_nodes, unnamed};
@@ -95,6 +96,10 @@ impl Ending<'_> {
             false => run.draw_past(&moment, ROWS),
         });
         names.scope(|| run.add_messages_in_flight(&moment, &mut diagram));
+        let steps = Listing::of(sim);
+        if steps.has_timed_out && violated.name == SCRIPT_PASSES {
+            diagram = Default::default();
+        }
 
         // The states. If something did not happen, any node may be the reason.
         let others = world.ids().filter(|node| is_eventual && !shown.contains_key(node) && !is_opaque(*node));
@@ -118,6 +123,7 @@ impl Ending<'_> {
                 .iter()
                 .map(|node| (format!("n{}", node.index()), world.name(*node).to_string()))
                 .collect(),
+            steps: steps.text,
             diagram,
             waiting: is_eventual.then(|| world.waiting_tasks()).flatten(),
             moment: if is_eventual { "final states" } else { "state at the violation" },

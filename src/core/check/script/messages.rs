@@ -1,5 +1,6 @@
 //! The steps of a script that decide the fate of messages.
 
+use super::log::Action;
 use super::nodes::list;
 use super::{Script, or_fail};
 use crate::base::caught::panic_at;
@@ -18,24 +19,46 @@ impl Script<'_> {
     /// Sends a message in the name of a node.
     #[track_caller]
     pub fn send<M: Value>(&mut self, from: &str, to: &str, message: M) {
+        self.begin_step(format!("send({from:?}, {to:?}, ..)"), true);
         let from = self.await_turn(from);
         let to = self.node(to);
         self.sim().send_value(from, to, message);
-        self.sent.extend(self.answers().last_sent);
+
+        let sent = self.answers().last_sent;
+        self.sent.extend(sent);
+        self.conclude(&|event| matches!(event.action, Action::Sends(address, _) if Some(address) == sent));
     }
 
     /// Keeps matching messages in the network from now on, also those in flight: `run.hold("proposer sends Accept")`.
     /// They arrive on [`deliver`](Self::deliver), on [`release`](Self::release), or after the script.
     #[track_caller]
     pub fn hold(&mut self, messages: &str) {
-        assert!(!messages.contains('#'), "\"{messages}\": `hold` holds all matches, and takes no `#`,");
-        let (hold, _) = self.rule(messages);
-        self.sim().stage().holds.push(hold);
+        self.begin_step(format!("hold({messages:?})"), false);
+        self.add_rule(messages, None);
     }
 
-    /// Ends the [`hold`](Self::hold) with this text, and delivers the messages that no other one holds.
+    /// Loses all matching messages from now on, also those that are in flight or held, until [`release`](Self::release) or the end of
+    /// the script. A later [`hold`](Self::hold) or [`deliver`](Self::deliver) makes an exception.
+    #[track_caller]
+    pub fn drop_all(&mut self, messages: &str) {
+        self.begin_step(format!("drop_all({messages:?})"), true);
+        self.add_rule(messages, Some(self.log().steps.len() - 1));
+        for message in std::mem::take(&mut self.sim().stage().held) {
+            self.sim().try_hold(message);
+        }
+    }
+
+    #[track_caller]
+    fn add_rule(&mut self, messages: &str, dropping_step: Option<usize>) {
+        assert!(!messages.contains('#'), "\"{messages}\": this step is about all matches, and takes no `#`,");
+        let (hold, _) = self.rule(messages);
+        self.sim().stage().holds.push(Hold { dropping_step, ..hold });
+    }
+
+    /// Ends the [`hold`](Self::hold) or [`drop_all`](Self::drop_all) with this text, and delivers the messages that no other one holds.
     #[track_caller]
     pub fn release(&mut self, messages: &str) {
+        self.begin_step(format!("release({messages:?})"), true);
         let holds = &mut self.sim().stage().holds;
         let Some(index) = holds.iter().position(|hold| hold.text == messages) else {
             panic!("\"{messages}\" is not held; {},", list("holds", holds.iter().map(|hold| &*hold.text)));
@@ -52,6 +75,7 @@ impl Script<'_> {
     /// waits until they are handled. With `#2`, it delivers only the second match, counting held ones first.
     #[track_caller]
     pub fn deliver(&mut self, messages: &str) {
+        self.begin_step(format!("deliver({messages:?})"), true);
         let taken = self.take_deliverable(messages);
         self.hand_over(&taken);
     }
@@ -59,14 +83,20 @@ impl Script<'_> {
     /// Loses the messages that [`deliver`](Self::deliver) would deliver.
     #[track_caller]
     pub fn drop(&mut self, messages: &str) {
-        for message in self.take(messages) {
+        self.begin_step(format!("drop({messages:?})"), true);
+        let taken = self.take(messages);
+
+        self.log_mut().close_events();
+        for message in taken {
             self.sim().drop_message(message, DropReason::Edit);
         }
+        self.conclude(&|event| matches!(event.action, Action::Loses(..)));
     }
 
     /// Like [`deliver`](Self::deliver), and a copy of each message follows. A [`hold`](Self::hold) keeps the copy for later.
     #[track_caller]
     pub fn duplicate(&mut self, messages: &str) {
+        self.begin_step(format!("duplicate({messages:?})"), true);
         let mut taken = self.take_deliverable(messages);
         assert!(taken.iter().all(|it| !it.is_copy), "\"{messages}\": a copy cannot be duplicated again,");
         for message in taken.clone() {
@@ -110,6 +140,7 @@ impl Script<'_> {
             pattern: or_fail(messages, Pattern::new(&event, self.world())),
             text: messages.to_string(),
             caller: Location::caller(),
+            dropping_step: None,
             has_matched: false,
             other_names: Set::new(),
         };
@@ -130,6 +161,7 @@ impl Script<'_> {
     #[track_caller]
     fn take(&mut self, messages: &str) -> Vec<Message> {
         let (rule, ordinal) = self.rule(messages);
+        self.log_mut().step().awaited = Some(rule.pattern.clone());
         let mut taken = self.take_arrived(&rule, &Set::new());
         let Some(ordinal) = ordinal else {
             // The other messages of a broadcast have other delays.
@@ -147,8 +179,9 @@ impl Script<'_> {
         let mut skipped = Vec::new();
         for _ in 1..ordinal {
             let message = taken.remove(0);
+            let held = self.sim().stage().held.len();
             if self.sim().try_hold(message) {
-                skipped.extend(self.sim().stage().held.pop());
+                skipped.extend(self.sim().stage().held.drain(held..));
             } else {
                 self.sim().hand_over(message);
             }
@@ -181,13 +214,21 @@ impl Script<'_> {
         taken
     }
 
+    /// Delivers the messages of a step, and ends it.
     fn hand_over(&mut self, messages: &[Message]) {
+        self.log_mut().close_events();
         for message in messages {
             self.sim().hand_over(*message);
         }
         for message in messages {
             self.try_wait(&mut |sim| !sim.is_unhandled(message.address));
         }
+        self.conclude(&|event| match event.action {
+            Action::Receives(address, _) | Action::Loses(address, ..) => {
+                messages.iter().any(|it| it.address == address)
+            }
+            _ => false,
+        });
     }
 }
 

@@ -1,22 +1,46 @@
 //! Scripts: tests that tell a run step by step. This file has their time, and each of its modules one kind of step.
 
+mod events;
 mod faults;
+mod log;
 mod messages;
 mod nodes;
+mod report;
 mod requests;
 
+#[cfg(feature = "plot")]
+pub(crate) use events::Matched;
+pub use faults::Applied;
+pub(super) use report::Listing;
+
 use super::experiment::{End, Experiment};
+use crate::base::node::{Names, NodeId};
 use crate::base::time::{Duration, Time, format_span, seconds};
+use crate::judging::property::Answer;
 use crate::network::Address;
 use crate::simulation::{Engine, Observed};
 use crate::world::World;
+use faults::ReadFaults;
+use log::{Event, Log};
 use requests::Answers;
 use std::fmt;
+use std::panic::Location;
 use std::sync::Arc;
 
 /// The code of a script.
 #[doc(hidden)]
 pub type Steps = Arc<dyn Fn(&mut Script<'_>) + Send + Sync>;
+
+/// The fact that a step has begun.
+#[derive(Clone, Debug, Hash)]
+pub(crate) struct StepBegins {
+    /// Whether it does something, or waits for an event. The steps before the first such one only wait for the start-up.
+    pub(crate) acts: bool,
+}
+
+/// The fact that a [part](Script::part) has begun, with its caption.
+#[derive(Clone, Debug, Hash)]
+pub(crate) struct PartBegins(pub(crate) String);
 
 /// Runs a simulation under its checks.
 pub(super) trait Stepper {
@@ -35,6 +59,12 @@ pub struct Script<'r> {
     answers: Observed<Answers>,
     /// The messages of [`send`](Self::send).
     sent: Vec<Address>,
+    log: Observed<Log>,
+    /// The sends and writes that the event of the previous step has caused, unless the run has gone on since.
+    effects: Vec<Event>,
+    /// The event that `@node`, `@sender` and `@receiver` refer to.
+    last_event: Option<Event>,
+    read_faults: Option<ReadFaults>,
 }
 
 impl fmt::Debug for Script<'_> {
@@ -55,6 +85,7 @@ impl Experiment<'_> {
             assert!(!sim.stepped, "the set-up runs the simulation; move these steps into the script");
             targets.iter().for_each(|(name, find)| sim.add_target(name, Arc::new(*find)));
             sim.set_script(steps.clone());
+            sim.number_writes_in_order();
             sim
         });
 
@@ -71,7 +102,18 @@ impl Script<'_> {
         let sim = stepper.engine_mut();
         let steps = sim.stage().script.downcast_ref::<Steps>().expect("a stage has steps").clone();
         let answers = sim.observe(Answers::default());
-        let mut script = Script { stepper, timeout: seconds(10), answers, sent: Vec::new() };
+        let log = sim.observe(Log::default());
+        let names = sim.stage().names.clone();
+        let mut script = Script {
+            stepper,
+            timeout: seconds(10),
+            answers,
+            sent: Vec::new(),
+            log,
+            effects: Vec::new(),
+            last_event: None,
+            read_faults: None,
+        };
 
         // The nodes start. Without delays, anything more would leave no time to hold their first messages.
         for node in script.world().ids() {
@@ -79,7 +121,7 @@ impl Script<'_> {
         }
 
         script.sim().stage().is_acting = true;
-        steps(&mut script);
+        names.scope(|| steps(&mut script));
         script.end_messages();
         script.sim().end_script();
     }
@@ -95,35 +137,58 @@ impl Script<'_> {
     }
 
     /// Lets simulated time pass.
+    #[track_caller]
     pub fn wait(&mut self, duration: Duration) {
-        let end = self.now() + duration;
-        while self.step(end) {}
+        self.begin_step(format!("wait({})", format_span(duration)), false);
+        self.pass_time(self.now() + duration);
+    }
+
+    /// Runs until a condition holds, which it may do already. Like a property, it returns `bool`, or a `Result` with a reason.
+    #[track_caller]
+    pub fn wait_until<A: Answer>(&mut self, mut condition: impl FnMut(&World) -> A) {
+        self.await_condition(&mut |world| condition(world).into_result());
+    }
+
+    #[track_caller]
+    fn await_condition(&mut self, condition: &mut dyn FnMut(&World) -> Result<(), String>) {
+        self.begin_step("wait_until(..)".to_string(), false);
+        let mut why = String::new();
+        let holds = self.try_wait(&mut |sim| condition(sim.world()).map_err(|reason| why = reason).is_ok());
+
+        let why = if why.is_empty() { "the condition never holds" } else { &why };
+        assert!(holds, "{}, {why},", self.within());
+    }
+
+    /// Begins a part of the story. Reports and diagrams show its caption, and a diagram can be of one part.
+    #[track_caller]
+    pub fn part(&mut self, caption: &str) {
+        self.sim().record_fact(NodeId::new(0), &PartBegins(caption.to_string()));
+        self.begin_step(format!("part({caption:?})"), true);
+    }
+
+    /// Adds a step to the log. See [`StepBegins`].
+    #[track_caller]
+    fn begin_step(&mut self, text: String, acts: bool) {
+        let now = self.now();
+        self.log_mut().begin(Location::caller(), text, now);
+        self.sim().record_fact(NodeId::new(0), &StepBegins { acts });
+    }
+
+    fn pass_time(&mut self, end: Time) {
+        while self.step(end) {
+            self.log_mut().close_events();
+        }
 
         let rest = end - self.now();
         self.sim().run_for(rest);
     }
 
-    /// Runs until an [event](crate::guide::faults#at-an-event) has happened, counting from now:
-    /// `run.until("coordinator receives Prepared #2")`.
-    #[track_caller]
-    pub fn until(&mut self, event: &str) {
-        let resolved = self.resolve_targets(event);
-        or_fail(event, self.sim().push_awaited(&resolved));
-        self.try_wait(&mut |sim| sim.has_awaited_occurred());
-
-        let due = self.sim().pop_awaited().map_err(|why| format!("{}, {why}", self.within()));
-        // A cue is due a nanosecond after its event, unless it says `later`.
-        let delay = or_fail(event, due) - self.now();
-        if delay > Duration::from_nanos(1) {
-            self.wait(delay);
-        }
+    fn log(&self) -> &Log {
+        self.stepper.engine().observer(self.log)
     }
 
-    /// Runs until a condition holds, which it may do already.
-    #[track_caller]
-    pub fn wait_until(&mut self, mut condition: impl FnMut(&World) -> bool) {
-        let holds = self.try_wait(&mut |sim| condition(sim.world()));
-        assert!(holds, "{}, the condition never holds,", self.within());
+    fn log_mut(&mut self) -> &mut Log {
+        self.stepper.engine_mut().observer_mut(self.log)
     }
 
     fn sim(&mut self) -> &mut Engine {
@@ -136,7 +201,11 @@ impl Script<'_> {
 
     /// Runs until `is_done` or the timeout. Returns whether it is done.
     fn try_wait(&mut self, is_done: &mut dyn FnMut(&mut Engine) -> bool) -> bool {
-        self.advance(self.now() + self.timeout, is_done)
+        let is_done = self.advance(self.now() + self.timeout, is_done);
+        if let Some(step) = self.log_mut().steps.last_mut() {
+            step.has_timed_out = !is_done;
+        }
+        is_done
     }
 
     fn advance(&mut self, end: Time, is_done: &mut dyn FnMut(&mut Engine) -> bool) -> bool {
@@ -149,8 +218,10 @@ impl Script<'_> {
     }
 
     fn step(&mut self, end: Time) -> bool {
+        self.effects.clear();
         self.sim().stage().is_acting = false;
-        let has_event = self.stepper.step_before(end);
+        // Handlers never see names.
+        let has_event = Names::default().scope(|| self.stepper.step_before(end));
         self.sim().stage().is_acting = true;
         has_event
     }

@@ -1,5 +1,6 @@
 //! The names and the states of nodes in a script.
 
+use super::log::Event;
 use super::{Script, or_fail};
 use crate::base::names::quoted;
 use crate::base::node::NodeId;
@@ -20,6 +21,17 @@ impl Script<'_> {
         let id = self.node(node);
         assert!(self.world().is_up(id), "{node} is down, and has no state,");
         or_fail(node, self.world().get(id).ok_or_else(|| format!("it does not run `{}`", type_name::<P>())))
+    }
+
+    /// Changes the state in the memory of a node, which must be up: `run.change("station-0", |it: &mut Station| it.visits = 7)`.
+    /// No handler runs, and the checks see the change after the next event.
+    #[track_caller]
+    pub fn change<P: Process>(&mut self, node: &str, change: impl FnOnce(&mut P)) {
+        self.begin_step(format!("change({node:?}, ..)"), true);
+        self.get::<P>(node);
+
+        let id = self.node(node);
+        change(self.sim().process_mut(id).expect("it is up, and of this type"));
     }
 
     /// Returns the processes of a type on the nodes that are up. There must be one, since `all` would hold for none.
@@ -44,8 +56,12 @@ impl Script<'_> {
     #[track_caller]
     pub fn find(&mut self, target: &str) -> String {
         if let Some(find) = target.strip_prefix('@').and_then(|name| self.sim().target(name, &[])) {
+            self.begin_step(format!("find({target:?})"), false);
             let is_found = self.try_wait(&mut |sim| find(sim.world()).is_some());
             assert!(is_found, "{}, no node is {target},", self.within());
+
+            let name = self.world().name(self.node(target)).to_string();
+            self.log_mut().step().text += &format!(" is {name}");
         }
         self.world().name(self.node(target)).to_string()
     }
@@ -69,7 +85,7 @@ impl Script<'_> {
     #[track_caller]
     pub(super) fn resolve_targets(&self, text: &str) -> String {
         let mut resolved = text.to_string();
-        for target in text.split([' ', ',']).filter(|word| word.starts_with('@')) {
+        for target in text.split([' ', ',', '|', '>']).filter(|word| word.starts_with('@')) {
             let node = or_fail(text, self.target(&target[1..]));
             resolved = resolved.replacen(target, self.world().name(node), 1);
         }
@@ -79,11 +95,27 @@ impl Script<'_> {
     fn target(&self, name: &str) -> Result<NodeId, String> {
         let sim = self.stepper.engine();
         let Some(find) = sim.target(name, &[]) else {
-            return Err(format!("no target is named `{name}`; {}", list("targets", sim.target_names())));
+            return self.party(name);
         };
         find(sim.world()).ok_or_else(|| {
             format!("no node is @{name} now; `run.find(\"@{name}\")` waits for one, and returns a name to use later")
         })
+    }
+
+    /// Returns a node of the last event that a step has matched.
+    fn party(&self, name: &str) -> Result<NodeId, String> {
+        let event = self.last_event.as_ref();
+        let address = event.and_then(Event::address);
+        let node = match name {
+            "node" => event.map(|event| event.node),
+            "sender" => address.map(|address| address.from),
+            "receiver" => address.map(|address| address.to),
+            _ => {
+                let known = list("targets", self.stepper.engine().target_names());
+                return Err(format!("no target is named `{name}`; {known}"));
+            }
+        };
+        node.ok_or_else(|| format!("@{name} needs an earlier step, such as `until`, whose event has one"))
     }
 }
 

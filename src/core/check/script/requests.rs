@@ -1,15 +1,18 @@
 //! The requests of a script, and their answers.
 
 use super::Script;
+use super::log::Action;
 use super::nodes::list;
+use crate::base::names::quoted;
 use crate::base::node::NodeId;
-use crate::base::sorted::{LargeMap, Map};
+use crate::base::sorted::{LargeMap, Map, Set};
 use crate::faults::fault::Fault;
 use crate::network::Address;
 use crate::observe::record::{Observer, Record, What};
 use crate::protocol::client::RequestId;
 use crate::protocol::process::{AnyValue, Outcome, Value};
 use std::any::type_name;
+use std::fmt::Debug;
 use std::sync::Arc;
 
 /// The number of a request that has invoked nothing.
@@ -46,27 +49,61 @@ impl Script<'_> {
     /// Returns the operation that it invokes or continues.
     #[track_caller]
     pub fn request(&mut self, node: &str, request: &str) -> RequestId {
+        self.begin_step(format!("request({node:?}, {request:?})"), true);
         let client = self.await_turn(node);
         let known = self.sim().manual_requests(client);
         if !known.contains(&request) {
-            let world = self.world();
-            let others =
-                world.ids().filter(|it| world.is_up(*it) && world.manual_requests(*it).contains(&request));
-            let advice = match known {
-                [] => list("nodes that take it now", others.map(|it| world.name(it))),
-                _ => list("requests that it takes", known.iter().copied()),
-            };
-            panic!("{node} does not take the request `{request}`; {advice},");
+            panic!("{node} does not take the request `{request}`; {},", self.list_requests(request));
         }
 
         let latest = |answers: &Answers| Some(RequestId { client, operation: *answers.latest.get(&client)? });
         let answered = latest(self.answers()).filter(|it| self.answers().responses.contains_key(it));
-        self.apply(Fault::Request { node: client, request: request.to_string() });
+        self.inject(Fault::Request { node: client, request: request.to_string() });
 
         // The invocation may follow a sync.
         self.await_turn(node);
+        self.conclude(&|event| matches!(event.action, Action::Fault(Fault::Request { .. })));
+        // The step's own text says the same.
+        self.log_mut().step().matched.clear();
+
         let invoked = latest(self.answers()).filter(|it| Some(*it) != answered);
         invoked.unwrap_or(RequestId { client, operation: NO_OPERATION })
+    }
+
+    /// Names the nodes that take a request, or else all the requests that nodes take.
+    fn list_requests(&self, request: &str) -> String {
+        let world = self.world();
+        let takers = Vec::from_iter(world.ids().filter(|it| world.manual_requests(*it).contains(&request)));
+        if !takers.is_empty() {
+            return list("nodes that take it now", takers.into_iter().map(|it| world.name(it)));
+        }
+
+        let mut roles: Map<&str, Set<&str>> = Map::new();
+        for node in world.ids().filter(|it| !world.manual_requests(*it).is_empty()) {
+            roles.entry(world.role_of(node)).or_default().extend(world.manual_requests(node).iter().copied());
+        }
+        let offers =
+            Vec::from_iter(roles.into_iter().map(|(role, all)| format!("{role} takes {}", quoted(all))));
+        if offers.is_empty() { "no node takes requests".to_string() } else { offers.join(", and ") }
+    }
+
+    /// Repeats a request until it succeeds, and returns its result: `run.retry(|run| run.write("client-0"))`. A client that gives up asks
+    /// another server next, so this finds the leader. Each attempt is a new operation, and one that has failed may still take effect.
+    #[track_caller]
+    pub fn retry<T, E: Debug>(&mut self, mut attempt: impl FnMut(&mut Self) -> Result<T, E>) -> T {
+        let end = self.now() + self.timeout;
+        loop {
+            let began = self.now();
+            let error = match attempt(self) {
+                Ok(result) => return result,
+                Err(error) => error,
+            };
+            assert!(
+                self.now() > began,
+                "the attempt ends with {error:?} at once, so a retry changes nothing,"
+            );
+            assert!(self.now() < end, "{}, each attempt ends with {error:?},", self.within());
+        }
     }
 
     /// Waits for the outcome of a request. It is unknown if the client gives up, or after the [timeout](Self::set_timeout).
@@ -75,8 +112,13 @@ impl Script<'_> {
         let name = self.world().name(request.client);
         assert!(request.operation != NO_OPERATION, "{name} has not called `ctx.invoke` for this request,");
 
+        self.begin_step(format!("wait for the answer to {name}"), true);
         let answers = self.answers;
         self.try_wait(&mut |sim| sim.observer(answers).responses.contains_key(&request));
+        self.conclude(&|event| match event.action {
+            Action::Responds(operation, ..) => RequestId { client: event.node, operation } == request,
+            _ => false,
+        });
         self.answers().responses.get(&request).map_or(Outcome::Unknown, |(outcome, _)| *outcome)
     }
 

@@ -28,6 +28,8 @@ pub struct Cause {
     pub(crate) check: String,
     /// The ids in the message of a panic, each with the name of its node.
     pub(crate) ids: Vec<(String, String)>,
+    /// The steps of the script, if there is one.
+    pub(crate) steps: String,
     pub(crate) diagram: Diagram,
     /// Where the tasks of async nodes wait.
     pub(crate) waiting: Option<String>,

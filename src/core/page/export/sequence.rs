@@ -2,7 +2,7 @@
 
 use super::super::recording::Recording;
 use crate::base::node::NodeId;
-use crate::base::sorted::{LargeSet, Map, Set};
+use crate::base::sorted::{Map, Set};
 use crate::base::time::{Duration, Time};
 use crate::faults::fault::Fault;
 use crate::network::links::Links;
@@ -28,6 +28,8 @@ pub(crate) struct Sequence<'r> {
     pub folded: usize,
     /// The number of repeated messages that are left out.
     pub repeated: usize,
+    /// Whether nodes that take no part get no lane, even if there is room.
+    pub hides_idle: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, PartialOrd)]
@@ -54,6 +56,8 @@ pub(crate) enum Mark {
     Timer,
     /// The bar of the operation begins here.
     Invoked,
+    /// It ends here.
+    Responded,
 }
 
 pub(crate) struct Note {
@@ -70,6 +74,8 @@ pub(crate) enum Topic {
     Status,
     Operation,
     Fault,
+    Log,
+    Caption,
 }
 
 pub(crate) struct Message<'r> {
@@ -122,15 +128,10 @@ impl Recording {
     }
 
     pub(crate) fn sequence(&self, interval: &RangeInclusive<Time>) -> Sequence<'_> {
-        self.sequence_without(interval, &LargeSet::new())
+        self.sequence_of(self.rows_in(interval), &|_| false)
     }
 
-    pub(crate) fn sequence_without(
-        &self,
-        interval: &RangeInclusive<Time>,
-        repetitions: &LargeSet<usize>,
-    ) -> Sequence<'_> {
-        let rows = self.rows_in(interval);
+    pub(crate) fn sequence_of(&self, rows: Range<usize>, is_hidden: &dyn Fn(usize) -> bool) -> Sequence<'_> {
         let trace = &*self.trace;
         let nodes_with = |kind| trace.rows_of(kind).map(|(_, row)| row.node);
         let clients = (0..trace.nodes.len()).map(NodeId::new).filter(|node| trace.is_client(*node));
@@ -142,16 +143,12 @@ impl Recording {
         for (index, row) in trace.rows[..rows.start].iter().enumerate() {
             let can_last = matches!(row.kind, Kind::Sent | Kind::Duplicated | Kind::Invoked | Kind::Status)
                 || trace.faults.get(&index).is_some_and(|fault| fault.kind().is_some());
-            if can_last && row.end.is_none_or(|end| end >= rows.start) {
+            if can_last && row.end.is_none_or(|end| end >= rows.start) && !is_hidden(index) {
                 reader.read(index, When::Earlier);
             }
         }
-        for row in rows {
-            if repetitions.contains(&row) {
-                reader.sequence.repeated += usize::from(trace.rows[row].kind == Kind::Sent);
-            } else {
-                reader.read(row, When::At(trace.rows[row].time));
-            }
+        for row in rows.filter(|row| !is_hidden(*row)) {
+            reader.read(row, When::At(trace.rows[row].time));
         }
 
         let Sequence { events, messages, .. } = &mut reader.sequence;

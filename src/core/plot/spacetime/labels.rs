@@ -95,7 +95,11 @@ pub(super) fn fans(sequence: &Sequence<'_>) -> Vec<Vec<usize>> {
 pub(super) fn place<'t>(layout: &Layout<'_>, fans: &[Vec<usize>], texts: &'t [Wording]) -> Vec<Label<'t>> {
     let mut taken = Vec::from_iter(layout.cards.iter().map(Card::quad));
     let tips = (0..texts.len()).filter_map(|message| layout.path(message).pop());
-    let marks = layout.marks.iter().filter(|(mark, ..)| *mark != Mark::Invoked).map(|(_, at, _)| *at);
+    let marks = layout
+        .marks
+        .iter()
+        .filter(|(mark, ..)| !matches!(mark, Mark::Invoked | Mark::Responded))
+        .map(|(_, at, _)| *at);
     taken.extend(tips.chain(marks).map(|mark| Quad::around(mark, (7, 7))));
 
     // Short arrows have the fewest positions, so they choose first.

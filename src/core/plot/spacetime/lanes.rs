@@ -46,9 +46,9 @@ pub(super) struct Lanes {
 }
 
 impl Lanes {
-    /// Leaves room for the `labels` of the messages, and `extra`. Returns `None` if too many nodes take part.
-    pub fn new(sequence: &Sequence<'_>, labels: &[Wording], extra: i32) -> Option<Lanes> {
-        let nodes = Some(shown(sequence)).filter(|nodes| nodes.len() <= MAX_LANES)?;
+    /// Leaves room for the `labels` of the messages, and `extra`.
+    pub fn new(sequence: &Sequence<'_>, labels: &[Wording], extra: i32) -> Lanes {
+        let nodes = shown(sequence);
         let (times, left) = axis(sequence);
 
         let name = |node: &NodeId| shorten(sequence.names[node.index()], LARGE, 2 * GAP);
@@ -66,7 +66,7 @@ impl Lanes {
             x +=
                 beside.map(|(_, label)| text_width(&label.long, EM) + 2 * LOOP + extra).fold(least, i32::max);
         }
-        Some(Lanes { all, times, left, right: x.max(left + 2 * GAP), gap: GAP, margin: MARGIN })
+        Lanes { all, times, left, right: x.max(left + 2 * GAP), gap: GAP, margin: MARGIN }
     }
 
     /// Spreads the lanes over a width, whatever their labels, so that a change of the run leaves the scale as it is.
@@ -135,7 +135,7 @@ pub(super) fn shown(sequence: &Sequence<'_>) -> Vec<NodeId> {
     }));
 
     let all = Set::from_iter((0..sequence.names.len().min(MAX_LANES + 1)).map(NodeId::new));
-    ordered(sequence, if all.len() <= MAX_LANES { &all } else { &active })
+    ordered(sequence, if all.len() <= MAX_LANES && !sequence.hides_idle { &all } else { &active })
 }
 
 /// Puts half of the clients on each side of the servers. The order is the same in all intervals of a run.

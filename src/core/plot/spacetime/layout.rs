@@ -176,7 +176,7 @@ impl<'s> Layout<'s> {
         // A sync stands beside the state that it makes durable.
         let state = self.cards.iter().rfind(|card| card.centre.0 == x && card.below() == free);
         let at = match (mark, state) {
-            (Mark::Invoked, _) => (x, free),
+            (Mark::Invoked | Mark::Responded, _) => (x, free),
             (Mark::Synced, Some(card)) => (x - card.extent.0 - 2, card.centre.1),
             _ => {
                 self.take(x, free + STEP * 3 / 2);

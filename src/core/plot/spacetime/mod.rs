@@ -11,7 +11,10 @@ mod narration;
 mod paint;
 mod screen;
 mod script;
+mod slide;
 mod words;
+
+pub use script::Diagram;
 
 use super::canvas::Canvas;
 use super::drawing::Drawing;
@@ -20,7 +23,7 @@ use crate::base::time::Time;
 use crate::page::Recording;
 use crate::page::sequence::{Event, Note, Sequence, Topic, When};
 use labels::Label;
-use lanes::Lanes;
+use lanes::{Lanes, MAX_LANES};
 use layout::Layout;
 use std::iter::successors;
 use std::ops::RangeInclusive;
@@ -113,24 +116,39 @@ impl<'r> SpaceTime<'r> {
         parts.map(|(first, last)| around(&times, first, last, interval)).find(|part| self.draw(part).is_ok())
     }
 
-    fn canvas(&self, mut sequence: Sequence<'_>, interval: &RangeInclusive<Time>) -> Option<Canvas> {
+    /// Returns `None` unless the diagram is legible on one page.
+    fn canvas(&self, sequence: Sequence<'_>, interval: &RangeInclusive<Time>) -> Option<Canvas> {
         if sequence.messages.len() > MAX_MESSAGES {
             return None;
         }
-        if !self.has_states {
-            sequence.hide_statuses();
-        }
-        if let Some((time, check)) = self.violation.filter(|(time, _)| interval.contains(time)) {
-            let note =
-                Note { node: None, topic: Topic::Fault, text: format!("violated: {check}"), row: None };
-            let place = sequence.events.partition_point(|(when, _)| *when <= When::At(time));
-            sequence.events.insert(place, (When::At(time), Event::Note(note)));
+        let sequence = self.annotated(sequence, interval);
+        if lanes::shown(&sequence).len() > MAX_LANES {
+            return None;
         }
 
         let lanes = |texts: &[Wording], extra| Lanes::new(&sequence, texts, extra);
         fit(&sequence, &lanes, MAX_HEIGHT, |layout, labels| {
             labels.iter().all(Label::is_legible).then(|| paint::on_paper(layout, labels))
         })?
+    }
+
+    fn canvas_of_any_size(&self, sequence: Sequence<'_>, interval: &RangeInclusive<Time>) -> Canvas {
+        let sequence = self.annotated(sequence, interval);
+        let lanes = |texts: &[Wording], extra| Lanes::new(&sequence, texts, extra);
+        fit(&sequence, &lanes, i32::MAX, paint::on_paper).expect("no layout is too high")
+    }
+
+    fn annotated<'s>(&self, mut sequence: Sequence<'s>, interval: &RangeInclusive<Time>) -> Sequence<'s> {
+        if !self.has_states {
+            sequence.hide_statuses();
+        }
+        if let Some((time, check)) = self.violation.filter(|(time, _)| interval.contains(time)) {
+            let text = format!("the check “{check}” is violated");
+            let note = Note { node: None, topic: Topic::Fault, text, row: None };
+            let place = sequence.events.partition_point(|(when, _)| *when <= When::At(time));
+            sequence.events.insert(place, (When::At(time), Event::Note(note)));
+        }
+        sequence
     }
 }
 
@@ -147,10 +165,10 @@ fn drawing(mut canvas: Canvas) -> Drawing {
     }
 }
 
-/// Gives crowded labels more and more room, and paints the best layout. Returns `None` if there are no lanes, or if it is too high.
+/// Gives crowded labels more and more room, and paints the best layout. Returns `None` if it is too high.
 fn fit<T>(
     sequence: &Sequence<'_>,
-    lanes: &dyn Fn(&[Wording], i32) -> Option<Lanes>,
+    lanes: &dyn Fn(&[Wording], i32) -> Lanes,
     max_height: i32,
     paint: impl Fn(&Layout<'_>, &[Label<'_>]) -> T,
 ) -> Option<T> {
@@ -158,7 +176,7 @@ fn fit<T>(
     let fans = labels::fans(sequence);
     let (mut room, mut best) = (vec![0; texts.len()], None::<(i32, T)>);
     for stretch in 0..=MAX_STRETCHES {
-        let lanes = lanes(&texts, stretch * words::LINE / 2)?;
+        let lanes = lanes(&texts, stretch * words::LINE / 2);
         let layout = Layout::new(sequence, &lanes, &room);
         if layout.bottom > max_height {
             break;

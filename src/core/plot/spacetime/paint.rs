@@ -126,7 +126,13 @@ pub(super) fn legend(layout: &Layout<'_>) -> String {
     parts.extend(has_losses.then(|| "✕ lost".to_string()));
     parts.extend(has(Mark::Synced).then(|| "■ written to disk".to_string()));
     parts.extend(has(Mark::Timer).then(|| "wedge: a timer runs out, and fires at ○".to_string()));
-    parts.extend((idle > 0).then(|| format!("nodes without events, not shown: {idle}")));
+    if layout.cards.iter().any(|card| card.note.topic == Topic::Log) {
+        parts.push("blue box: the end of a log".to_string());
+    }
+    if idle > 0 {
+        let which = if sequence.hides_idle { "other nodes" } else { "nodes without events" };
+        parts.push(format!("{which}, not shown: {idle}"));
+    }
     parts.extend((sequence.folded > 0).then(|| format!("minor messages, not shown: {}", sequence.folded)));
     if sequence.repeated > 0 {
         parts.push(format!("repeated messages, not shown: {}", sequence.repeated));
@@ -152,7 +158,7 @@ fn mark(canvas: &mut Canvas, mark: Mark, at: Pixel) {
             canvas.draw(Shape::disc(at, 8), BLACK);
             canvas.draw(Shape::disc(at, 5), WHITE);
         }
-        Mark::Invoked => {}
+        Mark::Invoked | Mark::Responded => {}
     }
 }
 
@@ -176,7 +182,8 @@ fn countdowns(canvas: &mut Canvas, layout: &Layout<'_>) {
 fn periods(canvas: &mut Canvas, layout: &Layout<'_>) {
     for card in layout.cards.iter().filter(|card| card.note.node.is_none()) {
         let rule = vec![(layout.lanes.left, card.centre.1), (layout.lanes.right, card.centre.1)];
-        canvas.draw(Shape::line(rule, 2), VERMILLION);
+        let colour = if card.note.topic == Topic::Caption { BLACK } else { VERMILLION };
+        canvas.draw(Shape::line(rule, 2), colour);
     }
 
     for (condition, top, bottom) in layout.periods() {
@@ -224,7 +231,8 @@ fn cross(canvas: &mut Canvas, (x, y): Pixel) {
 fn card(canvas: &mut Canvas, card: &Card<'_>) {
     match card.note.topic {
         Topic::Timer | Topic::Status => {}
-        Topic::Operation => frame(canvas, card.quad(), BLACK, 1),
+        Topic::Log => frame(canvas, card.quad(), BLUE, 1),
+        Topic::Operation | Topic::Caption => frame(canvas, card.quad(), BLACK, 1),
         Topic::Fault => frame(canvas, card.quad(), VERMILLION, 4),
     }
 

@@ -38,7 +38,7 @@ impl Recording {
         sequence.count_timers_down(&self.trace);
 
         let sheets = WIDTHS.map(|width| {
-            let lanes = |_: &[_], _| Some(Lanes::across(&sequence, width));
+            let lanes = |_: &[_], _| Lanes::across(&sequence, width);
             let sheet =
                 |layout: &Layout<'_>, labels: &[Label<'_>]| (sheet(layout, labels), paint::legend(layout));
             fit(&sequence, &lanes, i32::MAX, sheet).expect("a screen has no limits")

@@ -53,6 +53,10 @@ pub(super) fn wording(message: &Message<'_>) -> Wording {
 
 /// Breaks the text of a note into lines.
 pub(super) fn lines(text: &str, width: i32) -> Vec<String> {
+    text.lines().flat_map(|paragraph| lines_of_paragraph(paragraph, width)).collect()
+}
+
+fn lines_of_paragraph(text: &str, width: i32) -> Vec<String> {
     let mut lines: Vec<String> = Vec::new();
     let keep_together = |text: String, part: &str| text.replace(part, &part.replace(' ', "\u{a0}"));
     let text = ["{ ", " }", " = ", " ms"].into_iter().fold(text.to_string(), keep_together);

@@ -20,6 +20,7 @@ use crate::check::finding::{Finding, Trace};
 use crate::check::report::{Document, terminal};
 use crate::check::run::{Naming, healed};
 use crate::check::scene::Ending;
+use crate::check::script::Listing;
 use crate::check::shrink::{Case, Failure, as_item};
 use crate::check::tally::{Allowed, Extent};
 use crate::check::variables::{CASE, KEEP, SEED, SHRINK, is_set, shrinks, value};
@@ -143,7 +144,9 @@ impl Sweep<'_> {
         let (experiment, sim) = (&self.experiment, &run.sim);
         let index = experiment.properties.iter().position(|property| property.name == violated.name);
         let memory = &index.and_then(|index| memories.get(index)).cloned().unwrap_or_default();
-        Naming { experiment, reporting: Reporting::AT_END }.with_memory(sim.world(), memory, &mut violated);
+        let naming = Naming { experiment, reporting: Reporting::AT_END };
+        naming.with_memory(sim.world(), memory, &mut violated);
+        naming.in_script(trial, sim.world(), &mut violated);
 
         let mut finding = self.finding(trial, run, violated.clone());
         if sim.programs().are_costly {
@@ -181,6 +184,11 @@ impl Sweep<'_> {
     #[track_caller]
     fn pass_replay(&self, Replayed { run, tally, printer, .. }: Replayed, comparison: &Comparison) {
         run.sim.observer(printer).left_out().inspect(|hint| eprintln!("netsplit: {hint}"));
+        let steps = Listing::of(&run.sim).text;
+        if !steps.is_empty() {
+            terminal::say(&steps.into());
+        }
+
         let difference = comparison.difference_of_pass().or_else(|| stale(&run));
         drop(run);
         self.assert_evidence(&tally, Extent::Sample, false);
