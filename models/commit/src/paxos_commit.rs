@@ -29,7 +29,7 @@ pub mod parameters;
 pub use crate::two_phase_commit::{Decision, TransactionId};
 pub use parameters::{Mistake, Parameters, PaxosCommit, add_nodes};
 
-use crate::two_phase_commit::{Ledger, Locks, LogEntry, Voter};
+use crate::two_phase_commit::{Ledger, Locks, LogEntry, Voter, status};
 use netsplit::prelude::*;
 use netsplit::sorted::{LargeMap, Map, Set};
 use serde::{Deserialize, Serialize};
@@ -186,6 +186,10 @@ impl Process for ResourceManager {
         if !self.end_wait(transaction, ctx) {
             self.inquire(transaction, ctx);
         }
+    }
+
+    fn status(&self) -> Option<Status> {
+        Some(status::of_participant(&self.ledger))
     }
 
     fn on_restart(&mut self, ctx: &mut Context<Self>) {

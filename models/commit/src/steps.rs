@@ -14,12 +14,17 @@ pub trait VoteSteps {
 
 impl VoteSteps for Script<'_> {
     fn vote_no(&mut self, participant: &str) {
+        self.name_step(&format!("vote_no({participant:?})"));
         let node = self.node(participant);
         if self.world().get::<Site>(node).is_some() {
             self.change(participant, refuse_next::<Site>);
         } else if self.world().get::<ResourceManager>(node).is_some() {
             self.change(participant, refuse_next::<ResourceManager>);
         } else {
+            assert!(
+                self.world().get::<Participant>(node).is_some(),
+                "{participant} is down, or no participant,"
+            );
             self.change(participant, refuse_next::<Participant>);
         }
     }

@@ -37,7 +37,7 @@ pub mod parameters;
 pub use crate::two_phase_commit::{Decision, TransactionId};
 pub use parameters::{Parameters, ThreePhaseCommit};
 
-use crate::two_phase_commit::{Ledger, Locks, LogEntry, Voter};
+use crate::two_phase_commit::{Ledger, Locks, LogEntry, Voter, status};
 use netsplit::prelude::*;
 use netsplit::sorted::{LargeMap, Map, Set};
 use std::time::Duration;
@@ -329,6 +329,10 @@ impl Process for Site {
             Timer::Silence(transaction) => self.lead(transaction, Question::Recover, ctx),
         }
         self.grant_locks(ctx);
+    }
+
+    fn status(&self) -> Option<Status> {
+        Some(status::of_participant(&self.ledger))
     }
 
     /// Asks for the outcomes that it does not know.

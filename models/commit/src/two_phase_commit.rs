@@ -73,7 +73,7 @@ mod mistake;
 mod outcome;
 pub mod parameters;
 mod participant;
-mod status;
+pub(crate) mod status;
 mod steps;
 mod variant;
 

@@ -20,6 +20,7 @@ pub trait ElectionSteps {
 
 impl ElectionSteps for Script<'_> {
     fn elect(&mut self, server: &str) {
+        self.name_step(&format!("elect({server:?})"));
         let id = self.node(server);
         let server = &self.world().name(id).to_string();
         assert!(self.world().is_up(id), "{server} is down,");
@@ -76,6 +77,9 @@ fn campaign(run: &mut Script<'_>, server: &str) {
         Some(own) if own.may_be_disruptive() && world.each::<Server>().any(Server::ignores_candidates) => {
             let now: Message = Rpc::TimeoutNow { term: own.term() }.into();
             run.send(server, server, now);
+
+            // It may win an earlier campaign meanwhile, which this message then ends.
+            run.deliver(&format!("{server} sends TimeoutNow to {server}"));
         }
         _ => run.fire(server, "Election"),
     }

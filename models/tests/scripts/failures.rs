@@ -191,6 +191,6 @@ fn the_summary_says_what_a_sweep_has_not_tried() {
         with("crash of acceptor-2 lasts to the end of the script"),
         [true, false, false, false, false]
     );
-    assert_eq!(with("it takes 47 seeds to use the longest faults"), [true, true, false, true, false]);
+    assert_eq!(with("the longest faults of `all`, which need 47"), [true, true, false, true, false]);
     assert_eq!(with("the longest faults of `all` take up to"), [false, false, true, false, true]);
 }

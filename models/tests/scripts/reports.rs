@@ -19,7 +19,7 @@ const STEPS: [&str; 7] = [
     "partition(\"replica-2\", \"replica-1\")",
     "drop_all(\"replica-0 sends Put to replica-1\")",
     "the script drops Put(x = 1) from replica-0 to replica-1",
-    "request(\"client-0\", \"write x\")",
+    "start_write(\"client-0\")",
     "until(\"replica receives Put\")",
     "replica-2 receives Put(x = 1) from replica-0",
 ];
@@ -51,7 +51,9 @@ fn the_report_and_the_replay_list_the_steps() {
         // Values print as they do in the rows.
         assert_in_order(&report, &["left: Ok(None)", "right: Ok(Some(1))"]);
     }
-    assert_in_order(&run(&[("NETSPLIT_SEED", "0"), ("FIXED", "1")]), &STEPS);
+
+    let passing = run(&[("NETSPLIT_SEED", "0"), ("FIXED", "1")]);
+    assert_in_order(&passing, &[&["replica-0 gets Request(x = 1)"], &STEPS[..]].concat());
 }
 
 #[test]
@@ -60,7 +62,7 @@ fn each_step_has_its_line() {
     let report = fails(&["`the script passes` is violated"], || {
         scenario(Paxos).script(|run| assert_eq!(run.propose("proposer-0"), run.node("proposer-1")))
     });
-    assert_in_order(&report, &["scripts/reports.rs:\n", &format!("line {line} "), "request(\"proposer-0\""]);
+    assert_in_order(&report, &["scripts/reports.rs:\n", &format!("line {line} "), "propose(\"proposer-0\")"]);
 }
 
 #[test]
@@ -85,11 +87,30 @@ fn a_step_that_times_out_shows_what_has_happened_instead() {
         run.wait(seconds(1));
         run.until("acceptor-0 receives Accept");
     });
-    assert_in_order(&too_early, &["no node handles an event", "misses:", "acceptor-0 receives Accept(1, A)"]);
+    assert_in_order(
+        &too_early,
+        &[
+            "it has occurred before this step",
+            "no node handles an event",
+            "misses:",
+            "acceptor-0 receives Accept(1, A)",
+        ],
+    );
 
     let lost = report_of(|run| {
         run.partition("acceptor-0", "the rest");
         run.until("acceptor-0 receives Accept");
     });
     assert_in_order(&lost, &["misses:", "a partition drops Accept(1, A) from proposer-0 to acceptor-0"]);
+}
+
+#[test]
+fn a_step_that_repeats_is_listed_twice_and_counted() {
+    let report = fails(&[" more times)"], || {
+        scenario(Abd).script(|run| {
+            run.crash("replica");
+            run.retry(|run| run.write("client-0"));
+        })
+    });
+    assert_eq!(report.matches("write(\"client-0\")").count(), 2, "{report}");
 }

@@ -195,6 +195,37 @@ fn a_drop_stays_in_force_until_it_is_released() {
 }
 
 #[test]
+fn a_message_that_was_sent_under_a_drop_is_lost_after_its_release() {
+    for is_released in [true, false] {
+        let is_late =
+            |world: &World| world.each::<Acceptor>().flat_map(Acceptor::vote).all(|it| it.ballot.round > 1);
+        scenario(Paxos).set("proposers", 1).always("the first ballot gets no vote", is_late).script(
+            move |run| {
+                run.drop_all("proposer sends Accept");
+                run.propose("proposer-0");
+                run.until("proposer-0 sends Accept");
+                if is_released {
+                    run.release("proposer sends Accept");
+                    assert!(run.learned("proposer-0").is_some());
+                }
+            },
+        );
+    }
+}
+
+#[test]
+fn a_server_that_campaigns_already_stays_elected() {
+    scenario(Raft).script(|run| {
+        run.elect("replica-0");
+        run.write("client-0").unwrap();
+        run.partition("replica-0 client-0", "the rest");
+        run.wait(milliseconds(200));
+        run.elect("replica-1");
+        run.write("client-1").unwrap();
+    });
+}
+
+#[test]
 fn any_server_can_be_elected_and_a_retry_finds_it() {
     let raft = || scenario(Raft);
     for model in [raft(), raft().set("pre_vote", false), raft().set("replicas", 5), scenario(MultiPaxos)] {

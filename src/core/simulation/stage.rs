@@ -39,9 +39,17 @@ pub(crate) struct Hold {
     pub(crate) caller: &'static Location<'static>,
     /// The number of its step, if it drops the messages.
     pub(crate) dropping_step: Option<usize>,
+    /// The messages that it still drops after its release.
+    pub(crate) only: Option<Set<Address>>,
     pub(crate) has_matched: bool,
     /// The names of the other messages on its links.
     pub(crate) other_names: Set<String>,
+}
+
+impl Hold {
+    fn watches(&self, address: Address) -> bool {
+        self.pattern.watches_link(address) && self.only.as_ref().is_none_or(|only| only.contains(&address))
+    }
 }
 
 /// The fact that the rule of the step with this number drops the next lost message.
@@ -145,7 +153,7 @@ impl Engine {
 
         let mut is_held = false;
         let mut dropping_step = None;
-        for hold in stage.holds.iter_mut().filter(|hold| hold.pattern.watches_link(message.address)) {
+        for hold in stage.holds.iter_mut().filter(|hold| hold.watches(message.address)) {
             if hold.pattern.has_name(&names) {
                 hold.has_matched = true;
                 is_held = true;

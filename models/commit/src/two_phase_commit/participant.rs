@@ -233,6 +233,6 @@ impl Process for Participant {
     }
 
     fn status(&self) -> Option<Status> {
-        Some(super::status::of_participant(self))
+        Some(super::status::of_participant(&self.ledger))
     }
 }

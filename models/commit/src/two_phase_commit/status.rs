@@ -1,6 +1,6 @@
 //! The states of the coordinator, the participants and the clients in words.
 
-use super::{Coordinator, Decision, Ledger, Participant, TransactionId};
+use super::{Coordinator, Decision, Ledger, TransactionId};
 use netsplit::client::{Activity, Protocol};
 use netsplit::prelude::*;
 
@@ -26,8 +26,7 @@ pub(super) fn of_coordinator(coordinator: &Coordinator) -> Status {
     })
 }
 
-pub(super) fn of_participant(participant: &Participant) -> Status {
-    let ledger = participant.ledger();
+pub(crate) fn of_participant(ledger: &Ledger) -> Status {
     match named(ledger.in_doubt()) {
         None => Status::routine(decisions(ledger).as_deref().unwrap_or("has not voted")),
         Some(open) => Status::new(format_args!("is in doubt: voted yes on {open}"), DOUBT),

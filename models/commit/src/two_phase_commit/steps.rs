@@ -16,10 +16,12 @@ pub trait CommitSteps {
 
 impl CommitSteps for Script<'_> {
     fn begin(&mut self, client: &str) -> TransactionId {
+        self.name_step(&format!("begin({client:?})"));
         self.request(client, "send a request")
     }
 
     fn decision(&mut self, transaction: TransactionId) -> Option<Decision> {
+        self.name_step("decision(..)");
         self.answer(transaction)
     }
 }

@@ -30,20 +30,24 @@ pub trait StoreSteps {
 
 impl StoreSteps for Script<'_> {
     fn start_write(&mut self, client: &str) -> RequestId {
+        self.name_step(&format!("start_write({client:?})"));
         self.request(client, "write x")
     }
 
     fn start_read(&mut self, client: &str) -> RequestId {
+        self.name_step(&format!("start_read({client:?})"));
         self.request(client, "read x")
     }
 
     fn write(&mut self, client: &str) -> Result<RequestId, NoReply> {
+        self.name_step(&format!("write({client:?})"));
         let write = self.start_write(client);
         self.answer::<KeyValueResponse>(write).ok_or(NoReply)?;
         Ok(write)
     }
 
     fn read(&mut self, client: &str) -> Result<Option<RequestId>, NoReply> {
+        self.name_step(&format!("read({client:?})"));
         let read = self.start_read(client);
         match self.answer(read).ok_or(NoReply)? {
             KeyValueResponse::Read(value) => Ok(value),

@@ -17,10 +17,12 @@ pub trait PaxosSteps {
 
 impl PaxosSteps for Script<'_> {
     fn propose(&mut self, proposer: &str) -> Value {
+        self.name_step(&format!("propose({proposer:?})"));
         self.request(proposer, "propose in a new ballot").client
     }
 
     fn learned(&mut self, proposer: &str) -> Option<Value> {
+        self.name_step(&format!("learned({proposer:?})"));
         let client = self.node(proposer);
 
         // After a restart, it proposes again of its own accord.

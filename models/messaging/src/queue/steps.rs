@@ -16,6 +16,7 @@ pub trait QueueSteps {
 
 impl QueueSteps for Script<'_> {
     fn publish(&mut self, producer: &str) -> MessageId {
+        self.name_step(&format!("publish({producer:?})"));
         self.request(producer, "publish a message")
     }
 

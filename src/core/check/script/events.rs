@@ -6,6 +6,7 @@ use crate::base::sorted::Set;
 use crate::base::time::Duration;
 use crate::network::Address;
 use crate::simulation::cues::Cue;
+use crate::simulation::pattern::Pattern;
 
 /// The fact that a step is about a message, which its diagram must then show.
 #[derive(Clone, Debug, Hash)]
@@ -41,7 +42,8 @@ impl Script<'_> {
         };
 
         self.log_mut().step().has_timed_out = found.is_none();
-        let due = or_fail(text, cue.due().map_err(|why| format!("{}, {why}", self.within())));
+        let explain = |why| format!("{}, {why}{}", self.within(), self.earlier_match(&cue.pattern));
+        let due = or_fail(text, cue.due().map_err(explain));
         let mut later = unseen.split_off(found.expect("the cue is due"));
         let event = later.remove(0);
 
@@ -55,6 +57,15 @@ impl Script<'_> {
         if has_delay {
             self.pass_time(due.max(self.now()));
         }
+    }
+
+    /// Says when an event has last occurred, if that was before the step.
+    fn earlier_match(&self, pattern: &Pattern) -> String {
+        let log = self.log();
+        let earlier = log.events[..log.first_of_step].iter().rfind(|event| event.matches(pattern));
+        earlier
+            .map(|event| format!("; it has occurred before this step, last at {}", event.time.brief()))
+            .unwrap_or_default()
     }
 
     /// Ends a step whose events are those for which `is_cause` holds. The next step sees what their handlers have done.

@@ -90,6 +90,14 @@ pub(super) struct Step {
     /// The event that it still waits for.
     pub(super) awaited: Option<Pattern>,
     pub(super) has_timed_out: bool,
+    /// The number of the steps that it consists of so far, if it is a named one.
+    inner: Option<usize>,
+}
+
+impl Step {
+    fn new(line: &'static Location<'static>, text: String, time: Time) -> Step {
+        Step { line, text, time, matched: Vec::new(), awaited: None, has_timed_out: false, inner: None }
+    }
 }
 
 /// An observer that ends with the script.
@@ -111,8 +119,19 @@ pub(super) struct Log {
 
 impl Log {
     pub(super) fn begin(&mut self, line: &'static Location<'static>, text: String, time: Time) {
-        self.steps.push(Step { line, text, time, matched: Vec::new(), awaited: None, has_timed_out: false });
+        match self.steps.last_mut() {
+            Some(Step { line: own, inner: Some(inner), .. }) if *own == line => *inner += 1,
+            _ => self.steps.push(Step::new(line, text, time)),
+        }
         self.close_events();
+    }
+
+    /// Begins a step that consists of others, unless it is itself the first of such a step.
+    pub(super) fn begin_named(&mut self, line: &'static Location<'static>, text: &str, time: Time) {
+        let is_inner = self.steps.last().is_some_and(|last| last.line == line && last.inner == Some(0));
+        if !is_inner {
+            self.steps.push(Step { inner: Some(0), ..Step::new(line, text.to_string(), time) });
+        }
     }
 
     /// Says that no step will match the events so far.

@@ -60,11 +60,12 @@ impl Script<'_> {
     pub fn release(&mut self, messages: &str) {
         self.begin_step(format!("release({messages:?})"), true);
         let holds = &mut self.sim().stage().holds;
-        let Some(index) = holds.iter().position(|hold| hold.text == messages) else {
-            panic!("\"{messages}\" is not held; {},", list("holds", holds.iter().map(|hold| &*hold.text)));
+        let Some(index) = holds.iter().position(|hold| hold.text == messages && hold.only.is_none()) else {
+            let in_force = holds.iter().filter(|hold| hold.only.is_none()).map(|hold| &*hold.text);
+            panic!("\"{messages}\" is not held or dropped; {},", list("texts in force", in_force));
         };
         let hold = holds.remove(index);
-        self.assert_used(&hold);
+        self.lift(hold);
 
         let mut released = std::mem::take(&mut self.sim().stage().held);
         released.retain(|message| !self.sim().try_hold(*message));
@@ -115,15 +116,26 @@ impl Script<'_> {
             self.try_wait(&mut |sim| !sim.pending_messages().any(is_in_flight) && !sim.is_unhandled(address));
         }
         for hold in std::mem::take(&mut self.sim().stage().holds) {
-            self.assert_used(&hold);
+            self.lift(hold);
         }
+
+        let doomed =
+            Set::from_iter(self.sim().stage().holds.iter().flat_map(|it| it.only.iter().flatten()).copied());
+        self.try_wait(&mut |sim| {
+            sim.pending_messages().all(|it| it.has_arrived || !doomed.contains(&it.address))
+        });
     }
 
-    /// Under some seeds, the messages of a hold are still in flight at its end.
-    fn assert_used(&self, hold: &Hold) {
-        let sim = self.stepper.engine();
-        if !sim.pending_messages().any(|it| !it.has_arrived && sim.matches(&hold.pattern, it)) {
-            assert_matched(hold);
+    /// Ends a rule, which must have matched. One that drops stays for the messages that were sent under it, and have yet to arrive.
+    fn lift(&mut self, hold: Hold) {
+        let sim = self.sim();
+        let in_flight = sim.pending_messages().filter(|it| !it.has_arrived && sim.matches(&hold.pattern, it));
+        let in_flight = Set::from_iter(in_flight.map(|it| it.address));
+        if in_flight.is_empty() {
+            assert_matched(&hold);
+        } else if hold.dropping_step.is_some() {
+            let only = hold.only.clone().or(Some(in_flight));
+            sim.stage().holds.insert(0, Hold { only, has_matched: true, ..hold });
         }
     }
 
@@ -133,14 +145,16 @@ impl Script<'_> {
         let resolved = self.resolve_targets(messages);
         let event = or_fail(messages, EventText::parse(&resolved));
         assert!(
-            matches!(event.verb, Verb::Sends | Verb::Receives) && event.offset == 0,
-            "\"{messages}\": expected messages such as \"a sends Accept to b\", without `later`,"
+            matches!(event.verb, Verb::Sends | Verb::Receives),
+            "\"{messages}\": expected messages such as \"a sends Accept to b\","
         );
+        assert!(event.offset == 0, "\"{messages}\": only `until` takes `later`,");
         let hold = Hold {
             pattern: or_fail(messages, Pattern::new(&event, self.world())),
             text: messages.to_string(),
             caller: Location::caller(),
             dropping_step: None,
+            only: None,
             has_matched: false,
             other_names: Set::new(),
         };

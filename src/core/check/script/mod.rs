@@ -166,6 +166,14 @@ impl Script<'_> {
         self.begin_step(format!("part({caption:?})"), true);
     }
 
+    /// Makes reports list the next steps as one, with this text, if they come from the same call. For your own step, which is a function
+    /// with `#[track_caller]` that calls others.
+    #[track_caller]
+    pub fn name_step(&mut self, text: &str) {
+        let now = self.now();
+        self.log_mut().begin_named(Location::caller(), text, now);
+    }
+
     /// Adds a step to the log. See [`StepBegins`].
     #[track_caller]
     fn begin_step(&mut self, text: String, acts: bool) {

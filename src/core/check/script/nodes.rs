@@ -111,7 +111,11 @@ impl Script<'_> {
             "sender" => address.map(|address| address.from),
             "receiver" => address.map(|address| address.to),
             _ => {
-                let known = list("targets", self.stepper.engine().target_names());
+                let mut known = Vec::from_iter(self.stepper.engine().target_names());
+                if event.is_some() {
+                    known.extend(["node", "sender", "receiver"]);
+                }
+                let known = list("targets", known);
                 return Err(format!("no target is named `{name}`; {known}"));
             }
         };

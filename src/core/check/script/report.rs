@@ -50,17 +50,29 @@ impl Log {
     fn describe_steps(&self) -> Vec<String> {
         let mut lines = Vec::new();
         let mut file = "";
-        for step in &self.steps {
-            if step.line.file() != file {
-                file = step.line.file();
+        for calls in self.steps.chunk_by(|one, other| one.line == other.line && one.text == other.text) {
+            if calls[0].line.file() != file {
+                file = calls[0].line.file();
                 lines.push(format!("  the steps, in {file}:"));
             }
 
-            let end = if step.has_timed_out { " times out" } else { "" };
-            let line = format!("line {}", step.line.line());
-            lines.push(format!("    {line:<9}{}  {}{end}", clock(step.time), step.text));
-            lines.extend(self.rows(step.matched.iter(), MATCHED));
+            match calls {
+                [first, between @ .., last] if between.len() > 1 => {
+                    lines.extend(self.describe_step(first));
+                    lines.push(format!("{:25}({} more times)", "", between.len()));
+                    lines.extend(self.describe_step(last));
+                }
+                _ => lines.extend(calls.iter().flat_map(|step| self.describe_step(step))),
+            }
         }
+        lines
+    }
+
+    fn describe_step(&self, step: &Step) -> Vec<String> {
+        let end = if step.has_timed_out { " times out" } else { "" };
+        let line = format!("line {}", step.line.line());
+        let mut lines = vec![format!("    {line:<9}{}  {}{end}", clock(step.time), step.text)];
+        lines.extend(self.rows(step.matched.iter(), MATCHED));
         lines
     }
 

@@ -166,7 +166,7 @@ impl Sweep<'_> {
             && self.experiment.faults.nemesis.is_some()
             && let Some(faults) = faults_after_script(&self.experiment, self.seeds.start)
         {
-            parts.push(format!("{faults} of the script, which can hide bugs from the nemesis"));
+            parts.push(format!("{faults} of the script and beyond, which can hide bugs from the nemesis"));
         }
         if let Some(why) = self.why_no_search() {
             parts.push(format!("no other search strategy, because {why}"));
@@ -189,7 +189,7 @@ impl Sweep<'_> {
         let has_long_walks = tally.has_walks() && !self.has_script;
         let needed = next_long(self.seeds.start) - self.seeds.start + 1;
         if tally.seeds < needed && !has_long_walks {
-            return Some(format!("it takes {needed} seeds to use the longest faults of `all`"));
+            return Some(format!("too few seeds for the longest faults of `all`, which need {needed}"));
         }
 
         let longest = if self.has_duration { longest.min(self.duration) } else { longest };

@@ -53,7 +53,9 @@ impl Trace {
             (Kind::Sent, Some(message)) => names.show(message.address.to),
             (_, Some(message)) => names.show(message.address.from),
             // A shrunk case leaves nodes out in this way.
-            (Kind::Fault, _) if row.time == Time::ZERO && self.faults[&index] == Fault::Crash(row.node) => {
+            (Kind::Fault, _)
+                if self.faults[&index] == Fault::Crash(row.node) && self.is_before_start(index) =>
+            {
                 names.show(format_args!("{} is down from the start", row.node))
             }
             (Kind::Fault, _) => self.describe_fault(&self.faults[&index]),
@@ -62,6 +64,12 @@ impl Trace {
             _ => row.number.to_string(),
         };
         self.sentence_about(index, &names.show(row.node), &other, longest)
+    }
+
+    fn is_before_start(&self, index: usize) -> bool {
+        let own = &self.rows[index];
+        own.time == Time::ZERO
+            && !self.rows[..index].iter().any(|row| row.kind == Kind::Sent && row.node == own.node)
     }
 
     /// Returns the sentence of a row with other words for its two parties, such as all receivers of a broadcast.

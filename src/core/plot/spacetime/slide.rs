@@ -111,6 +111,7 @@ impl<'t> Slide<'t> {
         let mut slide = Slide { sequence, interval: time_of(rows.start)..=time_of(last), is_cut };
 
         slide.leave_calls_to_arrows(trace);
+        slide.tell_requests_from_faults(trace);
         if !slide.sequence.events.is_empty() {
             slide.add_logs(told, &rows, &nodes);
             for part in told.parts.iter().filter(|part| rows.contains(&part.row)) {
@@ -141,6 +142,16 @@ impl<'t> Slide<'t> {
                     }
                 }
                 _ => {}
+            }
+        }
+    }
+
+    fn tell_requests_from_faults(&mut self, trace: &Trace) {
+        for (_, event) in &mut self.sequence.events {
+            if let Event::Note(Note { topic, row: Some(row), .. }) = event
+                && let Some(Fault::Request { .. }) = trace.faults.get(row)
+            {
+                *topic = Topic::Operation;
             }
         }
     }

@@ -52,8 +52,12 @@ impl Printer {
             selection.numbers = stop.saturating_sub(SHORT / 2)..=u64::MAX;
         }
 
-        let trace = Trace::new(Detail::Whole { names: names.clone(), max_bytes: 10 * MAX_STATE_BYTES });
-        Printer { trace, selection, stop, printed: 0, left_out: 0, is_printing: false }
+        Printer { trace: Trace::default(), selection, stop, printed: 0, left_out: 0, is_printing: false }
+    }
+
+    /// Takes the names of the run itself, which also number its writes.
+    pub(super) fn with_names(self, names: Names) -> Printer {
+        Printer { trace: Trace::new(Detail::Whole { names, max_bytes: 10 * MAX_STATE_BYTES }), ..self }
     }
 
     /// Says what the user has asked for or may expect, and has not got.

@@ -46,7 +46,8 @@ impl Replayed {
         let mut attach = |sim: &mut Engine| {
             sim.detach_all();
             eprintln!("netsplit: a replay of seed {} begins", sim.seed());
-            let printer = sim.observe(printer.take().expect("a replay runs once"));
+            let printer = printer.take().expect("a replay runs once").with_names(Names::of(sim.world()));
+            let printer = sim.observe(printer);
             sim.record_states();
             _ = observers.set((printer, observe_parts(experiment, sim), sim.observe(Recording::default())));
         };
