@@ -59,6 +59,17 @@ fn a_diagram_leaves_out_what_only_repeats() {
 }
 
 #[test]
+fn a_copy_that_a_script_makes_arrives() {
+    let story = scenario(Queue).seeds(0..1).script(|run| {
+        run.publish("producer-0");
+        run.duplicate("producer sends Publish");
+        run.wait(milliseconds(50));
+    });
+    let svg = draw("copy", story);
+    assert!(svg.contains("a duplicate of Publish") && !svg.contains("in flight"), "{svg}");
+}
+
+#[test]
 fn rounds_that_differ_only_in_their_numbers_are_folded() {
     let story = scenario(Paxos).seeds(0..1).script(|run| {
         run.crash("acceptor-0 acceptor-1");

@@ -97,10 +97,13 @@ impl Trace {
         self.rows[begun].end = Some(row);
     }
 
-    /// Returns the row that has sent a message, or the next one, which has made its copy.
+    /// Returns the row that has sent a message, or that has made its copy. That is the next one, unless a script has made it.
     fn beginning(&self, sent: usize, is_copy: bool) -> usize {
-        let is_duplicated = self.rows.get(sent + 1).is_some_and(|next| next.kind == Kind::Duplicated);
-        if is_copy && is_duplicated { sent + 1 } else { sent }
+        if !is_copy {
+            return sent;
+        }
+        let duplicates = |row: &Row| row.kind == Kind::Duplicated && row.of == Some(sent);
+        sent + self.rows[sent..].iter().position(duplicates).unwrap_or(0)
     }
 
     fn defer(&mut self, time: Time, message: &Deferred) {
