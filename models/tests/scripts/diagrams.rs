@@ -1,4 +1,4 @@
-//! What the diagram of a script shows, and what it leaves out.
+//! The content of the diagram of a script.
 
 use crate::fails;
 use netsplit::check::Played;

@@ -34,7 +34,9 @@ fn stale() {
         run.until("replica receives Put");
         run.apply("isolate replica-0");
         run.wait(milliseconds(20));
-        assert_eq!(run.read("client-1"), Ok(Some(value).filter(|_| env::var_os("FIXED").is_none())));
+
+        let expected = if env::var_os("FIXED").is_some() { None } else { Some(value) };
+        assert_eq!(run.read("client-1"), Ok(expected));
     });
 }
 
@@ -113,4 +115,28 @@ fn a_step_that_repeats_is_listed_twice_and_counted() {
         })
     });
     assert_eq!(report.matches("write(\"client-0\")").count(), 2, "{report}");
+}
+
+#[test]
+fn the_notes_of_handlers_have_names() {
+    #[derive(Clone, Debug, Hash)]
+    struct Listener;
+    impl Process for Listener {
+        type Message = ();
+        type Timer = ();
+
+        fn on_message(&mut self, from: NodeId, (): (), ctx: &mut Context<Self>) {
+            ctx.note(format_args!("hears {from}"));
+        }
+    }
+
+    let pair =
+        protocol("pair", |sim: &mut Simulation<()>, _| _ = sim.add_group("listener", 2, |_, _| Listener));
+    fails(&["hears listener-0"], || {
+        scenario(pair).script(|run| {
+            run.send("listener-0", "listener-1", ());
+            run.until("listener-1 receives");
+            panic!("the end");
+        })
+    });
 }

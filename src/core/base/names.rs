@@ -173,6 +173,12 @@ impl Names {
         Scope { names: self.clone(), ..Scope::default() }.enter(format)
     }
 
+    /// Like [`scope`](Self::scope) within a run, whose [notes](Self::in_notes) keep their names.
+    pub(crate) fn scope_in_run<T>(&self, inside: impl FnOnce() -> T) -> T {
+        let of_notes = SCOPE.with_borrow(|scope| scope.of_notes.clone());
+        Scope { names: self.clone(), of_notes, ..Scope::default() }.enter(inside)
+    }
+
     /// Like [`scope`](Self::scope), and also returns the indices of the nodes that were printed.
     pub(crate) fn mentions<T>(&self, format: impl FnOnce() -> T) -> (T, BTreeSet<usize>) {
         let scope = Scope { names: self.clone(), printed: Some(BTreeSet::new()), ..Scope::default() };

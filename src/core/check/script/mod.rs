@@ -121,7 +121,7 @@ impl Script<'_> {
         }
 
         script.sim().stage().is_acting = true;
-        names.scope(|| steps(&mut script));
+        names.scope_in_run(|| steps(&mut script));
         script.end_messages();
         script.sim().end_script();
     }
@@ -229,7 +229,7 @@ impl Script<'_> {
         self.effects.clear();
         self.sim().stage().is_acting = false;
         // Handlers never see names.
-        let has_event = Names::default().scope(|| self.stepper.step_before(end));
+        let has_event = Names::default().scope_in_run(|| self.stepper.step_before(end));
         self.sim().stage().is_acting = true;
         has_event
     }
