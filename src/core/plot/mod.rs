@@ -53,7 +53,8 @@ pub use presets::NAMES;
 pub use presets::varied_key;
 pub use reference::Reference;
 pub use released::*;
+pub use spacetime::Diagram;
 #[doc(hidden)]
-pub use spacetime::{Diagram, SpaceTime, Undrawable};
+pub use spacetime::{SpaceTime, Undrawable};
 pub use sweep::model::{Settings, Sweep};
 pub use values::{Kind, Names, Scale, Size, Unit};
