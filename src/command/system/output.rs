@@ -1,7 +1,7 @@
 //! Output files. They appear complete or not at all, and never replace an input.
 
 use super::terminal::{say, say_aside};
-use super::written::{self, Entry, Written, entry};
+use super::written::{self, Entry, Written, entry, entry_of_file};
 use crate::Exit;
 use anyhow::{Context, Result, bail, ensure};
 use netsplit::page::{Page, Run};
@@ -289,6 +289,26 @@ impl Directory {
         self.results.insert(entry(name, content.as_ref()));
         let file = self.write(name, content.as_ref())?;
         self.files.push(file);
+        Ok(())
+    }
+
+    /// Like [`Directory::add`], for a result that is too large to hold in memory.
+    pub(crate) fn add_large(
+        &mut self,
+        name: &str,
+        write: impl FnOnce(&mut BufWriter<File>) -> io::Result<()>,
+    ) -> Result<()> {
+        let path = self.path_of(name)?;
+        let mut file = PartialFile::create(&path)?;
+        let written = write(&mut file.writer);
+        file.check(written)?;
+
+        let file = file.complete()?;
+        if let Some(Unfinished(temporary)) = &file.temporary {
+            let entry = entry_of_file(name, temporary).with_context(|| temporary.display().to_string())?;
+            self.results.insert(entry);
+        }
+        self.files.push((path.display().to_string(), file));
         Ok(())
     }
 

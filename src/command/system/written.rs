@@ -13,11 +13,12 @@
 
 use super::terminal::say_aside;
 use anyhow::{Context, Result, bail};
-use netsplit::fingerprint::fingerprint;
+use netsplit::fingerprint::{Fingerprinter, fingerprint};
 use netsplit_scenario::file::inputs;
 use std::collections::BTreeSet;
-use std::fs;
-use std::io::ErrorKind;
+use std::fs::{self, File};
+use std::hash::Hasher;
+use std::io::{self, BufReader, ErrorKind, Read};
 use std::path::{Path, PathBuf};
 
 /// The name of the list.
@@ -41,6 +42,29 @@ pub(crate) struct Written {
 /// Returns the entry of a file with this content.
 pub(crate) fn entry(name: &str, content: &[u8]) -> Entry {
     (format!("{:032x}", fingerprint(content)), name.to_string())
+}
+
+/// Returns the same [`entry`] for the file at `path`, without holding its content in memory.
+pub(crate) fn entry_of_file(name: &str, path: &Path) -> io::Result<Entry> {
+    let file = File::open(path)?;
+    let length = file.metadata()?.len();
+    let mut reader = BufReader::new(file);
+
+    // A slice is hashed as its length and its words. The last word includes the length modulo 256.
+    let mut hasher = Fingerprinter::new();
+    hasher.write_u64(length);
+    let mut block = [0; 256];
+    for _ in 0..length / 256 {
+        reader.read_exact(&mut block)?;
+        for word in block.as_chunks().0 {
+            hasher.write_u64(u64::from_le_bytes(*word));
+        }
+    }
+
+    let mut rest = Vec::new();
+    reader.read_to_end(&mut rest)?;
+    hasher.write(&rest);
+    Ok((format!("{:032x}", hasher.finish128()), name.to_string()))
 }
 
 /// Returns whether a path such as `a.svg` or `figures/a.svg` stays in `directory`.
@@ -196,4 +220,20 @@ fn has_results(directory: &Path) -> bool {
         fs::read_to_string(directory.join(name)).is_ok_and(|text| text.contains(sign))
     };
     SIGNS.iter().any(has)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_file_has_the_entry_of_its_content() {
+        let path = std::env::temp_dir().join(format!("netsplit-entry-{}", std::process::id()));
+        for length in [0, 1, 8, 255, 256, 257, 512, 20_003] {
+            let content = Vec::from_iter((0..length).map(|index| (index % 251) as u8));
+            fs::write(&path, &content).expect("a file");
+            assert_eq!(entry_of_file("name", &path).ok(), Some(entry("name", &content)), "{length} bytes");
+        }
+        fs::remove_file(path).expect("the file of the test");
+    }
 }

@@ -139,9 +139,7 @@ impl ReportOptions {
         let mut progress = Progress::new(&results.plan, &results.rows, Part::WHOLE)?;
         progress.finished = results.runs();
         progress.plots.clone_from(&self.plots.plot);
-        let mut runs = Vec::new();
-        progress.write(&mut runs, &results.rows)?;
-        directory.add(FINISHED, runs)?;
+        directory.add_large(FINISHED, |writer| progress.write(writer, &results.rows))?;
 
         let written = directory.finish()?;
         if !self.json {
