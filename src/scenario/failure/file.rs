@@ -354,7 +354,7 @@ impl Saved {
             );
         }
 
-        if !scenario.text.find(&["seed"]).is_some_and(|seed| scenario.text.is_set(seed.start)) {
+        if !scenario.text.is_key_set(&["seed"]) {
             scenario.content.seed = self.file.seed;
         }
         Ok(scenario)

@@ -357,7 +357,7 @@ impl Scenario {
 
         let path = ["parameters", synonym];
         let problem = format!("{synonym} contradicts client.{key}; set only one");
-        if self.text.find(&path).is_some_and(|other| self.text.is_set(other.start)) {
+        if self.text.is_key_set(&path) {
             return Err(self.setting_error(&path, &problem));
         }
         // A failure file has both keys after an override, and `refuse` accepts that.

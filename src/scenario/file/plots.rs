@@ -153,7 +153,7 @@ impl Scenario {
         };
         let given = self.content.plots.iter().map(read).collect::<Result<_>>()?;
         self.plots.choose(given);
-        self.plots.is_chosen = self.text.find(&["plots"]).is_some_and(|plots| self.text.is_set(plots.start));
+        self.plots.is_chosen = self.text.is_key_set(&["plots"]);
         self.plots.variables = self.content.variables.keys().cloned().collect();
         Ok(())
     }

@@ -37,8 +37,8 @@ pub(super) fn apply(text: &mut Text, file: &str, original: &toml::Table) -> Resu
     match parameters.as_deref() {
         Ok([]) => read_list(text, &place, &content, original, Vec::new()),
         Ok([(parameter, default)]) if !default.mean().is_zero() => {
-            text.time_scale.has_default_duration = !is_set(text, "duration");
-            text.time_scale.has_default_warm_up = !is_set(text, "warm_up");
+            text.time_scale.has_default_duration = !text.is_key_set(&["duration"]);
+            text.time_scale.has_default_warm_up = !text.is_key_set(&["warm_up"]);
             follow_parameter(text, &place, &content, original, (parameter, default.mean()))
         }
         _ => bail!(
@@ -71,8 +71,8 @@ fn read_list(
         }
 
         match key.as_str() {
-            "duration" => text.time_scale.has_default_duration = !is_set(text, &key) && !has_story,
-            "warm_up" => text.time_scale.has_default_warm_up = !is_set(text, &key),
+            "duration" => text.time_scale.has_default_duration = !text.is_key_set(&[&key]) && !has_story,
+            "warm_up" => text.time_scale.has_default_warm_up = !text.is_key_set(&[&key]),
             _ if value_at(&current, &path) == own => text.time_scale.listed.push(key),
             _ => {}
         }
@@ -100,7 +100,7 @@ fn follow_parameter(
     let (duration, warm_up) = times(text, content, &scaled);
     let mut changes = vec![("duration", content.duration, duration), ("warm_up", content.warm_up, warm_up)];
     if let Some(window) = content.availability_window
-        && !is_set(text, "availability_window")
+        && !text.is_key_set(&["availability_window"])
     {
         let widest = if mean == usual { duration / 2 } else { duration / 10 };
         if (duration / 1_000..=widest).contains(&scaled(window)) {
@@ -123,15 +123,15 @@ fn times(text: &Text, content: &Content, scaled: &dyn Fn(Duration) -> Duration) 
     let fixed = fixed_times(content);
 
     let mut duration = scaled(content.duration);
-    let has_long_warm_up = is_set(text, "warm_up") && content.warm_up > duration / 2;
-    if is_set(text, "duration") {
+    let has_long_warm_up = text.is_key_set(&["warm_up"]) && content.warm_up > duration / 2;
+    if text.is_key_set(&["duration"]) {
         duration = content.duration;
     } else if has_long_warm_up || fixed.iter().any(|interval| interval.end >= duration) {
         duration = duration.max(content.duration);
     }
 
     let warm_up = scaled(content.warm_up);
-    if is_set(text, "warm_up") || warm_up == content.warm_up && warm_up < duration {
+    if text.is_key_set(&["warm_up"]) || warm_up == content.warm_up && warm_up < duration {
         return (duration, content.warm_up);
     }
     // A warm-up that nobody has chosen leaves the faults and most of the run to measure.
@@ -155,10 +155,6 @@ pub(crate) fn fixed_times(content: &Content) -> Vec<Range<Duration>> {
 fn mean_of(value: &toml::Value) -> Option<Duration> {
     let distribution: Distribution = value.clone().try_into().ok()?;
     Some(distribution.mean()).filter(|mean| !mean.is_zero())
-}
-
-fn is_set(text: &Text, key: &str) -> bool {
-    text.find(&[key]).is_some_and(|value| text.is_set(value.start))
 }
 
 pub(crate) fn value_at<'v>(table: &'v toml::Value, path: &[&str]) -> Option<&'v toml::Value> {

@@ -185,6 +185,13 @@ impl Text {
         self.origin(offset).is_some_and(|origin| matches!(origin.line, Line::Set(_)))
     }
 
+    /// Returns whether a flag has set the key at `path`.
+    pub(crate) fn is_key_set(&self, path: &[&str]) -> bool {
+        // Finding a key parses the text.
+        let has_flags = self.origins.iter().any(|origin| matches!(origin.line, Line::Set(_)));
+        has_flags && self.find(path).is_some_and(|value| self.is_set(value.start))
+    }
+
     /// Returns `file:line` of the byte at `offset`, or the flag that has set it. The remarks on that line follow.
     pub fn place(&self, file: &str, offset: usize) -> String {
         let Some(Origin { line, remarks }) = self.origin(offset) else { return file.to_string() };
@@ -210,6 +217,10 @@ impl Text {
 
     /// Returns the range of the value of the key at `path`.
     pub fn find(&self, path: &[&str]) -> Option<Range<usize>> {
+        // Parsing is slow, and many keys are absent. Only an escape can spell a key in another way.
+        if !self.text.contains(path.first()?) && !self.text.contains('\\') {
+            return None;
+        }
         find(DeTable::parse(&self.text).ok()?.get_ref(), path).map(|value| value.span())
     }
 
