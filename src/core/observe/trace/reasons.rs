@@ -83,11 +83,14 @@ impl Operation<'_> {
 
     /// Describes the loss of an equal message, if the operation has waited long for a timer that led to this repetition.
     fn lost_original(&self, repeated: Message<'_>) -> Option<String> {
-        let content = |it: &Message<'_>| (it.address.from, it.address.to, self.trace.rows[it.sent].text);
+        let content = |it: &Message<'_>| {
+            let operation = self.trace.operations.get(&it.sent).copied();
+            (it.address.from, it.address.to, self.trace.rows[it.sent].text, operation)
+        };
         let mut earlier = (self.rows.start..repeated.sent).filter_map(|row| self.trace.message(row));
         let original = earlier.find(|it| content(it) == content(&repeated)).filter(|it| it.lost.is_some())?;
 
-        // Labels can make different messages look equal.
+        // Labels can still make different messages between servers look equal.
         self.timers().find(|timer| (original.sent..repeated.sent).contains(timer))?;
         self.if_long(self.trace.rows[original.sent].time, Some(self.trace.rows[repeated.sent].time))?;
         self.loss(original, repeated.sent)
