@@ -287,7 +287,7 @@ impl Directory {
     /// Adds a result, which appears with [`Directory::finish`].
     pub(crate) fn add(&mut self, name: &str, content: impl AsRef<[u8]>) -> Result<()> {
         self.results.insert(entry(name, content.as_ref()));
-        let file = self.write(name, content.as_ref())?;
+        let file = self.write(name, |writer| writer.write_all(content.as_ref()))?;
         self.files.push(file);
         Ok(())
     }
@@ -298,17 +298,12 @@ impl Directory {
         name: &str,
         write: impl FnOnce(&mut BufWriter<File>) -> io::Result<()>,
     ) -> Result<()> {
-        let path = self.path_of(name)?;
-        let mut file = PartialFile::create(&path)?;
-        let written = write(&mut file.writer);
-        file.check(written)?;
-
-        let file = file.complete()?;
+        let (path, file) = self.write(name, write)?;
         if let Some(Unfinished(temporary)) = &file.temporary {
             let entry = entry_of_file(name, temporary).with_context(|| temporary.display().to_string())?;
             self.results.insert(entry);
         }
-        self.files.push((path.display().to_string(), file));
+        self.files.push((path, file));
         Ok(())
     }
 
@@ -323,16 +318,20 @@ impl Directory {
 
     /// Writes a failure at once, and returns its path. Later commands do not remove it.
     pub(crate) fn add_failure(&mut self, name: &str, content: &str) -> Result<String> {
-        let (path, file) = self.write(name, content.as_bytes())?;
+        let (path, file) = self.write(name, |writer| writer.write_all(content.as_bytes()))?;
         file.finish()?;
         self.failures.insert(path.clone());
         Ok(path)
     }
 
-    fn write(&self, name: &str, content: &[u8]) -> Result<(String, CompleteFile)> {
+    fn write(
+        &self,
+        name: &str,
+        write: impl FnOnce(&mut BufWriter<File>) -> io::Result<()>,
+    ) -> Result<(String, CompleteFile)> {
         let path = self.path_of(name)?;
         let mut file = PartialFile::create(&path)?;
-        let written = file.writer.write_all(content);
+        let written = write(&mut file.writer);
         file.check(written)?;
         Ok((path.display().to_string(), file.complete()?))
     }
@@ -402,7 +401,7 @@ impl Directory {
 
     fn save_list(&self) -> Result<()> {
         let Some((written, _)) = &self.written else { return Ok(()) };
-        let (_, list) = self.write(written::NAME, written.text().as_bytes())?;
+        let (_, list) = self.write(written::NAME, |writer| writer.write_all(written.text().as_bytes()))?;
         list.finish()
     }
 }

@@ -129,8 +129,7 @@ impl Written {
     }
 
     fn is_unchanged(&self, name: &str) -> bool {
-        let content = fs::read(self.directory.join(name));
-        content.is_ok_and(|content| self.entries.contains(&entry(name, &content)))
+        entry_of_file(name, &self.directory.join(name)).is_ok_and(|entry| self.entries.contains(&entry))
     }
 
     /// Moves the earlier results that are in the way: those without a list, and those of a sweep if `new` are the results of a
