@@ -118,6 +118,13 @@ pub trait Process: Value {
     #[allow(unused_variables)]
     fn on_manual_request(&mut self, request: &str, ctx: &mut Context<Self>) {}
 
+    /// Returns the name of the timer that makes its usual load, if that load continues during a script. A script that makes a manual
+    /// request of any such node holds this timer at all of them, from its start to its end.
+    #[doc(hidden)]
+    fn load_timer(&self) -> Option<&'static str> {
+        None
+    }
+
     /// Returns the servers of a [`Client`](crate::client::Client), in the order in which it asks them.
     #[doc(hidden)]
     fn servers_to_ask(&mut self) -> &mut [NodeId] {

@@ -117,6 +117,9 @@ impl Engine {
             }
             Other::Fact(ref fact) => {
                 self.record_fact(node, &**fact);
+                if let Some(stage) = &mut self.stage {
+                    stage.facts.push(fact.clone());
+                }
                 if self.cues.ambushes.are_waiting()
                     && let Some(moment) = fact.downcast_ref()
                 {

@@ -6,8 +6,8 @@ use super::pending::{Message, Pending};
 use crate::base::node::{Names, NodeId, Nodes};
 use crate::base::sorted::Set;
 use crate::network::Address;
-use crate::observe::record::DropReason;
-use crate::protocol::process::Process;
+use crate::observe::record::{DropReason, kind_of};
+use crate::protocol::process::{AnyValue, Process};
 use std::any::Any;
 use std::panic::Location;
 use std::sync::Arc;
@@ -28,6 +28,10 @@ pub(crate) struct Stage {
     pub(crate) held: Vec<Message>,
     /// The nodes that start after the script.
     pub(super) unstarted: Vec<NodeId>,
+    /// The nodes whose [load timers](Process::load_timer) wait for the end of the script.
+    pub(crate) quiet: Vec<NodeId>,
+    /// The facts that processes have reported.
+    pub(crate) facts: Vec<Arc<dyn AnyValue>>,
     afterwards: Vec<Action>,
 }
 
@@ -59,7 +63,7 @@ pub(crate) struct DroppedBy(pub(crate) usize);
 /// The fact that a script has ended.
 #[derive(Clone, Debug, Hash)]
 pub(crate) struct ScriptEnded {
-    /// The nodes that start now. All their operations so far were manual requests.
+    /// The nodes whose load starts now. All their operations so far were manual requests.
     pub(crate) starting: Vec<NodeId>,
 }
 
@@ -79,6 +83,8 @@ impl Engine {
             holds: Vec::new(),
             held: Vec::new(),
             unstarted: Vec::new(),
+            quiet: Vec::new(),
+            facts: Vec::new(),
             afterwards: Vec::new(),
         }));
         self.world.ready = None;
@@ -98,9 +104,9 @@ impl Engine {
     }
 
     pub(crate) fn end_script(&mut self) {
-        let Stage { held, unstarted, afterwards, .. } = *self.stage.take().expect("a script runs");
+        let Stage { held, unstarted, quiet, afterwards, .. } = *self.stage.take().expect("a script runs");
         self.end_start_up();
-        self.record_fact(NodeId::new(0), &ScriptEnded { starting: unstarted.clone() });
+        self.record_fact(NodeId::new(0), &ScriptEnded { starting: [&unstarted[..], &quiet].concat() });
 
         // The instant of the script's last event belongs to its diagram.
         let ready = self.now.after(1);
@@ -122,9 +128,37 @@ impl Engine {
                 self.stage().unstarted.push(node);
                 true
             }
+            Pending::Fire { node, slot, order, .. } if self.is_held_load(node, slot) => {
+                self.hold_timer(node, slot, order);
+                true
+            }
             Pending::Message(message) if !message.has_arrived => self.try_hold(message),
             _ => false,
         }
+    }
+
+    fn is_held_load(&mut self, node: NodeId, slot: usize) -> bool {
+        self.stage().quiet.contains(&node)
+            && self.world.timer(node, slot).map(kind_of).as_deref() == self.world.load_timer(node)
+    }
+
+    /// Lets a timer that is due fire after the script.
+    fn hold_timer(&mut self, node: NodeId, slot: usize, order: u64) {
+        self.world.alarm(node, slot).as_mut().expect("a timer that is due is set").handle = None;
+
+        self.after_script(move |sim| {
+            // A crash may have removed it.
+            if !sim.world.is_up(node) {
+                return;
+            }
+            let due = sim.world.clock(node).monotonic(sim.now.after(1));
+            let mut alarms = sim.world.alarms(node).into_iter().flatten();
+            if let Some(alarm) = alarms.find(|alarm| alarm.order == order) {
+                let event = Pending::Fire { node, slot, order, is_work: false };
+                alarm.handle = Some(sim.scheduler.schedule(sim.now.after(1), event));
+                alarm.due = due;
+            }
+        });
     }
 
     pub(crate) fn process_mut<P: Process>(&mut self, node: NodeId) -> Option<&mut P> {
@@ -143,7 +177,9 @@ impl Engine {
 
     fn makes_load(&self, node: NodeId) -> bool {
         let takes_requests = !self.world.manual_requests(node).is_empty();
-        self.world.is_client(node) && takes_requests || self.start_up.after_script.contains(&node)
+        let has_load_timer = self.world.load_timer(node).is_some();
+        self.world.is_client(node) && takes_requests && !has_load_timer
+            || self.start_up.after_script.contains(&node)
     }
 
     /// Holds or drops a message if a rule matches it, and returns whether one does.

@@ -130,6 +130,11 @@ impl World {
         self.nodes[node.index()].process.as_ref().map_or(&[], |process| process.get().manual_requests())
     }
 
+    /// See [`Process::load_timer`](crate::process::Process::load_timer).
+    pub(crate) fn load_timer(&self, node: NodeId) -> Option<&'static str> {
+        self.nodes[node.index()].process.as_ref()?.get().load_timer()
+    }
+
     /// Returns the state of an async client whose function has not returned.
     pub(crate) fn running_client(&self, node: NodeId) -> Option<Unfinished> {
         if !self.is_client(node) {

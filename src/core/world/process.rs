@@ -37,6 +37,7 @@ pub(crate) trait AnyProcess: Any + Debug + Send + Sync {
     fn timer(&self, slot: usize) -> Option<&dyn AnyValue>;
     fn timers(&self) -> Vec<usize>;
     fn manual_requests(&self) -> &'static [&'static str];
+    fn load_timer(&self) -> Option<&'static str>;
     fn status(&self) -> Option<Status>;
     fn shown_log(&self) -> Option<String>;
     fn waiting_tasks(&self) -> Vec<String>;
@@ -170,6 +171,10 @@ impl<P: Process> AnyProcess for TypedProcess<P> {
 
     fn manual_requests(&self) -> &'static [&'static str] {
         self.process.manual_requests()
+    }
+
+    fn load_timer(&self) -> Option<&'static str> {
+        self.process.load_timer()
     }
 
     fn shown_log(&self) -> Option<String> {

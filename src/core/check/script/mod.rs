@@ -5,6 +5,7 @@ mod faults;
 mod log;
 mod messages;
 mod nodes;
+mod probe;
 mod report;
 mod requests;
 
@@ -80,14 +81,15 @@ impl Experiment<'_> {
         let set_up = self.scenario;
         let targets = self.faults.targets.clone();
         let steps = Arc::new(steps);
-        self.scenario = Box::new(move |seed| {
+        let staged = move |seed| {
             let mut sim = set_up(seed);
             assert!(!sim.stepped, "the set-up runs the simulation; move these steps into the script");
             targets.iter().for_each(|(name, find)| sim.add_target(name, Arc::new(*find)));
             sim.set_script(steps.clone());
             sim.number_writes_in_order();
             sim
-        });
+        };
+        self.scenario = Box::new(move |seed| probe::set_up(&|| staged(seed)));
 
         if !goes_on {
             let (End::At(end) | End::Settled { heal: end, .. }) = &mut self.end;

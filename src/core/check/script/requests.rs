@@ -139,6 +139,13 @@ impl Script<'_> {
         typed.cloned()
     }
 
+    /// Returns the facts of a type that processes have [reported](crate::process::Context::report_fact) so far.
+    #[doc(hidden)]
+    pub fn facts<T: Value>(&self) -> impl Iterator<Item = &T> {
+        let stage = self.stepper.engine().stage.as_ref().expect("a script runs");
+        stage.facts.iter().filter_map(|fact| fact.downcast_ref())
+    }
+
     pub(super) fn answers(&self) -> &Answers {
         self.stepper.engine().observer(self.answers)
     }
