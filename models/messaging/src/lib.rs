@@ -11,6 +11,7 @@ pub mod connection;
 pub mod kafka;
 #[cfg(feature = "models")]
 pub mod kafka_transactions;
+mod manual;
 #[cfg(feature = "models")]
 pub mod mqtt;
 #[cfg(feature = "stories")]

@@ -48,6 +48,7 @@ mod client;
 pub mod parameters;
 mod server;
 mod session;
+pub(crate) mod steps;
 
 pub use client::{Client, Inbox, LOST, REPEATED, Timer};
 pub use parameters::{Mistake, Mqtt, Parameters};

@@ -2,6 +2,7 @@
 
 use super::leaders::Leaders;
 use super::{Message, Offset, OffsetAndEpoch, Partition, Record};
+use crate::manual::WasProcessed;
 use netsplit::distribution::Distribution;
 use netsplit::prelude::*;
 use netsplit::process::Mark;
@@ -165,6 +166,7 @@ impl Consumer {
         let assigned = self.assignment.get_mut(&partition).expect("a revoked partition stops the processing");
         let record = assigned.records.pop_front().expect("the record stays until it is processed");
         ctx.mark(record.id, Mark::Processed);
+        ctx.report_fact(WasProcessed(record.id));
         assigned.position =
             OffsetAndEpoch { offset: assigned.position.offset + 1, epoch: record.leader_epoch };
         self.fetch(partition, ctx);

@@ -8,6 +8,7 @@
 
 use super::leaders::Leaders;
 use super::{Acks, Message, Partition, Record};
+use crate::manual::Manual;
 use netsplit::client::{Arrivals, Burst, RequestId};
 use netsplit::prelude::*;
 use netsplit::process::{Mark, Outcome};
@@ -84,6 +85,7 @@ pub struct Producer {
     burst: Burst,
     /// The sequence number of the last record.
     sequence: u64,
+    manual: Manual,
     is_over: bool,
     open: LargeMap<u64, Open>,
     in_flight: Map<Partition, Request>,
@@ -99,6 +101,7 @@ impl Producer {
             options,
             burst: Burst::default(),
             sequence: 0,
+            manual: Manual::default(),
             is_over: false,
             open: LargeMap::new(),
             in_flight: Map::new(),
@@ -123,14 +126,15 @@ impl Producer {
     }
 
     fn wait_for_next(&mut self, ctx: &mut Context<Self>) {
-        self.is_over = self.options.records != 0 && self.sequence >= self.options.records;
+        let scheduled = self.sequence - self.manual.count();
+        self.is_over = self.options.records != 0 && scheduled >= self.options.records;
         if self.is_over {
             return;
         }
-        match self.options.arrivals.next(self.sequence, &mut self.burst, ctx) {
+        match self.options.arrivals.next(scheduled, &mut self.burst, ctx) {
             None => self.is_over = true,
             Some((next, after)) => {
-                self.sequence = next - 1;
+                self.sequence = self.manual.count() + next - 1;
                 ctx.set_timer(ProducerTimer::Next, after);
             }
         }
@@ -151,7 +155,9 @@ impl Producer {
         }
         if !self.options.arrivals.is_closed(ctx) {
             ctx.mark(id, Mark::OpenLoop);
-            self.wait_for_next(ctx);
+            if !self.manual.contains(self.sequence) {
+                self.wait_for_next(ctx);
+            }
         }
     }
 
@@ -232,7 +238,7 @@ impl Producer {
         self.open.remove(&sequence);
         ctx.cancel_timer(&ProducerTimer::Expire(sequence));
         ctx.respond(sequence, outcome, ());
-        if self.options.arrivals.is_closed(ctx) {
+        if !self.manual.contains(sequence) && self.options.arrivals.is_closed(ctx) {
             self.wait_for_next(ctx);
         }
     }
@@ -293,5 +299,20 @@ impl Process for Producer {
     netsplit_models_common::close_on_kill!(sockets);
 
     /// Sends no more: it has lost its numbers, and must not use them for other records.
-    fn on_restart(&mut self, _: &mut Context<Self>) {}
+    fn on_restart(&mut self, _: &mut Context<Self>) {
+        self.manual.refuse();
+    }
+
+    fn manual_requests(&self) -> &'static [&'static str] {
+        self.manual.requests()
+    }
+
+    fn on_manual_request(&mut self, _: &str, ctx: &mut Context<Self>) {
+        self.manual.add(self.sequence + 1);
+        self.send_next(ctx);
+    }
+
+    fn load_timer(&self) -> Option<&'static str> {
+        Some("Next")
+    }
 }

@@ -2,6 +2,7 @@
 
 use super::{Cluster, IsolationLevel, Message, ProducerEpoch, TopicPartition};
 use crate::kafka::{Offset, Partition};
+use crate::manual::{Manual, WasProcessed};
 use netsplit::client::{Arrivals, Burst, RequestId};
 use netsplit::prelude::*;
 use netsplit::process::{Mark, Outcome};
@@ -61,6 +62,7 @@ pub struct Client {
     burst: Burst,
     /// The number of the last input.
     last: u64,
+    manual: Manual,
     /// The inputs without a result.
     open: LargeSet<u64>,
     inputs: Map<Partition, Inputs>,
@@ -79,6 +81,7 @@ impl Client {
             options,
             burst: Burst::default(),
             last: 0,
+            manual: Manual::default(),
             open: LargeSet::new(),
             inputs: Map::new(),
             positions: Map::new(),
@@ -108,11 +111,12 @@ impl Client {
     }
 
     fn wait_for_next(&mut self, ctx: &mut Context<Self>) {
-        if self.options.records != 0 && self.last >= self.options.records {
+        let scheduled = self.last - self.manual.count();
+        if self.options.records != 0 && scheduled >= self.options.records {
             return;
         }
-        if let Some((next, after)) = self.options.arrivals.next(self.last, &mut self.burst, ctx) {
-            self.last = next - 1;
+        if let Some((next, after)) = self.options.arrivals.next(scheduled, &mut self.burst, ctx) {
+            self.last = self.manual.count() + next - 1;
             ctx.set_timer(ClientTimer::Next, after);
         }
     }
@@ -130,7 +134,9 @@ impl Client {
         }
         if !self.options.arrivals.is_closed(ctx) {
             ctx.mark(RequestId { client: ctx.id(), operation }, Mark::OpenLoop);
-            self.wait_for_next(ctx);
+            if !self.manual.contains(operation) {
+                self.wait_for_next(ctx);
+            }
         }
     }
 
@@ -177,9 +183,13 @@ impl Client {
     /// Counts a result. Others than its own are not for this client.
     fn count(&mut self, RequestId { client, operation }: RequestId, ctx: &mut Context<Self>) {
         if client != ctx.id() {
-        } else if self.open.remove(&operation) {
+            return;
+        }
+
+        ctx.report_fact(WasProcessed(RequestId { client, operation }));
+        if self.open.remove(&operation) {
             ctx.respond(operation, Outcome::Ok, ());
-            if self.options.arrivals.is_closed(ctx) {
+            if !self.manual.contains(operation) && self.options.arrivals.is_closed(ctx) {
                 self.wait_for_next(ctx);
             }
         } else {
@@ -237,5 +247,20 @@ impl Process for Client {
     netsplit_models_common::close_on_kill!(sockets);
 
     /// Stops: it has lost its numbers and counts.
-    fn on_restart(&mut self, _: &mut Context<Self>) {}
+    fn on_restart(&mut self, _: &mut Context<Self>) {
+        self.manual.refuse();
+    }
+
+    fn manual_requests(&self) -> &'static [&'static str] {
+        self.manual.requests()
+    }
+
+    fn on_manual_request(&mut self, _: &str, ctx: &mut Context<Self>) {
+        self.manual.add(self.last + 1);
+        self.write_next(ctx);
+    }
+
+    fn load_timer(&self) -> Option<&'static str> {
+        Some("Next")
+    }
 }

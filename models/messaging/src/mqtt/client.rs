@@ -1,6 +1,8 @@
 //! A client: a device that publishes readings, or a subscriber to all of them.
 
+use super::steps::{Published, Received};
 use super::{Frame, Message, Packet, Parameters, Session, Topic, Transport};
+use crate::manual::Manual;
 use netsplit::client::RequestId;
 use netsplit::prelude::*;
 use netsplit::process::{Mark, Outcome};
@@ -84,6 +86,7 @@ pub struct Client {
     pub(super) parameters: Parameters,
     transport: Transport,
     phase: Phase,
+    manual: Manual,
     /// The publishers that it has heard of since it last subscribed.
     heard: Set<NodeId>,
     state: State,
@@ -108,6 +111,7 @@ impl Client {
             parameters,
             transport: Transport::default(),
             phase: Phase::Away,
+            manual: Manual::default(),
             heard: Set::new(),
             state: State::default(),
         }
@@ -181,13 +185,26 @@ impl Client {
     /// Returns the packet, unless too many are not acknowledged.
     fn publish(&mut self, topic: Topic, payload: u64, ctx: &mut Context<Self>) -> Option<Packet> {
         let Parameters { qos, receive_maximum, .. } = self.parameters;
-        let (id, packet) = self.state.session.offer(Message { topic, payload }, qos, receive_maximum);
+        let message = Message { topic, payload };
+        let (id, packet) = self.state.session.offer(message, qos, receive_maximum);
+
+        let request = RequestId { client: ctx.id(), operation: id };
         ctx.invoke(id, ());
-        ctx.mark(RequestId { client: ctx.id(), operation: id }, Mark::OpenLoop);
+        ctx.mark(request, Mark::OpenLoop);
+        ctx.report_fact(Published(request, message));
         if self.parameters.qos == 0 {
             ctx.respond(id, Outcome::Ok, ());
         }
         packet
+    }
+
+    fn publish_reading(&mut self, ctx: &mut Context<Self>) {
+        let packet = self.publish(Topic::Reading(ctx.id()), self.state.published, ctx);
+        self.state.published += 1;
+        // Without a connection, the session keeps the message, unless it has QoS 0.
+        if let Phase::Connected { .. } = self.phase {
+            self.send(packet.into_iter().collect(), ctx);
+        }
     }
 
     /// Returns whether this is the last reading again, which the server has retained for new subscribers.
@@ -209,6 +226,7 @@ impl Client {
         let (answer, message) = self.state.session.on_packet(packet);
         if let Some(message) = message.filter(|message| !self.is_retained(message)) {
             self.process(message);
+            ctx.report_fact(Received { subscriber: ctx.id(), message, repeated: self.state.inbox.repeated });
             ctx.gauge(LOST, self.state.inbox.lost);
             ctx.gauge(REPEATED, self.state.inbox.repeated);
             // Nobody waits for an answer to a message of QoS 0, so that it need not be durable.
@@ -223,7 +241,8 @@ impl Client {
 
     fn wait_for_reading(&self, ctx: &mut Context<Self>) {
         let Parameters { messages, interval, .. } = &self.parameters;
-        if self.is_publisher && !ctx.is_draining() && (*messages == 0 || self.state.published < *messages) {
+        let scheduled = self.state.published - self.manual.count();
+        if self.is_publisher && !ctx.is_draining() && (*messages == 0 || scheduled < *messages) {
             let wait = ctx.sample(interval);
             ctx.set_timer(Timer::Publish, wait);
         }
@@ -268,12 +287,7 @@ impl Process for Client {
                 }
             }
             Timer::Publish => {
-                let packet = self.publish(Topic::Reading(ctx.id()), self.state.published, ctx);
-                self.state.published += 1;
-                // Without a connection, the session keeps the message, unless it has QoS 0.
-                if let Phase::Connected { .. } = self.phase {
-                    self.send(packet.into_iter().collect(), ctx);
-                }
+                self.publish_reading(ctx);
                 self.wait_for_reading(ctx);
             }
         }
@@ -282,6 +296,19 @@ impl Process for Client {
     fn on_restart(&mut self, ctx: &mut Context<Self>) {
         self.state = ctx.read(STATE).expect("the state was written as such").unwrap_or_default();
         self.on_start(ctx);
+    }
+
+    fn manual_requests(&self) -> &'static [&'static str] {
+        if self.is_publisher { self.manual.requests() } else { &[] }
+    }
+
+    fn on_manual_request(&mut self, _: &str, ctx: &mut Context<Self>) {
+        self.manual.add(self.state.published);
+        self.publish_reading(ctx);
+    }
+
+    fn load_timer(&self) -> Option<&'static str> {
+        if self.is_publisher { Some("Publish") } else { None }
     }
 
     fn on_kill(&mut self, ctx: &mut Context<Self>) {

@@ -1,6 +1,7 @@
 //! The end that opens connections: a subscriber, or a publisher of NATS.
 
 use super::{Frame, Message, Options, Packet, Timer, Transport};
+use crate::manual::{Manual, WasProcessed};
 use crate::mqtt::Inbox;
 use netsplit::client::RequestId;
 use netsplit::prelude::*;
@@ -37,6 +38,7 @@ pub struct Client {
     pub(super) options: Options,
     publishes: bool,
     pub(super) published: u64,
+    manual: Manual,
     transport: Transport,
     links: Map<NodeId, Link>,
     /// What a publisher sends when it is connected again. With JetStream, also what is not acknowledged.
@@ -70,6 +72,7 @@ impl Client {
             options,
             publishes,
             published: 0,
+            manual: Manual::default(),
             transport: Transport::default(),
             links: hubs.iter().map(|&hub| (hub, Link::default())).collect(),
             pending: VecDeque::new(),
@@ -79,7 +82,7 @@ impl Client {
 
     /// Returns how many messages a publisher has published, if these are all.
     pub fn published(&self) -> Option<u64> {
-        (self.published == self.options.messages).then_some(self.published)
+        (self.scheduled() == self.options.messages).then_some(self.published)
     }
 
     /// Returns how many messages a publisher has published so far, and those that may not have arrived at the hub.
@@ -116,6 +119,11 @@ impl Client {
     /// Returns whether all its connections work, as far as it knows.
     pub fn is_connected(&self) -> bool {
         self.links.values().all(|link| matches!(link.phase, Phase::Connected { .. }))
+    }
+
+    /// Returns how many messages it has published by itself.
+    fn scheduled(&self) -> u64 {
+        self.published - self.manual.count()
     }
 
     /// Opens a new connection, and subscribes on it as before.
@@ -184,6 +192,7 @@ impl Client {
         self.state.inbox.on_reading(message.publisher, message.number);
         ctx.write(STATE, &self.state);
         ctx.sync();
+        ctx.report_fact(WasProcessed(RequestId { client: message.publisher, operation: message.number }));
         if self.options.counts_lost {
             ctx.gauge(LOST, self.state.inbox.lost);
         }
@@ -204,7 +213,6 @@ impl Client {
         if !self.options.is_stored() {
             ctx.respond(self.published, Outcome::Ok, ());
         }
-        self.options.wait_for_next(self.published, ctx);
     }
 }
 
@@ -216,7 +224,7 @@ impl Process for Client {
         let hubs: Vec<NodeId> = self.links.keys().copied().collect();
         hubs.into_iter().for_each(|hub| self.connect(hub, ctx));
         if self.publishes {
-            self.options.wait_for_next(self.published, ctx);
+            self.options.wait_for_next(self.scheduled(), ctx);
         }
     }
 
@@ -239,7 +247,10 @@ impl Process for Client {
 
     fn on_timer(&mut self, timer: Timer, ctx: &mut Context<Self>) {
         match timer {
-            Timer::Publish => self.publish(ctx),
+            Timer::Publish => {
+                self.publish(ctx);
+                self.options.wait_for_next(self.scheduled(), ctx);
+            }
             Timer::Transport(timer) => {
                 if let Some(hub) = self.transport.on_timer(timer, ctx) {
                     self.disconnect(hub.node, ctx);
@@ -264,9 +275,23 @@ impl Process for Client {
     /// A publisher publishes no more: it has lost the number of its messages.
     fn on_restart(&mut self, ctx: &mut Context<Self>) {
         self.state = ctx.read(STATE).expect("the state was written as such").unwrap_or_default();
+        self.manual.refuse();
         if !self.publishes {
             self.on_start(ctx);
         }
+    }
+
+    fn manual_requests(&self) -> &'static [&'static str] {
+        if self.publishes { self.manual.requests() } else { &[] }
+    }
+
+    fn on_manual_request(&mut self, _: &str, ctx: &mut Context<Self>) {
+        self.manual.add(self.published + 1);
+        self.publish(ctx);
+    }
+
+    fn load_timer(&self) -> Option<&'static str> {
+        if self.publishes { Some("Publish") } else { None }
     }
 
     fn on_kill(&mut self, ctx: &mut Context<Self>) {

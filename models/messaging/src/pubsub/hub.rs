@@ -1,6 +1,7 @@
 //! The end that accepts connections: a NATS server, or a publisher with a PUB or PUSH socket of ZeroMQ.
 
 use super::{Frame, Message, Options, Packet, Pattern, Stream, Timer, Transport};
+use crate::manual::Manual;
 use netsplit::client::RequestId;
 use netsplit::prelude::*;
 use netsplit::process::{Mark, Outcome};
@@ -14,6 +15,7 @@ pub struct Hub {
     pub(super) options: Options,
     publishes: bool,
     pub(super) published: u64,
+    manual: Manual,
     transport: Transport,
     /// The next one to get a message is first.
     peers: VecDeque<Peer>,
@@ -41,6 +43,7 @@ impl Hub {
         Hub {
             publishes,
             published: 0,
+            manual: Manual::default(),
             transport: Transport::with_buffer(options.socket_buffer),
             peers: VecDeque::new(),
             blocked: VecDeque::new(),
@@ -51,7 +54,7 @@ impl Hub {
 
     /// Returns how many messages it has published, if these are all and nobody has to wait for one.
     pub fn published(&self) -> Option<u64> {
-        let is_done = self.published == self.options.messages && self.blocked.is_empty();
+        let is_done = self.scheduled() == self.options.messages && self.blocked.is_empty();
         is_done.then_some(self.published)
     }
 
@@ -63,6 +66,19 @@ impl Hub {
     /// Returns the number of messages that wait for a subscriber.
     pub fn blocked(&self) -> usize {
         self.blocked.len()
+    }
+
+    /// Returns how many messages it has published by itself.
+    fn scheduled(&self) -> u64 {
+        self.published - self.manual.count()
+    }
+
+    fn publish(&mut self, ctx: &mut Context<Self>) {
+        self.published += 1;
+        ctx.invoke(self.published, ());
+        ctx.mark(RequestId { client: ctx.id(), operation: self.published }, Mark::OpenLoop);
+        self.blocked.push_back(Message { publisher: ctx.id(), number: self.published });
+        self.send_blocked(ctx);
     }
 
     /// Sends a message to all subscribers, or to the next one. Returns whether there is any.
@@ -162,7 +178,7 @@ impl Process for Hub {
 
     fn on_start(&mut self, ctx: &mut Context<Self>) {
         if self.publishes {
-            self.options.wait_for_next(self.published, ctx);
+            self.options.wait_for_next(self.scheduled(), ctx);
         }
         self.wait_for_sync(ctx);
     }
@@ -232,18 +248,15 @@ impl Process for Hub {
                 self.wait_for_sync(ctx);
             }
             Timer::Publish => {
-                self.published += 1;
-                ctx.invoke(self.published, ());
-                ctx.mark(RequestId { client: ctx.id(), operation: self.published }, Mark::OpenLoop);
-                self.blocked.push_back(Message { publisher: ctx.id(), number: self.published });
-                self.send_blocked(ctx);
-                self.options.wait_for_next(self.published, ctx);
+                self.publish(ctx);
+                self.options.wait_for_next(self.scheduled(), ctx);
             }
         }
     }
 
     /// Clients connect again by themselves. JetStream reads what it has stored.
     fn on_restart(&mut self, ctx: &mut Context<Self>) {
+        self.manual.refuse();
         self.transport.restart(ctx);
         for message in ctx.log().flatten() {
             self.stream.store(message);
@@ -251,6 +264,19 @@ impl Process for Hub {
         let acknowledged = ctx.read(ACKNOWLEDGED).expect("it was written as such");
         self.stream.resume(acknowledged.unwrap_or_default());
         self.wait_for_sync(ctx);
+    }
+
+    fn manual_requests(&self) -> &'static [&'static str] {
+        if self.publishes { self.manual.requests() } else { &[] }
+    }
+
+    fn on_manual_request(&mut self, _: &str, ctx: &mut Context<Self>) {
+        self.manual.add(self.published + 1);
+        self.publish(ctx);
+    }
+
+    fn load_timer(&self) -> Option<&'static str> {
+        if self.publishes { Some("Publish") } else { None }
     }
 
     fn on_kill(&mut self, ctx: &mut Context<Self>) {

@@ -4,11 +4,11 @@
 //! first publication to its confirmation.
 
 use super::{Guarantee, Message, MessageId};
+use crate::manual::Manual;
 use netsplit::client::{Arrivals, Burst};
 use netsplit::prelude::*;
 use netsplit::process::{Mark, Outcome};
 use netsplit::sorted::{LargeMap, LargeSet};
-use std::hash::{Hash, Hasher};
 use std::time::Duration;
 
 /// The options of a producer.
@@ -44,14 +44,6 @@ struct Open {
     publications: u32,
 }
 
-#[derive(Clone, Debug)]
-struct Restarted(bool);
-
-/// Otherwise, a second crash would seem to lose state, and so to have an effect.
-impl Hash for Restarted {
-    fn hash<H: Hasher>(&self, _: &mut H) {}
-}
-
 /// A producer.
 #[derive(Clone, Debug, Hash)]
 pub struct Producer {
@@ -60,9 +52,7 @@ pub struct Producer {
     burst: Burst,
     /// The number of the last message.
     sequence: u64,
-    /// How many of the messages were manual requests.
-    manual: u64,
-    restarted: Restarted,
+    manual: Manual,
     /// The number of the last publication.
     number: u64,
     /// A recorded run has no further message; see [`Written`].
@@ -82,8 +72,7 @@ impl Producer {
             options,
             burst: Burst::default(),
             sequence: 0,
-            manual: 0,
-            restarted: Restarted(false),
+            manual: Manual::default(),
             number: 0,
             is_over: false,
             incarnation: 0,
@@ -120,14 +109,14 @@ impl Producer {
 
     /// Returns how many messages it has published by itself.
     fn scheduled(&self) -> u64 {
-        self.sequence - self.manual
+        self.sequence - self.manual.count()
     }
 
     fn wait_for_next(&mut self, ctx: &mut Context<Self>) {
         match self.options.arrivals.next(self.scheduled(), &mut self.burst, ctx) {
             None => self.is_over = true,
             Some((next, after)) => {
-                self.sequence = self.manual + next - 1;
+                self.sequence = self.manual.count() + next - 1;
                 ctx.set_timer(ProducerTimer::Next, after);
             }
         }
@@ -222,15 +211,15 @@ impl Process for Producer {
 
     /// Publishes no more: it has lost its numbers, and must not use them for other messages.
     fn on_restart(&mut self, _: &mut Context<Self>) {
-        self.restarted = Restarted(true);
+        self.manual.refuse();
     }
 
     fn manual_requests(&self) -> &'static [&'static str] {
-        if self.restarted.0 { &[] } else { &["publish a message"] }
+        self.manual.requests()
     }
 
     fn on_manual_request(&mut self, _: &str, ctx: &mut Context<Self>) {
-        self.manual += 1;
+        self.manual.add(self.sequence + 1);
         self.publish_new(ctx);
     }
 

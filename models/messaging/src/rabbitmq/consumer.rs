@@ -1,6 +1,7 @@
 //! A consumer: processes the messages of a queue one after the other, and acknowledges each.
 
 use super::{DeliveryTag, Message, Parameters, VirtualHost};
+use crate::manual::WasProcessed;
 use crate::raft;
 use netsplit::client::RequestId;
 use netsplit::prelude::*;
@@ -126,6 +127,7 @@ impl Consumer {
             ctx.append(&(&self.queue, id));
             ctx.sync();
             ctx.mark(id, Mark::Processed);
+            ctx.report_fact(WasProcessed(id));
             Message::Ack(tag)
         };
         if !auto_ack {

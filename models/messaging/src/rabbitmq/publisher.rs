@@ -1,6 +1,7 @@
 //! A publisher: publishes each message until it is confirmed.
 
 use super::{Message, Parameters, VirtualHost};
+use crate::manual::Manual;
 use crate::raft;
 use netsplit::client::{Arrivals, Burst, NoReply, RequestId};
 use netsplit::prelude::*;
@@ -45,6 +46,7 @@ pub struct Publisher {
     sockets: Sockets<Message>,
     /// The number of the last message.
     last: u64,
+    manual: Manual,
     is_over: bool,
     /// The newest message that was confirmed.
     latest: Option<RequestId>,
@@ -57,8 +59,17 @@ impl Publisher {
     /// Creates a publisher that begins with the first of `nodes`.
     pub fn new(nodes: Vec<NodeId>, options: Arc<Parameters>) -> Self {
         let sockets = Sockets::with_timeout(options.confirm_timeout);
-        let (unconfirmed, unknown) = Default::default();
-        Publisher { nodes, options, sockets, last: 0, is_over: false, latest: None, unconfirmed, unknown }
+        Publisher {
+            nodes,
+            options,
+            sockets,
+            last: 0,
+            manual: Manual::default(),
+            is_over: false,
+            latest: None,
+            unconfirmed: LargeMap::new(),
+            unknown: LargeSet::new(),
+        }
     }
 
     /// Returns how many messages it has published.
@@ -100,13 +111,24 @@ impl Publisher {
     fn wait_for_next(&mut self, ctx: &mut Context<Self>) {
         let is_left = |number| self.options.messages == 0 || number <= self.options.messages;
         let arrivals = Arrivals::Open(self.options.interval.clone());
-        match arrivals.next(self.last, &mut Burst::default(), ctx).filter(|(next, _)| is_left(*next)) {
+        let scheduled = self.last - self.manual.count();
+        match arrivals.next(scheduled, &mut Burst::default(), ctx).filter(|(next, _)| is_left(*next)) {
             None => self.is_over = true,
             Some((next, after)) => {
-                self.last = next - 1;
+                self.last = self.manual.count() + next - 1;
                 ctx.set_timer(PublisherTimer::Next, after);
             }
         }
+    }
+
+    fn publish_new(&mut self, ctx: &mut Context<Self>) {
+        self.last += 1;
+        let id = RequestId { client: ctx.id(), operation: self.last };
+        ctx.invoke(self.last, self.options.routing_key(id).clone());
+        ctx.report_timeout(self.last, self.options.confirm_timeout);
+        ctx.mark(id, Mark::OpenLoop);
+        ctx.mark(id, Mark::Queued);
+        self.publish(self.last, 1, false, ctx);
     }
 
     fn publish(&mut self, operation: u64, attempt: u32, has_moved: bool, ctx: &mut Context<Self>) {
@@ -205,13 +227,7 @@ impl Process for Publisher {
     fn on_timer(&mut self, timer: PublisherTimer, ctx: &mut Context<Self>) {
         match timer {
             PublisherTimer::Next => {
-                self.last += 1;
-                let id = RequestId { client: ctx.id(), operation: self.last };
-                ctx.invoke(self.last, self.options.routing_key(id).clone());
-                ctx.report_timeout(self.last, self.options.confirm_timeout);
-                ctx.mark(id, Mark::OpenLoop);
-                ctx.mark(id, Mark::Queued);
-                self.publish(self.last, 1, false, ctx);
+                self.publish_new(ctx);
                 self.wait_for_next(ctx);
             }
             PublisherTimer::Timeout(operation) => self.on_timeout(operation, ctx),
@@ -227,5 +243,20 @@ impl Process for Publisher {
     netsplit_models_common::close_on_kill!(sockets);
 
     /// Publishes no more: it has lost its numbers, and must not use them for other messages.
-    fn on_restart(&mut self, _: &mut Context<Self>) {}
+    fn on_restart(&mut self, _: &mut Context<Self>) {
+        self.manual.refuse();
+    }
+
+    fn manual_requests(&self) -> &'static [&'static str] {
+        self.manual.requests()
+    }
+
+    fn on_manual_request(&mut self, _: &str, ctx: &mut Context<Self>) {
+        self.manual.add(self.last + 1);
+        self.publish_new(ctx);
+    }
+
+    fn load_timer(&self) -> Option<&'static str> {
+        Some("Next")
+    }
 }

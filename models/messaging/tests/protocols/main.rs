@@ -6,4 +6,5 @@ mod mqtt;
 mod pubsub;
 mod queue_model;
 mod rabbitmq;
+mod stories;
 mod streams;
