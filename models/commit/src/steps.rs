@@ -7,7 +7,7 @@ use netsplit::check::Script;
 
 /// The step that makes a transaction abort.
 pub trait VoteSteps {
-    /// Lets a participant vote no on the next transaction that it is asked about, unless it crashes before.
+    /// Lets a participant vote no on the next transaction that it is asked about, unless it crashes before. It must not be in doubt.
     #[track_caller]
     fn vote_no(&mut self, participant: &str);
 }
@@ -17,22 +17,28 @@ impl VoteSteps for Script<'_> {
         self.name_step(&format!("vote_no({participant:?})"));
         let node = self.node(participant);
         if self.world().get::<Site>(node).is_some() {
-            self.change(participant, refuse_next::<Site>);
+            refuse_next::<Site>(self, participant);
         } else if self.world().get::<ResourceManager>(node).is_some() {
-            self.change(participant, refuse_next::<ResourceManager>);
+            refuse_next::<ResourceManager>(self, participant);
         } else {
             assert!(
                 self.world().get::<Participant>(node).is_some(),
                 "{participant} is down, or no participant,"
             );
-            self.change(participant, refuse_next::<Participant>);
+            refuse_next::<Participant>(self, participant);
         }
     }
 }
 
-fn refuse_next<V: Voter>(voter: &mut V) {
-    let (locks, _) = voter.locks();
-    locks.refuses_next = true;
+#[track_caller]
+fn refuse_next<V: Voter>(run: &mut Script<'_>, participant: &str) {
+    let mut has_voted = false;
+    run.change(participant, |voter: &mut V| {
+        let (locks, ledger) = voter.locks();
+        locks.refuses_next = true;
+        has_voted = ledger.in_doubt().len() > 0;
+    });
+    assert!(!has_voted, "{participant} has voted yes already; call `vote_no` before it is asked,");
 }
 
 /// The state of a transaction at a [site](Site) of three-phase commit or a [resource manager](ResourceManager) of Paxos Commit. A
