@@ -5,6 +5,7 @@ use crate::raft::{Message, Rpc, Server};
 use netsplit::check::Script;
 use netsplit::client::RequestId;
 use netsplit::prelude::*;
+use netsplit::time::Time;
 use netsplit_models_common::key_value::StoredValue;
 
 /// A server whose term or ballot is too low loses its first election, and thereby learns a higher one.
@@ -26,7 +27,7 @@ impl ElectionSteps for Script<'_> {
         assert!(self.world().is_up(id), "{server} is down,");
         assert!(standing(self.world(), id).is_some(), "{server} is no server of Raft or Multi-Paxos,");
 
-        for _ in 0..ATTEMPTS {
+        for attempt in 0..ATTEMPTS {
             let world = self.world();
             let before = standing(world, id).expect("it is a server");
             let highest = world.ids().filter_map(|node| standing(world, node)).map(|it| it.round).max();
@@ -34,7 +35,11 @@ impl ElectionSteps for Script<'_> {
                 break;
             }
 
-            campaign(self, server);
+            // The first replica of Multi-Paxos campaigns as it starts.
+            let has_just_begun = attempt == 0 && before.campaigns && self.now() == Time::ZERO;
+            if !has_just_begun {
+                campaign(self, server);
+            }
             self.wait_until(|world| match standing(world, id) {
                 Some(now) if now != before && !now.campaigns => Ok(()),
                 // The others have voted in this term already, and no answer would end its campaign.

@@ -24,11 +24,11 @@ pub fn request(requested: KeyValueOperation) -> String {
 }
 
 /// Returns the text on the arrow of its response.
-pub fn done(response: KeyValueResponse) -> String {
+pub fn done(request: RequestId, response: KeyValueResponse) -> String {
     match response {
         KeyValueResponse::Read(None) => "Done(no value)".to_string(),
         KeyValueResponse::Read(Some(value)) => format!("Done(read {value:?})"),
-        KeyValueResponse::Written => "Done(written)".to_string(),
+        KeyValueResponse::Written => format!("Done(wrote {request:?})"),
     }
 }
 

@@ -7,12 +7,12 @@ use netsplit_models_common::words::store;
 pub(super) fn label(message: &Message) -> String {
     match message {
         Message::Request { operation, .. } => store::request(*operation),
-        Message::Done { response, .. } => store::done(*response),
+        Message::Done { request, response } => store::done(*request, *response),
         Message::Redirect { leader, .. } => format!("Redirect(to {leader})"),
         Message::Prepare { ballot, first } => format!("Prepare(ballot {ballot:?}, from #{first})"),
         Message::Promise { ballot, votes } => {
             let votes = Vec::from_iter(votes.iter().map(|(slot, it)| vote(*slot, it))).join(", ");
-            format!("Promise(ballot {ballot:?}, [{votes}])")
+            format!("Promise({ballot:?}, [{votes}])")
         }
         Message::Accept { slot, vote } => {
             format!("Accept(ballot {:?}, #{slot} {})", vote.ballot, command(&vote.command))
@@ -28,8 +28,13 @@ pub(super) fn label(message: &Message) -> String {
     }
 }
 
-pub(super) fn shown(votes: &Map<Slot, Vote>) -> String {
-    store::log(votes.iter().rev().map(|(slot, it)| vote(*slot, it)))
+/// Returns the last slots of a replica. It can know the chosen command of a slot without a vote for that.
+pub(super) fn shown(votes: &Map<Slot, Vote>, chosen: &Map<Slot, Command>) -> String {
+    let end = votes.keys().next_back().max(chosen.keys().next_back()).map_or(0, |last| last + 1);
+    store::log((0..end).rev().filter_map(|slot| match (votes.get(&slot), chosen.get(&slot)) {
+        (Some(own), known) if known.is_none_or(|it| *it == own.command) => Some(vote(slot, own)),
+        (_, known) => Some(format!("#{slot} {} (chosen)", command(known?))),
+    }))
 }
 
 fn vote(slot: Slot, vote: &Vote) -> String {

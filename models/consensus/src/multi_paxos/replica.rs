@@ -372,7 +372,7 @@ impl Process for Replica {
     }
 
     fn shown_log(&self) -> Option<String> {
-        Some(super::labels::shown(self.acceptor.votes()))
+        Some(super::labels::shown(self.acceptor.votes(), self.chosen()))
     }
 
     fn status(&self) -> Option<Status> {

@@ -1,5 +1,6 @@
 //! Proposals in scripts.
 
+use super::text::letter;
 use super::{Proposer, Value};
 use netsplit::check::Script;
 use netsplit::client::RequestId;
@@ -17,7 +18,10 @@ pub trait PaxosSteps {
 
 impl PaxosSteps for Script<'_> {
     fn propose(&mut self, proposer: &str) -> Value {
-        self.name_step(&format!("propose({proposer:?})"));
+        // An assertion prints a value as the name of its proposer, and the rows of a report as a letter.
+        let id = self.node(proposer);
+        let index = self.world().role("proposer").take_while(|other| *other != id).count() as u64;
+        self.name_step(&format!("propose({proposer:?}), whose value is {}", letter(index)));
         self.request(proposer, "propose in a new ballot").client
     }
 

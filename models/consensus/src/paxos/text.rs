@@ -7,11 +7,12 @@ use std::fmt;
 
 /// Returns `n3`, or in a report `A` for the value of the first proposer.
 pub(super) fn shown(value: Value) -> String {
-    match place_of(value).map(|place| place.index) {
-        Some(index @ ..26) => char::from(b'A' + index as u8).to_string(),
-        Some(index) => format!("V{}", index + 1),
-        None => value.to_string(),
-    }
+    place_of(value).map_or(value.to_string(), |place| letter(place.index))
+}
+
+/// Returns the name of the value of the proposer with this index.
+pub(super) fn letter(index: u64) -> String {
+    if index < 26 { char::from(b'A' + index as u8).to_string() } else { format!("V{}", index + 1) }
 }
 
 /// Returns `two values` or `3 values`.

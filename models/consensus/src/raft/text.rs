@@ -8,7 +8,7 @@ pub(super) fn label(message: &Message) -> Option<String> {
     match message {
         Message::Rpc(rpc) => of_rpc(rpc),
         Message::Client(ClientMessage::Request { operation, .. }) => Some(store::request(*operation)),
-        Message::Client(ClientMessage::Done { response, .. }) => Some(store::done(*response)),
+        Message::Client(ClientMessage::Done { request, response }) => Some(store::done(*request, *response)),
         Message::Client(ClientMessage::Redirect { leader, .. }) => Some(format!("Redirect(to {leader})")),
     }
 }

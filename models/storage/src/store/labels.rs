@@ -7,7 +7,7 @@ use netsplit_models_common::words::store::{assignment, done, request};
 pub(super) fn label(message: &Message) -> String {
     match *message {
         Message::Request { operation, .. } => request(operation),
-        Message::Done { response, .. } => done(response),
+        Message::Done { id, response } => done(id, response),
         Message::Get { key, .. } => format!("Get({})", KeyValueOperation::variable(key)),
         Message::Got { stored: None, .. } => "Got(no value)".to_string(),
         Message::Got { stored: Some(stored), .. } => format!("Got({:?})", stored.value),
