@@ -68,13 +68,15 @@ fn a_chosen_value_survives_a_power_failure() {
     let story = scenario(Paxos).script(|run| {
         let first = run.propose("proposer-0");
         assert_eq!(run.learned("proposer-0"), Some(first));
+
+        run.part("A is chosen, and then all acceptors lose power");
         run.crash("acceptor");
         run.restart("acceptor");
 
         run.propose("proposer-1");
         assert_eq!(run.learned("proposer-1"), Some(first));
     });
-    story.save_diagram(crate::slide("a_chosen_value_survives_a_power_failure"));
+    story.diagram().part("A is chosen").save(crate::slide("a_chosen_value_survives_a_power_failure"));
 }
 
 #[test]
@@ -101,12 +103,18 @@ fn a_value_that_is_seen_but_not_chosen_is_adopted() {
         let value = run.propose("proposer-0");
         run.deliver("proposer-0 sends Accept to acceptor-2");
 
+        run.part("only acceptor-2 has accepted A");
         run.propose("proposer-1");
         assert_eq!(run.learned("proposer-1"), Some(value));
+
+        run.part("the first proposer goes on");
         run.release("proposer-0 sends Accept");
         assert_eq!(run.learned("proposer-0"), Some(value));
     });
-    story.save_diagram(crate::slide("a_value_that_is_seen_but_not_chosen_is_adopted"));
+    story
+        .diagram()
+        .part("only acceptor-2")
+        .save(crate::slide("a_value_that_is_seen_but_not_chosen_is_adopted"));
 }
 
 #[test]

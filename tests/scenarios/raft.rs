@@ -154,5 +154,9 @@ fn a_write_in_the_minority_completes_after_the_heal() {
         run.part("a read finds the write");
         assert_eq!(run.read("client-1"), Ok(Some(value)));
     });
-    story.diagram().part("the partition heals").save(crate::slide("minority"));
+    story
+        .diagram()
+        .part("the partition heals")
+        .nodes("client-0 replica-0 replica-1 replica-3")
+        .save(crate::slide("minority"));
 }

@@ -114,14 +114,16 @@ fn one_no_aborts() {
 
 #[test]
 fn paxos_commit_does_not_block() {
-    let story = scenario(PaxosCommit).script(|run| {
+    let story = scenario(PaxosCommit).set("participants", 2).script(|run| {
         let transaction = run.begin("client-0");
-        run.until("participant sends Phase2a #6");
+        run.until("participant sends Phase2a #4");
+
+        run.part("the coordinator crashes, and another acceptor takes over");
         run.crash("coordinator");
         assert!(run.each::<ResourceManager>().all(|it| it.is_in_doubt(transaction)));
 
         assert_eq!(run.decision(transaction), Some(Decision::Commit));
         run.wait_until(|world| world.each::<ResourceManager>().all(|it| it.has_committed(transaction)));
     });
-    story.save_diagram(crate::slide("paxos_commit_does_not_block"));
+    story.diagram().part("the coordinator crashes").save(crate::slide("paxos_commit_does_not_block"));
 }

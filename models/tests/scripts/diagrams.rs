@@ -30,6 +30,21 @@ fn a_diagram_ends_with_its_script() {
 }
 
 #[test]
+fn a_diagram_marks_only_what_a_hold_has_kept() {
+    let story = |holds: bool| {
+        scenario(Paxos).seeds(0..1).script(move |run| {
+            if holds {
+                run.hold("proposer sends Prepare");
+            }
+            run.propose("proposer-0");
+            run.deliver("proposer sends Prepare");
+        })
+    };
+    assert!(draw("held", story(true)).contains("held in the network"));
+    assert!(!draw("delivered", story(false)).contains("held in the network"));
+}
+
+#[test]
 fn a_diagram_leaves_out_what_only_repeats() {
     let blocking =
         scenario(TwoPhaseCommit).set("participants", 2).set("clients", 1).seeds(0..1).script(|run| {

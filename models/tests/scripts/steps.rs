@@ -291,6 +291,51 @@ fn a_participant_of_any_commit_protocol_can_vote_no() {
 }
 
 #[test]
+fn a_variant_tells_messages_of_one_kind_apart() {
+    scenario(ThreePhaseCommit).seeds(0..100).script(|run| {
+        run.hold("coordinator sends Ask(Prefer)");
+        let transaction = run.begin("client-0");
+        run.deliver("coordinator sends Ask(Prefer) to participant-0");
+        run.until("participant-0 sends State(Preferred)");
+        run.crash("coordinator");
+        run.drop("coordinator sends Ask(Prefer)");
+        run.wait_until(|world| world.each::<Site>().all(|it| it.has_committed(transaction)));
+    });
+
+    refuses("`Decided(Commit)`", |run| {
+        run.begin("client-0");
+        run.until("coordinator sends Decided(Abort)");
+    });
+    refuses("without its fields", |run| run.until("coordinator sends Decided(T1, Abort)"));
+}
+
+#[test]
+fn a_report_lists_the_held_messages() {
+    refuses("participant-1 sends Prepared(T1) to coordinator", |run| {
+        run.hold("participant-1 sends Prepared");
+        let transaction = run.begin("client-0");
+        assert_eq!(run.decision(transaction), Some(Decision::Commit));
+    });
+}
+
+#[test]
+fn a_vote_comes_too_late_after_a_yes() {
+    refuses("participant-1 has voted yes already", |run| {
+        run.begin("client-0");
+        run.until("participant-1 sends Prepared");
+        run.vote_no("participant-1");
+    });
+}
+
+#[test]
+fn the_campaign_of_the_start_up_is_not_repeated() {
+    scenario(MultiPaxos).seeds(0..5).script(|run| {
+        run.elect("replica-0");
+        assert_eq!(run.get::<multi_paxos::Replica>("replica-0").leads().unwrap().round, 1);
+    });
+}
+
+#[test]
 fn a_request_that_the_model_lacks_lists_those_that_it_has() {
     refuses("`publish a message`; client takes `send a request`", |run| _ = run.publish("client-0"));
 }

@@ -13,6 +13,8 @@ use crate::base::time::{nanoseconds_of, parse_span};
 
 const EXPECTED: &str = "expected an event such as \"coordinator receives Vote #3\", \"a sends Accept #2 to b\" or \
                         \"a writes log, 5ms later\"; the verbs are sends, receives, fires and writes, and in a script syncs";
+const NO_FIELDS: &str =
+    "expected the kind of a message without its fields; a script can add one variant, as in `Decided(Abort)`";
 pub(crate) const ONLY_IN_SCRIPTS: &str = "only the step of a script can wait for `syncs`";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -44,6 +46,9 @@ impl<'t> EventText<'t> {
         let words = words(text)?;
         let (event, offset) =
             words.split_at(words.iter().position(|word| *word == ",").unwrap_or(words.len()));
+        if event.iter().any(|word| !word.starts_with('`') && word.contains('(') && !word.ends_with(')')) {
+            return Err(NO_FIELDS.to_string());
+        }
         let [node, verb, rest @ ..] = event else { return Err(EXPECTED.to_string()) };
 
         let (verb, rest, peer) = match (*verb, rest) {

@@ -5,7 +5,7 @@ use crate::base::node::NodeId;
 use crate::base::sorted::Set;
 use crate::faults::event::{EventText, Verb};
 use crate::network::Address;
-use crate::observe::record::kind_of;
+use crate::observe::record::{is_name, kind_of};
 use crate::protocol::process::AnyValue;
 use crate::world::World;
 
@@ -43,6 +43,20 @@ impl Pattern {
 
     pub(crate) fn has_name(&self, names: &[String]) -> bool {
         self.name.as_ref().is_none_or(|name| names.contains(name))
+    }
+
+    /// Returns the [names](names_of) of a message in a script. If the pattern has a form such as `Decided(Abort)`, they include one of
+    /// this form for each variant in the message.
+    pub(crate) fn names_in_script(&self, message: &dyn AnyValue) -> Vec<String> {
+        let mut names = Vec::from(names_of(message));
+        if self.name.as_ref().is_some_and(|name| name.ends_with(')')) {
+            let kind = kind_of(message);
+            let text = format!("{message:?}");
+            let words = text.split(|letter: char| !letter.is_alphanumeric()).skip(1);
+            let variants = words.filter(|word| is_name(word) && word.chars().all(char::is_alphabetic));
+            names.extend(variants.map(|variant| format!("{kind}({variant})")));
+        }
+        names
     }
 
     /// Returns the number of words in which an event differs from it.

@@ -1,7 +1,7 @@
 //! The engine's part in a script: it holds messages, and keeps the load and the faults of a run waiting for the script's end.
 
 use super::Engine;
-use super::pattern::{Pattern, names_of};
+use super::pattern::Pattern;
 use super::pending::{Message, Pending};
 use crate::base::node::{Names, NodeId, Nodes};
 use crate::base::sorted::Set;
@@ -41,13 +41,21 @@ pub(crate) struct Hold {
     pub(crate) pattern: Pattern,
     pub(crate) text: String,
     pub(crate) caller: &'static Location<'static>,
-    /// The number of its step, if it drops the messages.
-    pub(crate) dropping_step: Option<usize>,
+    pub(crate) fate: Fate,
     /// The messages that it still drops after its release.
     pub(crate) only: Option<Set<Address>>,
     pub(crate) has_matched: bool,
     /// The names of the other messages on its links.
     pub(crate) other_names: Set<String>,
+}
+
+/// What a rule does to a message. One that outlasts its step has the number of that.
+#[derive(Clone, Copy)]
+pub(crate) enum Fate {
+    /// It waits for the other messages of the current step.
+    Taken,
+    HeldBy(usize),
+    DroppedBy(usize),
 }
 
 impl Hold {
@@ -59,6 +67,13 @@ impl Hold {
 /// The fact that the rule of the step with this number drops the next lost message.
 #[derive(Clone, Debug, Hash)]
 pub(crate) struct DroppedBy(pub(crate) usize);
+
+/// The fact that the rule of the step with this number keeps a message in the network.
+#[derive(Clone, Debug, Hash)]
+pub(crate) struct Held {
+    pub(crate) step: usize,
+    pub(crate) address: Address,
+}
 
 /// The fact that a script has ended.
 #[derive(Clone, Debug, Hash)]
@@ -184,33 +199,44 @@ impl Engine {
 
     /// Holds or drops a message if a rule matches it, and returns whether one does.
     pub(crate) fn try_hold(&mut self, message: Message) -> bool {
-        let names = names_of(self.mail.message(message.letter));
-        let stage = self.stage();
+        let address = message.address;
+        let stage = self.stage.as_mut().expect("a script runs");
 
-        let mut is_held = false;
-        let mut dropping_step = None;
-        for hold in stage.holds.iter_mut().filter(|hold| hold.watches(message.address)) {
-            if hold.pattern.has_name(&names) {
-                hold.has_matched = true;
-                is_held = true;
-                dropping_step = hold.dropping_step;
-            } else {
-                hold.other_names.extend(names.clone());
+        let mut fate = None;
+        let mut holding_step = None;
+        for hold in stage.holds.iter_mut().filter(|hold| hold.watches(address)) {
+            let names = hold.pattern.names_in_script(self.mail.message(message.letter));
+            if !hold.pattern.has_name(&names) {
+                hold.other_names.extend(names);
+                continue;
+            }
+
+            hold.has_matched = true;
+            fate = Some(hold.fate);
+            if let Fate::HeldBy(step) = hold.fate {
+                holding_step = Some(step);
             }
         }
 
-        if let Some(step) = dropping_step {
-            self.record_fact(message.address.to, &DroppedBy(step));
-            self.drop_message(message, DropReason::Edit);
-        } else if is_held {
-            stage.held.push(message);
+        match fate {
+            None => return false,
+            Some(Fate::DroppedBy(step)) => {
+                self.record_fact(address.to, &DroppedBy(step));
+                self.drop_message(message, DropReason::Edit);
+            }
+            Some(Fate::HeldBy(_) | Fate::Taken) => {
+                stage.held.push(message);
+                if let Some(step) = holding_step {
+                    self.record_fact(address.to, &Held { step, address });
+                }
+            }
         }
-        is_held
+        true
     }
 
     pub(crate) fn matches(&self, pattern: &Pattern, message: &Message) -> bool {
         pattern.watches_link(message.address)
-            && pattern.has_name(&names_of(self.mail.message(message.letter)))
+            && pattern.has_name(&pattern.names_in_script(self.mail.message(message.letter)))
     }
 
     /// Returns the messages that are in the network, or wait at their node.

@@ -107,5 +107,5 @@ impl Script<'_> {
 /// Counts an event. Returns whether it is the one that the cue waits for.
 fn is_due(cue: &mut Cue, event: &Event) -> bool {
     let is_watched = event.verb().is_some_and(|(verb, peer)| cue.pattern.watches(event.node, verb, peer));
-    is_watched && cue.count(&event.names(), event.time)
+    is_watched && cue.count(&event.names(&cue.pattern), event.time)
 }

@@ -8,8 +8,8 @@ use crate::network::Address;
 use crate::observe::record::{DropReason, Observer, Record, What, kind_of};
 use crate::observe::trace::Label;
 use crate::protocol::process::{AnyValue, Outcome, TimerContinues};
-use crate::simulation::pattern::{Pattern, names_of};
-use crate::simulation::stage::{DroppedBy, ScriptEnded};
+use crate::simulation::pattern::Pattern;
+use crate::simulation::stage::{DroppedBy, Held, ScriptEnded};
 use std::panic::Location;
 use std::sync::Arc;
 
@@ -58,10 +58,10 @@ impl Event {
     }
 
     /// Returns the names by which a pattern can mean it.
-    pub(super) fn names(&self) -> Vec<String> {
+    pub(super) fn names(&self, pattern: &Pattern) -> Vec<String> {
         match &self.action {
             Action::Sends(_, message) | Action::Receives(_, message) | Action::Loses(_, message, _) => {
-                names_of(&**message).into()
+                pattern.names_in_script(&**message)
             }
             Action::Fires(timer) => vec![kind_of(&**timer)],
             Action::Writes(record) | Action::Syncs(record) => vec![record.clone()],
@@ -71,7 +71,7 @@ impl Event {
 
     pub(super) fn matches(&self, pattern: &Pattern) -> bool {
         let is_watched = self.verb().is_some_and(|(verb, peer)| pattern.watches(self.node, verb, peer));
-        is_watched && pattern.has_name(&self.names())
+        is_watched && pattern.has_name(&self.names(pattern))
     }
 
     /// Returns whether a handler does it, as opposed to being called for it.
@@ -150,6 +150,15 @@ impl Log {
         &self.events[self.first_of_step..]
     }
 
+    /// Lists the sending of a message under the step that holds it. Other steps may hold it again.
+    fn add_held(&mut self, Held { step, address }: &Held) {
+        let is_it = |event: &&Event| matches!(event.action, Action::Sends(sent, _) if sent == *address);
+        let matched = &mut self.steps[*step].matched;
+        if matched.iter().rfind(is_it).is_none() {
+            matched.extend(self.events.iter().rfind(is_it).cloned());
+        }
+    }
+
     fn add(&mut self, time: Time, node: NodeId, action: Action) {
         self.events.push(Event { time, node, action });
     }
@@ -210,6 +219,9 @@ impl Observer for Log {
         }
         if let Some(DroppedBy(step)) = fact.downcast_ref() {
             self.dropping = Some(*step);
+        }
+        if let Some(held) = fact.downcast_ref() {
+            self.add_held(held);
         }
         self.timer_continues |= fact.downcast_ref::<TimerContinues>().is_some();
         self.has_ended |= fact.downcast_ref::<ScriptEnded>().is_some();

@@ -12,7 +12,7 @@ use crate::observe::record::DropReason;
 use crate::protocol::process::Value;
 use crate::simulation::pattern::{MAX_NAMES, Pattern};
 use crate::simulation::pending::Message;
-use crate::simulation::stage::Hold;
+use crate::simulation::stage::{Fate, Hold};
 use std::panic::Location;
 
 impl Script<'_> {
@@ -34,7 +34,7 @@ impl Script<'_> {
     #[track_caller]
     pub fn hold(&mut self, messages: &str) {
         self.begin_step(format!("hold({messages:?})"), false);
-        self.add_rule(messages, None);
+        self.add_rule(messages, Fate::HeldBy(self.log().steps.len() - 1));
     }
 
     /// Loses all matching messages from now on, also those that are in flight or held, until [`release`](Self::release) or the end of
@@ -42,17 +42,17 @@ impl Script<'_> {
     #[track_caller]
     pub fn drop_all(&mut self, messages: &str) {
         self.begin_step(format!("drop_all({messages:?})"), true);
-        self.add_rule(messages, Some(self.log().steps.len() - 1));
+        self.add_rule(messages, Fate::DroppedBy(self.log().steps.len() - 1));
         for message in std::mem::take(&mut self.sim().stage().held) {
             self.sim().try_hold(message);
         }
     }
 
     #[track_caller]
-    fn add_rule(&mut self, messages: &str, dropping_step: Option<usize>) {
+    fn add_rule(&mut self, messages: &str, fate: Fate) {
         assert!(!messages.contains('#'), "\"{messages}\": this step is about all matches, and takes no `#`,");
         let (hold, _) = self.rule(messages);
-        self.sim().stage().holds.push(Hold { dropping_step, ..hold });
+        self.sim().stage().holds.push(Hold { fate, ..hold });
     }
 
     /// Ends the [`hold`](Self::hold) or [`drop_all`](Self::drop_all) with this text, and delivers the messages that no other one holds.
@@ -133,7 +133,7 @@ impl Script<'_> {
         let in_flight = Set::from_iter(in_flight.map(|it| it.address));
         if in_flight.is_empty() {
             assert_matched(&hold);
-        } else if hold.dropping_step.is_some() {
+        } else if matches!(hold.fate, Fate::DroppedBy(_)) {
             let only = hold.only.clone().or(Some(in_flight));
             sim.stage().holds.insert(0, Hold { only, has_matched: true, ..hold });
         }
@@ -153,7 +153,7 @@ impl Script<'_> {
             pattern: or_fail(messages, Pattern::new(&event, self.world())),
             text: messages.to_string(),
             caller: Location::caller(),
-            dropping_step: None,
+            fate: Fate::Taken,
             only: None,
             has_matched: false,
             other_names: Set::new(),

@@ -101,7 +101,7 @@ impl Log {
     fn nearest_misses(&self, pattern: &Pattern) -> Vec<&Event> {
         let mut misses = Vec::new();
         for (index, event) in self.events.iter().enumerate() {
-            let names = event.names();
+            let names = event.names(pattern);
             let (verb, peer) = match (event.verb(), event.address()) {
                 (Some(parts), _) => parts,
                 (None, Some(lost)) => (Verb::Receives, lost.from),

@@ -132,7 +132,10 @@ impl Sweep<'_> {
         for check in passed.iter().filter(|check| check.exercised < tally.seeds) {
             parts.push(format!("`{}` is conclusive in {} of them", check.name, check.exercised));
         }
-        parts.extend(others.iter().map(|check| format!("`{}` is inconclusive", check.name)));
+        for check in others {
+            let why = check.unjudged.as_ref().map(|it| format!(" ({})", it.why)).unwrap_or_default();
+            parts.push(format!("`{}` is inconclusive{why}", check.name));
+        }
         if tally.has_events_in_set_up {
             parts.push("the events of the set-up were not checked".to_string());
         }

@@ -83,6 +83,8 @@ pub(crate) struct Message<'r> {
     pub to: NodeId,
     pub text: &'r str,
     pub is_copy: bool,
+    /// Whether a script has kept it in the network.
+    pub is_held: bool,
     pub fate: Fate,
     /// The rows at which it starts and ends.
     pub rows: (usize, Option<usize>),
@@ -242,6 +244,7 @@ impl Reader<'_> {
             to: sent.address.to,
             text: sent.text,
             is_copy: sent.is_copy,
+            is_held: false,
             fate: match sent.lost {
                 _ if end.is_none() => Fate::InFlight,
                 None => Fate::Delivered,

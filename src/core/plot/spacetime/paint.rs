@@ -124,6 +124,9 @@ pub(super) fn legend(layout: &Layout<'_>) -> String {
     parts.extend(has(Mark::Invoked).then(|| "grey bar: waits for a result".to_string()));
     parts.extend(has_stops.then(|| "wide bar: down or paused".to_string()));
     parts.extend(has_losses.then(|| "✕ lost".to_string()));
+    if sequence.messages.iter().any(|it| it.is_held) {
+        parts.push("dashed arrow: held in the network".to_string());
+    }
     parts.extend(has(Mark::Synced).then(|| "■ written to disk".to_string()));
     parts.extend(has(Mark::Timer).then(|| "wedge: a timer runs out, and fires at ○".to_string()));
     if layout.cards.iter().any(|card| card.note.topic == Topic::Log) {
@@ -206,7 +209,13 @@ fn shaft(canvas: &mut Canvas, layout: &Layout<'_>, message: usize) {
     let path = layout.path(message);
     // The rest of the way shows whom a message was for.
     dashes(canvas, Segment(path[path.len() - 1], layout.arrows[message].1), 2, GREY);
-    canvas.draw(Shape::line(path, 2), BLUE);
+    if layout.sequence.messages[message].is_held {
+        for ends in path.windows(2) {
+            dashes(canvas, Segment(ends[0], ends[1]), 3, BLUE);
+        }
+    } else {
+        canvas.draw(Shape::line(path, 2), BLUE);
+    }
 }
 
 fn ends(canvas: &mut Canvas, layout: &Layout<'_>, message: usize) {

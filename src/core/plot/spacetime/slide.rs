@@ -12,7 +12,7 @@ use crate::page::Recording;
 use crate::page::sequence::{Event, Mark, Note, Sequence, Topic, When};
 use crate::protocol::exchange::without_call_ids;
 use crate::protocol::process::{AnyValue, Outcome, ShownLog};
-use crate::simulation::stage::ScriptEnded;
+use crate::simulation::stage::{Held, ScriptEnded};
 use std::ops::{Range, RangeInclusive};
 
 /// More messages would take minutes to lay out, and fill twenty slides.
@@ -31,6 +31,7 @@ pub(super) struct Told {
     logs: Vec<(NodeId, Remark)>,
     /// The messages that steps are about.
     matched: LargeSet<Address>,
+    held: LargeSet<Address>,
     end: Option<Time>,
 }
 
@@ -63,6 +64,8 @@ impl Observer for Told {
             self.parts.push(Remark { row, time, text: caption.clone() });
         } else if let Some(Matched(address)) = fact.downcast_ref() {
             self.matched.insert(*address);
+        } else if let Some(Held { address, .. }) = fact.downcast_ref() {
+            self.held.insert(*address);
         } else if let Some(StepBegins { acts }) = fact.downcast_ref() {
             self.steps.insert(row);
             if *acts {
@@ -110,6 +113,9 @@ impl<'t> Slide<'t> {
             Sequence { repeated, hides_idle: true, ..told.recording.sequence_of(rows.clone(), &is_hidden) };
         let mut slide = Slide { sequence, interval: time_of(rows.start)..=time_of(last), is_cut };
 
+        for message in &mut slide.sequence.messages {
+            message.is_held = trace.message(message.rows.0).is_some_and(|it| told.held.contains(&it.address));
+        }
         slide.leave_calls_to_arrows(trace);
         slide.tell_requests_from_faults(trace);
         if !slide.sequence.events.is_empty() {
