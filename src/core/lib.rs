@@ -153,4 +153,6 @@ pub mod prelude {
         simulation::time::{microseconds, milliseconds, minutes, nanoseconds, seconds},
         simulation::{NodeId, Simulation, World},
     };
+    #[doc(no_inline)]
+    pub use std::time::Duration;
 }

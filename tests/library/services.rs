@@ -8,6 +8,7 @@ mod histories;
 #[cfg(feature = "tracing")]
 mod logs;
 mod maps;
+mod operations;
 mod parts;
 mod peers;
 mod servers;

@@ -36,6 +36,8 @@ struct Active {
     /// The server to ask next in each list of several servers.
     preferred: Map<Vec<NodeId>, usize>,
     is_routed: bool,
+    /// The numbers of the open [operations](super::service::Node::operation), by their keys.
+    operations: Map<u64, u64>,
 }
 
 /// A call without a result.
@@ -47,6 +49,8 @@ pub(crate) struct Open {
     pub(crate) attempts: u32,
     pub(crate) backoff: Backoff,
     pub(crate) is_open_loop: bool,
+    /// Whether it is a part of an operation, and not one of its own.
+    pub(crate) is_part: bool,
     pub(crate) then: Then,
     attempt: u32,
     /// The index of the server that was asked.
@@ -104,6 +108,7 @@ impl Open {
             attempts: 1,
             backoff,
             is_open_loop: false,
+            is_part: false,
             then,
             attempt: 1,
             server: 0,
@@ -140,6 +145,7 @@ impl Calls {
                 timers: Timers::new(),
                 preferred: Map::new(),
                 is_routed: false,
+                operations: Map::new(),
             }))
         };
         self.0.get_or_insert_with(new)
@@ -153,14 +159,36 @@ impl Calls {
         if past.replies.iter().all(|(known, _)| *known != replies.0) {
             past.replies.push(replies);
         }
-        core.request(Other::Invoke { operation: number, value: call.request.operation().0 });
-        core.report_timeout(number, call.timeout);
+        if !call.is_part {
+            core.request(Other::Invoke { operation: number, value: call.request.operation().0 });
+            core.report_timeout(number, call.timeout);
+        }
         if call.is_open_loop {
             core.mark(RequestId { client: core.id, operation: number }, Mark::OpenLoop);
         }
 
         self.active().open.insert(number, call);
         self.active().ask(number, mail, core);
+    }
+
+    /// Invokes an operation that consists of calls. It takes its number from theirs.
+    pub(crate) fn begin_operation(&mut self, key: u64, request: AnyMessage, core: &mut Core<'_>) {
+        let past = &mut Arc::make_mut(core.storage).past_calls;
+        past.count += 1;
+        let operation = past.count;
+        self.active().operations.insert(key, operation);
+        core.request(Other::Invoke { operation, value: request.0 });
+    }
+
+    pub(crate) fn end_operation(
+        &mut self,
+        key: u64,
+        outcome: Outcome,
+        response: AnyMessage,
+        core: &mut Core<'_>,
+    ) {
+        let operation = self.active().operations.remove(&key).expect("the operation has begun");
+        core.request(Other::Respond { operation, outcome, value: response.0 });
     }
 
     /// Gives up the call that an async node no longer waits for.
@@ -234,11 +262,12 @@ impl Calls {
         None
     }
 
-    /// Returns a fingerprint that is zero if no call is open and no server is preferred.
+    /// Returns a fingerprint that is zero if no call or operation is open and no server is preferred.
     pub(crate) fn fingerprint(&self) -> u128 {
-        let active = self.0.as_ref().filter(|active| !active.open.is_empty() || !active.preferred.is_empty());
-        active.map_or(0, |active| {
-            fingerprint(&(&active.open, &active.preferred)).wrapping_add(active.timers.fingerprint())
+        let is_idle = |it: &Active| it.open.is_empty() && it.preferred.is_empty() && it.operations.is_empty();
+        self.0.as_ref().filter(|active| !is_idle(active)).map_or(0, |active| {
+            fingerprint(&(&active.open, &active.preferred, &active.operations))
+                .wrapping_add(active.timers.fingerprint())
         })
     }
 
@@ -296,7 +325,9 @@ impl Active {
         if outcome == Outcome::Failed && call.request.is_refused(&response) {
             core.mark(RequestId { client: core.id, operation: number }, Mark::Refused);
         }
-        core.request(Other::Respond { operation: number, outcome, value: response.0 });
+        if !call.is_part {
+            core.request(Other::Respond { operation: number, outcome, value: response.0 });
+        }
 
         match call.then {
             Then::Wake(wait) => AnyMessage::new(Ended(wait, result)),

@@ -401,6 +401,12 @@ impl<P: Process> Context<'_, P> {
         self.core.environment.choose(bound)
     }
 
+    /// Like [`choose`](Self::choose), for an index into a list of this length.
+    #[track_caller]
+    pub fn choose_index(&mut self, length: usize) -> usize {
+        self.choose(u32::try_from(length).expect("a length below 2^32")) as usize
+    }
+
     /// Returns `true` with probability `numerator / denominator`. Exhaustive search tries both outcomes, unless
     /// the probability is 0 or 1.
     ///

@@ -4,6 +4,7 @@ use crate::base::node::NodeId;
 use crate::base::sorted::{Map, Set};
 use crate::base::time::Time;
 use crate::observe::record::{is_name, kind_of, text_up_to};
+use crate::protocol::client::NoReply;
 use crate::protocol::process::{AnyValue, Outcome};
 use crate::world::World;
 use std::collections::{BTreeMap, VecDeque};
@@ -43,6 +44,8 @@ pub(crate) struct Operation {
     pub(crate) invoked: Time,
     pub(crate) value: Arc<dyn AnyValue>,
     is_refused: bool,
+    /// Whether it has ended with a response. One of unknown outcome has otherwise timed out.
+    pub(crate) is_answered: bool,
 }
 
 /// An operation with its outcome.
@@ -149,7 +152,8 @@ impl Operations {
     }
 
     pub(super) fn invoke(&mut self, id: Id, value: Arc<dyn AnyValue>, now: Time) {
-        let operation = Operation { client: id.0, invoked: now, value, is_refused: false };
+        let operation =
+            Operation { client: id.0, invoked: now, value, is_refused: false, is_answered: false };
         self.tell(Step::Invoked, &operation);
         if let Some(replaced) = self.open.insert(id, operation) {
             self.tell(Step::TimedOut, &replaced);
@@ -161,13 +165,15 @@ impl Operations {
     }
 
     pub(super) fn respond(&mut self, id: Id, outcome: Outcome, response: Arc<dyn AnyValue>, world: &World) {
-        let Some(operation) = self.open.remove(&id) else {
+        let Some(mut operation) = self.open.remove(&id) else {
             if let Some(late) = self.timed_out.remove(&id).filter(|_| outcome == Outcome::Ok) {
                 self.tell(Step::Late, &late);
             }
             return;
         };
 
+        operation.is_answered =
+            response.downcast_ref::<NoReply>().is_none() && response.downcast_ref::<()>().is_none();
         let step = match outcome {
             Outcome::Ok if !self.has_succeeded && is_error(&*response) => Step::Erred,
             Outcome::Ok => Step::Succeeded,

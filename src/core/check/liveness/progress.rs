@@ -35,6 +35,8 @@ struct Demand {
     open: usize,
     failed: usize,
     timed_out: usize,
+    /// Whether some of those got an answer, which left their outcome unknown.
+    has_unknown: bool,
     last_refusal: Option<Time>,
     has_late: bool,
     /// The operation that was invoked last, or the success.
@@ -44,7 +46,16 @@ struct Demand {
 impl Demand {
     fn new(since: Moment, open: usize, last: &Operation) -> Self {
         let last = last.clone();
-        Demand { since, open, failed: 0, timed_out: 0, last_refusal: None, has_late: false, last }
+        Demand {
+            since,
+            open,
+            failed: 0,
+            timed_out: 0,
+            has_unknown: false,
+            last_refusal: None,
+            has_late: false,
+            last,
+        }
     }
 
     /// Returns whether it has failed so often and for so long that neither a faulty server nor a failover explains that.
@@ -77,10 +88,11 @@ impl Demand {
         let example = waiting.min_by_key(|operation| operation.invoked).unwrap_or(&self.last);
         let client = view.sim.world().name(example.client);
         let operation = view.describe(example);
+        let ending = if self.has_unknown { "had an unknown outcome" } else { "timed out" };
         let details = match failed + timed_out {
             0 => format!("{client} waits for {operation} since {}", example.invoked.brief()),
-            _ if operation == "()" => format!("{timed_out} timed out and {failed} failed"),
-            _ => format!("{timed_out} timed out and {failed} failed, and {client} last tries {operation}"),
+            _ if operation == "()" => format!("{timed_out} {ending} and {failed} failed"),
+            _ => format!("{timed_out} {ending} and {failed} failed, and {client} last tries {operation}"),
         };
         Some(view.violation(&format!("no {name} succeeds: {details}{}", view.about_errors()), since))
     }
@@ -128,7 +140,10 @@ impl Serving {
         match step {
             Step::Invoked => demand.last = operation.clone(),
             Step::Failed | Step::Erred => demand.failed += 1,
-            Step::TimedOut => demand.timed_out += 1,
+            Step::TimedOut => {
+                demand.timed_out += 1;
+                demand.has_unknown |= operation.is_answered;
+            }
             Step::Late => demand.has_late = true,
             Step::Refused if demand.open == 0 && demand.failed + demand.timed_out == 0 => {
                 drop(self.kinds.remove(&kind))

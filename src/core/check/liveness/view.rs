@@ -109,7 +109,11 @@ impl View<'_> {
         let Ended { operation, step, .. } = failures.find(|it| is_given_up(&it.operation))?;
 
         let client = self.sim.world().name(operation.client);
-        let outcome = if *step == Step::TimedOut { "times out" } else { "fails" };
+        let outcome = match step {
+            Step::TimedOut if operation.is_answered => "has an unknown outcome",
+            Step::TimedOut => "times out",
+            _ => "fails",
+        };
         Some(self.ends_badly(format!(
             "{client} gives up: {} of {} {outcome}, although no fault or loss touches it{}; if that is correct, let it retry, or call allow_inconclusive() on the `Property`",
             self.describe(operation),

@@ -114,6 +114,7 @@ impl Awaited {
             runtime.poll(&mut self.1, (Kind::Call(name), self.0), cx, &mut |runtime, wait| {
                 let mut call = call.take().expect("a call is awaited only once");
                 call.then = Then::Wake(wait);
+                call.is_part = runtime.is_in_operation;
                 runtime.actions.push(Action::Call(call));
             })
         });

@@ -310,6 +310,8 @@ fn perform(actions: &mut Vec<Action>, Outlets { core, timers, mail, calls }: Out
             }
             Action::Call(call) => calls.start(*call, mail, core),
             Action::CancelCall(wait) => calls.cancel(wait, core),
+            Action::BeginOperation(key, request) => calls.begin_operation(key, request, core),
+            Action::EndOperation(key, outcome, response) => calls.end_operation(key, outcome, response, core),
             Action::Sync => syncs = true,
             Action::Other(other) => {
                 core.stores.set(core.stores.get() || matches!(*other, Other::Write(_)));

@@ -9,6 +9,7 @@ mod executor;
 mod inbox;
 pub mod map;
 mod node;
+mod operation;
 mod process;
 mod runtime;
 // Not re-exported: users import `service::*` beside a `Server` of their own.

@@ -10,6 +10,7 @@ use crate::base::sorted::{LargeMap, Map, Set};
 use crate::protocol::calls::{CallResult, Open};
 use crate::protocol::effect::{Nameless, Names, Other};
 use crate::protocol::forecast::Forecast;
+use crate::protocol::process::Outcome;
 use crate::protocol::process::Unfinished;
 use crate::protocol::station::Station;
 use crate::protocol::storage::Storage;
@@ -55,7 +56,7 @@ pub(super) fn with<T>(access: impl FnOnce(&mut Runtime) -> T) -> T {
 }
 
 #[inline(always)]
-fn try_with<T>(access: impl FnOnce(&mut Runtime) -> T) -> Option<T> {
+pub(super) fn try_with<T>(access: impl FnOnce(&mut Runtime) -> T) -> Option<T> {
     // Unlike `with`, `try_with` is inlined.
     CURRENT.try_with(|current| Some(access(current.try_borrow_mut().ok()?.as_deref_mut()?))).ok()?
 }
@@ -85,6 +86,9 @@ pub(super) struct Runtime {
     pub(super) locals: Vec<Arc<dyn Any + Send + Sync>>,
     /// The waits that the sync in progress ends. Those that begin later need the next one.
     syncing: Option<Vec<usize>>,
+    /// The number of [operations](super::Node::operation) so far, and whether the steps of one are being polled.
+    pub(super) operations: u64,
+    pub(super) is_in_operation: bool,
     /// Whether the main function has polled a server.
     pub(super) is_serving: bool,
     /// Whether a task has asked when to stop, as load generators do.
@@ -115,6 +119,9 @@ pub(super) enum Action {
     CancelTimer(Wakeup),
     Call(Box<Open>),
     CancelCall(usize),
+    /// See [`Node::operation`](super::Node::operation).
+    BeginOperation(u64, AnyMessage),
+    EndOperation(u64, Outcome, AnyMessage),
     Sync,
     Other(Box<Other>),
     // Questions that the forecast has answered.
@@ -200,6 +207,8 @@ impl Runtime {
             pools: Vec::new(),
             locals: Vec::new(),
             syncing: None,
+            operations: 0,
+            is_in_operation: false,
             is_serving: false,
             awaits_drain: false,
             woken: Vec::new(),
