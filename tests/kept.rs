@@ -342,7 +342,7 @@ fn a_released_file_still_fails_if_it_needs_an_absent_node_to_start_at_the_repair
     project.fails("late replay", "`billing is down` is violated");
 
     project.write(&(project.text() + " for good"));
-    project.fails("late", "under seed 0");
+    project.fails("late", "seed    0");
     project.passes("late replay");
 }
 

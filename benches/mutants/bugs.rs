@@ -1,9 +1,10 @@
 //! Switches one injected bug on for the whole process.
 
-use std::sync::OnceLock;
+use std::sync::atomic::AtomicUsize;
 
 /// The index of the bug among those of its protocol.
-pub static INJECTED: OnceLock<usize> = OnceLock::new();
+pub static INJECTED: AtomicUsize = AtomicUsize::new(NONE);
+pub const NONE: usize = usize::MAX;
 
 /// Declares the bugs of a protocol, their names `BUGS`, and the test `bug`.
 macro_rules! bugs {
@@ -15,7 +16,7 @@ macro_rules! bugs {
         pub const BUGS: &[&str] = &[$(stringify!($name)),*];
 
         fn bug(bug: Bug) -> bool {
-            $crate::bugs::INJECTED.get() == Some(&(bug as usize))
+            $crate::bugs::INJECTED.load(std::sync::atomic::Ordering::Relaxed) == bug as usize
         }
     };
 }

@@ -285,6 +285,10 @@ fn is_settled(world: &World) -> Result<(), String> {
     if total == 300 { Ok(()) } else { Err(format!("the balances add up to {total}")) }
 }
 
+pub fn engine(seed: u64) -> netsplit::simulation::Engine {
+    cluster(seed).into()
+}
+
 pub fn sweep() -> Sweep<'static> {
     netsplit::check(cluster)
         .always("all agree on each outcome", is_atomic)

@@ -554,6 +554,10 @@ fn end_never_shrinks(user: &User) -> Result<(), String> {
     if now < before { Err(format!("the consumer got offset {now} after offset {before}")) } else { Ok(()) }
 }
 
+pub fn engine(seed: u64) -> netsplit::simulation::Engine {
+    cluster(seed).into()
+}
+
 pub fn sweep() -> Sweep<'static> {
     netsplit::check(cluster)
         .always("the leader has all acknowledged records", leader_is_complete)

@@ -378,6 +378,10 @@ fn logs_agree(chosen: &mut Vec<Value>, world: &World) -> Result<(), String> {
     Ok(())
 }
 
+pub fn engine(seed: u64) -> netsplit::simulation::Engine {
+    cluster(seed).into()
+}
+
 pub fn sweep() -> Sweep<'static> {
     netsplit::check(cluster)
         .always_remembering("a slot has one value", Vec::new(), logs_agree)

@@ -383,6 +383,10 @@ fn is_atomic(world: &World) -> Result<(), String> {
     Ok(())
 }
 
+pub fn engine(seed: u64) -> netsplit::simulation::Engine {
+    cluster(seed).into()
+}
+
 pub fn sweep() -> Sweep<'static> {
     netsplit::check(cluster)
         .always("transactions are atomic", is_atomic)

@@ -626,6 +626,10 @@ fn same_state(world: &World) -> bool {
         == 1
 }
 
+pub fn engine(seed: u64) -> netsplit::simulation::Engine {
+    cluster(seed).into()
+}
+
 pub fn sweep() -> Sweep<'static> {
     netsplit::check(cluster)
         .always_remembering("a term has one leader", BTreeMap::new(), one_leader)

@@ -1,5 +1,5 @@
-//! The tests that a failing check prints. They are pasted here unchanged, except for a line that says how each
-//! one fails.
+//! The call that a failing check prints, and the whole tests that earlier releases have printed. Those are pasted here unchanged, except for
+//! a line that says how each one fails.
 
 #[path = "../../tests/counter/mod.rs"]
 mod counter;
@@ -14,7 +14,7 @@ use netsplit::service::{Async, Node, Request};
 use netsplit_models::raft;
 use netsplit_models::store::{self, Dynamo};
 use netsplit_scenario::model::{Model, Setup};
-use std::thread;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 
 /// A server that counts requests and replies before the count is durable.
 #[derive(Clone, Debug, Default, Hash)]
@@ -121,71 +121,41 @@ fn is_below_two(world: &World) -> bool {
     world.each::<Counter>().all(|counter| counter.0 < 2)
 }
 
-/// Returns the test that a check called `name` prints. It is expected to panic with `expected`.
-fn printed(name: &str, expected: &str, check: Sweep<'static>) -> String {
-    let print = || {
-        let violation = check.report().violation.expect("it fails");
-        check.shrink(violation.seed).expect("it can be made small").test
-    };
-    let test = thread::scope(|scope| {
-        let named = thread::Builder::new().name(format!("printed::{name}"));
-        named.spawn_scoped(scope, print).expect("a thread").join().expect("a test")
-    });
-    test.replace("#[test]\n", &format!("#[test]\n#[should_panic(expected = \"{expected}\")]\n"))
-}
-
 #[test]
-fn a_check_prints_the_tests_that_are_compiled_and_run_below() {
-    let crashes = || nemesis::crashes().until(seconds(1));
-    let all = [
-        printed(
-            "an_answer_is_remembered",
-            "is violated",
-            netsplit::check(counter).faults(crashes()).always("an answer is not forgotten", remembers),
-        ),
-        printed(
-            "all_is_counted",
-            "is violated",
+fn a_copy_of_a_check_with_its_printed_call_fails_in_the_same_way() {
+    let checks: [fn() -> Sweep<'static>; 6] = [
+        || {
+            let crashes = nemesis::crashes().until(seconds(1));
+            netsplit::check(counter).faults(crashes).always("an answer is not forgotten", remembers)
+        },
+        || {
             netsplit::check(lossy_counter)
                 .duration(seconds(1))
                 .within(seconds(5))
-                .eventually_after_heal("the count is three", counts_to_three),
-        ),
-        printed("reads_are_linearizable", "is violated", netsplit::check(hasty_store).linearizable(Store)),
-        printed(
-            "tickets_count",
-            "is violated",
-            netsplit::check(tickets_beside_raft).seeds(0..1).linearizable(Tickets),
-        ),
-        printed(
-            "calls_are_linearizable",
-            "is violated",
-            netsplit::check(inventive_map).seeds(0..1).linearizable_map::<String, Draw>(),
-        ),
-        printed(
-            "a_namesake_fails_after_healing",
-            "is violated",
+                .eventually_after_heal("the count is three", counts_to_three)
+        },
+        || netsplit::check(hasty_store).linearizable(Store),
+        || netsplit::check(tickets_beside_raft).seeds(0..1).linearizable(Tickets),
+        || netsplit::check(inventive_map).seeds(0..1).linearizable_map::<String, Draw>(),
+        || {
             netsplit::check(counter)
                 .duration(milliseconds(1))
                 .always("all is well", has_few_users)
                 .always("all is well", is_below_two)
-                .eventually_after_heal("the count is three", counts_to_three),
-        ),
-        printed(
-            "what_has_no_name_is_left_to_be_written",
-            "not yet implemented: as in the check",
-            netsplit::check(|seed| {
-                let mut sim = counter(seed);
-                sim.set_loss(0.0);
-                sim
-            })
-            .faults(crashes())
-            .always("nobody counts to three", |world| world.each::<Counter>().all(|counter| counter.0 < 3)),
-        ),
+                .eventually_after_heal("the count is three", counts_to_three)
+        },
     ];
-    let this = include_str!("pasted.rs");
-    let missing: Vec<String> = all.into_iter().filter(|test| !this.contains(test)).collect();
-    assert!(missing.is_empty(), "these are not pasted:\n{}", missing.join("\n"));
+
+    for check in checks {
+        let seed = check().report().violation.expect("it fails").seed;
+        let small = check().shrink(seed).expect("it can be made small");
+        let case = small.test.split('"').nth(1).expect("a literal").replace("\\\n", "");
+
+        let panic = catch_unwind(AssertUnwindSafe(|| check().case(&case).run())).expect_err(&case);
+        let report = panic.downcast_ref::<String>().expect("a report");
+        let headline = small.shrunk.failure.how.lines().next().unwrap_or_default();
+        assert!(report.contains(headline), "{headline}\n{report}");
+    }
 }
 
 #[rustfmt::skip]

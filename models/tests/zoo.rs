@@ -1,11 +1,17 @@
 //! The zoo: known bugs are found and shrunk, correct models hold under the same faults, and shrunk failures are
 //! replayed and printed as tests. `NETSPLIT_REGENERATE=1` regenerates the printed tests.
 
+#[path = "../../tests/faulty_step/mod.rs"]
+mod faulty_step;
 mod support;
 
+use faulty_step::Events;
+use netsplit::check::experiment::Trial;
 use netsplit::shrink::Case;
 use netsplit_models::paxos::Paxos;
 use netsplit_models::zoo::KNOWN_BUGS;
+use netsplit_scenario::KnownBug;
+use netsplit_scenario::runner::Runner;
 use netsplit_tests::{root, sample, sized};
 use serde_json::Value as Json;
 use std::fs;
@@ -82,14 +88,14 @@ const DECISIVE: [(&str, &str, &[&str]); 7] = [
     (
         "viewstamped_truncates_log",
         "3000481",
-        &["Prepare(6, (6, 13), 14, 13) from replica-0  => log.operations: removed (4, 12)"],
+        &["Prepare(6, (6, 13), 14, 13) from replica-0  => view: 5 -> 6", "log.operations: removed (4, 12)"],
     ),
     (
         "reconfiguration_skips_installation",
         "1000115",
         &[
-            "server-2 timer Change fires  => configuration.members: added server-1",
-            "server-2 timer Change fires  => configuration.members: removed server-3",
+            "configuration.version: 2 -> 3, configuration.members: added server-1",
+            "configuration.version: 4 -> 5, configuration.members: removed server-3",
         ],
     ),
     (
@@ -106,9 +112,13 @@ const DECISIVE: [(&str, &str, &[&str]); 7] = [
     (
         "scuttlebutt_listens_to_all",
         "3000025",
-        &["with 7: (80, true)", "copies[0].keys: added 7: (73, false), now 2 entries"],
+        &["7: (73, false) -> (80, true)", "added 7: (73, false), latest: 65 -> 73"],
     ),
 ];
+
+fn unwrapped(text: &str) -> String {
+    Vec::from_iter(text.split_whitespace()).join(" ")
+}
 
 #[test]
 fn a_sweep_begins_with_the_cause() {
@@ -120,13 +130,12 @@ fn a_sweep_begins_with_the_cause() {
 }
 
 #[test]
-fn the_first_25_lines_of_a_report_have_the_decisive_events() {
+fn a_report_has_the_decisive_events() {
     for (name, seed, events) in sample(3, DECISIVE) {
         let output =
             netsplit(root(), &["run", &format!("zoo/{name}"), "--seed", seed, "--out", &folder(name)]).text();
-        let report: Vec<&str> = output.lines().take(25).collect();
         for event in events {
-            assert!(report.iter().any(|line| line.contains(event)), "{event}\n{}", report.join("\n"));
+            assert!(unwrapped(&output).contains(&unwrapped(event)), "{event}\n{output}");
         }
     }
 }
@@ -334,7 +343,7 @@ fn the_page_of_a_failure_has_the_rows_of_its_report_with_each_named_node_and_eac
         let (lanes, rows) = (texts(&cause["lanes"], ""), texts(&cause["rows"], "text"));
         assert_eq!(run["name"], "Shrunk", "{name}");
         for row in rows.iter().chain(&texts(&cause["rows"], "changes")) {
-            assert!(report.contains(row), "{name}: only the page has {row}\n{report}");
+            assert!(unwrapped(&report).contains(row), "{name}: only the page has {row}\n{report}");
         }
 
         let checks = run["checks"].as_array().expect("checks");
@@ -361,4 +370,55 @@ fn the_page_of_a_failure_has_the_rows_of_its_report_with_each_named_node_and_eac
             assert!(rows.iter().any(is_it), "{name}: no row for {edit}\n{report}");
         }
     }
+}
+
+/// Returns the output of a failing seed, and its shrunk case.
+fn report_and_case(name: &str, seed: &str) -> (String, Case) {
+    let out = folder(&format!("step-{name}"));
+    let output = netsplit(root(), &["run", &format!("zoo/{name}"), "--seed", seed, "--out", &out]).text();
+    let mut files = fs::read_dir(&out).expect(&output).map(|entry| entry.expect("a file").path());
+    let file = files.find(|path| path.to_string_lossy().contains("-seed-")).expect("a failure file");
+
+    let saved: Json = serde_json::from_slice(&fs::read(file).expect("it is there")).expect("JSON");
+    let lines = saved["shrunk"]["case"].as_array().expect("a shrunk case").iter().filter_map(Json::as_str);
+    (output, Vec::from_iter(lines).join("\n").parse().expect("a case"))
+}
+
+fn events(bug: &KnownBug, settings: &[String], case: &Case) -> Events {
+    let runner =
+        Runner::new(&netsplit_models::all(), bug.parse(settings).expect("its scenario")).expect("a model");
+    let mut events = None;
+    let run =
+        runner.experiment.run(&Trial::case(case), &mut |sim| events = Some(sim.observe(Events::default())));
+    run.expect("a run").sim.observer(events.expect("it is attached")).clone()
+}
+
+/// The bugs whose reports lack the faulty step. `benches/README.md` has the reasons.
+const UNSHOWN: [&str; 6] = [
+    "arq_wide_window",
+    "bully_skips_halt",
+    "jetstream_syncs_later",
+    "lease_keeps_leading",
+    "paxos_keeps_one_ballot",
+    "scuttlebutt_listens_to_all",
+];
+
+#[test]
+fn a_report_draws_the_faulty_step_with_all_its_changes() {
+    let is_sampled = |name: &str| netsplit_tests::is_full() || QUICK[..3].contains(&name);
+    let mut flaws = Vec::new();
+    for (name, seed) in reported_seeds().iter().filter(|(name, _)| is_sampled(name)) {
+        let bug = KNOWN_BUGS.iter().find(|bug| bug.name == name).expect("a known bug");
+        let (report, case) = report_and_case(name, seed);
+
+        let faulty = events(bug, &[], &case);
+        let correct = events(bug, &[bug.correct.to_string()], &case);
+        let step = faulty.faulty_step(&correct).expect("the bug changes the run");
+        match step.check(&report) {
+            Err(flaw) if !UNSHOWN.contains(&bug.name) => flaws.push(format!("{name}: {flaw}")),
+            Ok(()) if UNSHOWN.contains(&bug.name) => flaws.push(format!("{name} is shown now")),
+            _ => {}
+        }
+    }
+    assert!(flaws.is_empty(), "{}", flaws.join("\n"));
 }

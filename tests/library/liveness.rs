@@ -190,7 +190,6 @@ fn the_report_follows_the_item_that_is_not_done() {
         let report = Shop { skips: 7, ..SHOP }.verdict(property);
         assert_says(&report, "netsplit: item 7 is outstanding; nothing is pending");
         assert_says(&report, "Put(7)");
-        assert_says(&report, "Property::leads_to");
     }
 }
 

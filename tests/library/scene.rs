@@ -234,13 +234,14 @@ fn a_row_of_several_messages_has_the_changes_of_all() {
         netsplit::check(election).seeds(0..1).always_of_each("one abstains", |it: &Candidate| it.votes < 3);
     let Scene { story, .. } = scene(&check);
 
-    let row = story.lines().find(|row| row.contains("from voter-0, voter-1, voter-2  =>")).expect(&story);
-    assert!(row.contains("is_committed: false -> true") && row.contains("votes: 0 -> 3"), "{story}");
+    let (_, changes) = story.split_once("from voter-0, voter-1, voter-2\n").expect(&story);
+    assert_eq!(changes.trim(), "=> votes: 0 -> 3, is_committed: false -> true");
 }
 
 #[test]
-fn a_row_of_several_senders_counts_those_that_it_leaves_out() {
+fn a_row_counts_the_events_that_repeat_it() {
     let is_done = |world: &World| world.each::<Candidate>().all(|it| it.votes != 3);
     let Scene { story, .. } = scene(&netsplit::check(election).seeds(0..1).converges_to("it ends", is_done));
-    assert!(story.contains("from voter-0, voter-1 (1 more not shown)"), "{story}");
+    assert!(story.contains("candidate timer fires (+723)") && story.contains("--diagram"), "{story}");
+    assert!(story.lines().count() <= 10, "{story}");
 }

@@ -235,7 +235,7 @@ fn the_story_of_two_holders_shows_how_the_first_one_got_the_lock() {
     ];
     fs::write(folder.join("s.toml"), scenario.concat()).expect("a file");
     let said = netsplit(&folder, &["run", "s.toml"]).text();
-    let (drawing, rest) = said.split_once("other events are left out").expect(&said);
+    let (drawing, rest) = said.split_once("+N counts later events").expect(&said);
     assert!(drawing.contains("Granted((worker-1, 1))"), "{said}");
     assert!(rest.contains("shrunk to"), "the case follows the cause: {said}");
 }

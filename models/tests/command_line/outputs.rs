@@ -55,11 +55,17 @@ fn interrupt_after(word: &str, mut child: Child) -> (String, Option<i32>) {
 }
 
 #[test]
-fn a_run_prints_its_replay_line_before_it_shrinks_and_an_interrupt_ends_only_that() {
+fn a_run_saves_its_failure_before_it_shrinks_and_an_interrupt_ends_only_that() {
     let folder = folder("shrinking");
     fs::write(folder.join("doubt.toml"), IN_DOUBT).expect("a file");
-    let child = command(&folder, &["run", "doubt.toml"]).spawn_piped();
-    let (rest, status) = interrupt_after("replay netsplit-failures/doubt-seed-1-", child);
+    let mut child = command(&folder, &["run", "doubt.toml"]).spawn_piped();
+    while !folder.join("netsplit-failures").exists() {
+        assert!(child.try_wait().expect("a status").is_none(), "the command has saved nothing");
+        std::thread::sleep(std::time::Duration::from_millis(1));
+    }
+
+    let (rest, status) = interrupt_after("", child);
+    assert!(rest.contains("replay netsplit-failures/doubt-seed-1-"), "{rest}");
     let is_cut_short = rest.contains("not shrunk: interrupted") || rest.contains("stopped early");
     assert!(is_cut_short && rest.contains("digest "), "{rest}");
     assert_eq!(status, Some(1));

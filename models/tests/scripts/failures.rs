@@ -20,7 +20,7 @@ fn propose_twice(run: &mut Script) {
 
 #[test]
 fn a_model_has_its_defaults_and_checks() {
-    fails(&["two values", ".case("], || careless().run());
+    fails(&["two values", "\n  test    "], || careless().run());
     fails(&["two values"], || careless().measure());
     fails(&["two values", "viewer"], || careless().script(propose_twice));
 

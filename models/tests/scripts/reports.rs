@@ -25,6 +25,21 @@ const STEPS: [&str; 7] = [
 ];
 
 #[test]
+fn a_failed_assertion_has_few_rows_since_its_steps_tell_the_run() {
+    let story = || {
+        scenario(Kafka).seeds(0..1).script(|run| {
+            run.wait(seconds(1));
+            let message = run.publish("producer-0");
+            run.wait(seconds(2));
+            assert_eq!(run.times_processed(message), 2);
+        });
+    };
+    let panic = std::panic::catch_unwind(story).expect_err("it is processed once");
+    let report = panic.downcast_ref::<String>().expect("a report");
+    assert!(report.lines().filter(|line| line.trim_start().starts_with('#')).count() <= 20, "{report}");
+}
+
+#[test]
 #[ignore = "another test runs it"]
 fn stale() {
     scenario(Dynamo).set("checks", Vec::<String>::new()).script(|run| {

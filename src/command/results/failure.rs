@@ -13,7 +13,7 @@ use netsplit::simulation::Engine;
 use netsplit_scenario::failure::Counterexample;
 use netsplit_scenario::runner::{Finished, Observe, Runner};
 use std::path::Path;
-use std::sync::{Mutex, OnceLock, PoisonError};
+use std::sync::{Mutex, Once, OnceLock, PoisonError};
 
 /// Where failures are saved without `--out`.
 pub(crate) const DIRECTORY: &str = "netsplit-failures";
@@ -65,7 +65,7 @@ pub(crate) fn set_best(failure: &Failure, replay: Option<&str>) {
     interrupt::set_best(&headline(failure).render(None), replay);
 }
 
-/// Saves a failure, says how to replay it, shrinks it, and saves it again. So an interrupt loses nothing. Returns the path that
+/// Saves a failure, shrinks it, and saves it again. So an interrupt loses nothing. Returns the path that
 /// `save` returns. The command `again` finds the failure without that file.
 pub(crate) fn save_and_shrink(
     runner: &Runner,
@@ -75,17 +75,19 @@ pub(crate) fn save_and_shrink(
     save: &mut dyn FnMut(&Counterexample) -> Option<String>,
 ) -> Option<String> {
     let path = save(found);
+    let mut notice = None;
     if let Some(path) = &path {
         let commands = format!("{}\n  again   {again}", replay_line(path));
         set_best(&found.finding.failure(), Some(&commands));
         if search.runs > 0 && !interrupt::stops_shrinking() {
             let check = found.finding.check();
             let origin = found.finding.origin();
-            say_aside(&format!("netsplit: shrinking a violation of `{check}`, found {origin}: {commands}"));
+            notice =
+                Some(format!("netsplit: shrinking a violation of `{check}`, found {origin}: {commands}"));
         }
     }
 
-    shrink(runner, found, search);
+    shrink_with(runner, found, search, notice);
     match (&path, &found.finding.shrunk) {
         (Some(_), Some(_)) => save(found).or(path),
         _ => path,
@@ -94,6 +96,13 @@ pub(crate) fn save_and_shrink(
 
 /// Shrinks a failure until a signal or the time limit stops it.
 pub(crate) fn shrink(runner: &Runner, found: &mut Counterexample, options: Search) {
+    shrink_with(runner, found, options, None);
+}
+
+/// Prints the `notice` once shrinking is slow, since the process may then be killed before its report.
+fn shrink_with(runner: &Runner, found: &mut Counterexample, options: Search, notice: Option<String>) {
+    let clock = ProgressLog::of_command();
+    let said = Once::new();
     let latest = Mutex::new(None);
     let latest = || latest.lock().unwrap_or_else(PoisonError::into_inner);
     let status = || match *latest() {
@@ -106,7 +115,14 @@ pub(crate) fn shrink(runner: &Runner, found: &mut Counterexample, options: Searc
     let shrinking = Shrinking {
         options,
         events: u64::MAX,
-        progress: &|progress, _| *latest() = Some(progress),
+        progress: &|progress, _| {
+            *latest() = Some(progress);
+            if let Some(notice) = &notice
+                && clock.is_slow()
+            {
+                said.call_once(|| say_aside(notice));
+            }
+        },
         is_stopped: &interrupt::stops_shrinking,
         is_cancelled: &interrupt::is_cancelled,
     };

@@ -98,8 +98,6 @@ pub struct Sweep<'a> {
     policy: Policy,
     counter: Box<dyn Counter + 'a>,
     budgets: Budgets,
-    /// The path of the function that sets up a run, if a printed test needs no other source.
-    scenario_name: Option<&'static str>,
     seeds: Range<u64>,
     duration: Duration,
     /// Whether [`duration`](Self::duration) was called.
@@ -167,13 +165,12 @@ const UNCHECKED_SET_UP: &str = "the set-up runs the simulation, and no check see
 /// [Replay a failure](crate::guide::replay).
 #[track_caller]
 pub fn check<'a, S: Into<Engine>>(scenario: impl Fn(u64) -> S + Sync + 'a) -> Sweep<'a> {
-    let scenario_name = std::any::type_name_of_val(&scenario);
-    Sweep::new(Box::new(move |seed| scenario(seed).into()), scenario_name)
+    Sweep::new(Box::new(move |seed| scenario(seed).into()))
 }
 
 impl<'a> Sweep<'a> {
     #[track_caller]
-    fn new(scenario: Box<dyn Fn(u64) -> Engine + Sync + 'a>, scenario_name: &'static str) -> Self {
+    fn new(scenario: Box<dyn Fn(u64) -> Engine + Sync + 'a>) -> Self {
         let experiment = Experiment {
             scenario,
             faults: FaultSchedule::default(),
@@ -183,7 +180,6 @@ impl<'a> Sweep<'a> {
         };
         let mut sweep =
             Sweep::of_experiment(experiment, Policy::default(), Box::new(Targets), Budgets::OF_CODE);
-        sweep.scenario_name = Some(scenario_name);
 
         // If the scenario panics, its runs report that.
         let Checks { properties, promises, targets, finders } =
@@ -225,7 +221,6 @@ impl<'a> Sweep<'a> {
             policy,
             counter,
             budgets,
-            scenario_name: None,
             seeds: 0..100,
             duration: end - Time::ZERO,
             has_duration: false,

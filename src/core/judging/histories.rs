@@ -3,7 +3,6 @@
 use super::inconclusive::Lack;
 use super::judge::Breach;
 use super::promise::{Decision, Ended, HasEnough, Promise, copy_of};
-use super::source;
 use crate::base::node::NodeId;
 use crate::base::time::{Duration, Time};
 use crate::consistency::checker::convergence::{Convergence, compares_reads, converges};
@@ -25,23 +24,16 @@ impl<'a> Promise<'a> {
     where
         S: Specification<Operation: Value, Response: Value> + Send + Sync + 'a,
     {
-        let call = format!("linearizable({})", source::specification::<S>());
-        Self::of_specification("the history is linearizable", call, specification, Order::RealTime)
+        Self::of_specification("the history is linearizable", specification, Order::RealTime)
     }
 
     /// Promises that the [built-in requests](crate::service::map) with keys `K` and values `V` are linearizable.
     pub fn linearizable_map<K: Value + Eq, V: Value + Eq>() -> Self {
-        let [key, value] = [type_name::<K>(), type_name::<V>()].map(without_modules);
-        let call = format!("linearizable_map::<{key}, {value}>()");
-        Promise { call, ..Self::linearizable_as(MapCalls::<K, V>::built_in) }
+        Self::linearizable_as(MapCalls::<K, V>::built_in)
     }
 
     /// Promises that calls are linearizable as accesses to a map. `meaning` is a function so that a printed test can name it.
     pub fn linearizable_as<K: Value + Eq, V: Value + Eq>(meaning: impl FnOnce() -> MapCalls<K, V>) -> Self {
-        let closure = "|| -> netsplit::checker::MapCalls<(), ()> { todo!(\"as in the check\") }";
-        let function = source::function(std::any::type_name_of_val(&meaning)).unwrap_or(closure);
-        let call = format!("linearizable_as({function})");
-
         let calls = Arc::new(meaning());
         let observed = calls.clone();
         Promise {
@@ -50,7 +42,7 @@ impl<'a> Promise<'a> {
                 without_modules(&format!("{calls:?}"))
             ),
             has_enough: of_history(move |history, _| observed.is_observed(history)),
-            ..Self::of_every_moment("the calls are linearizable", call, move |it, is_hasty| {
+            ..Self::of_every_moment("the calls are linearizable", move |it, is_hasty| {
                 calls.linearizable(it, is_hasty)
             })
         }
@@ -61,11 +53,10 @@ impl<'a> Promise<'a> {
     where
         S: Specification<Operation: Value, Response: Value> + Send + Sync + 'a,
     {
-        let call = format!("sequentially_consistent({})", source::specification::<S>());
-        Self::of_specification("the history is sequentially consistent", call, specification, Order::Program)
+        Self::of_specification("the history is sequentially consistent", specification, Order::Program)
     }
 
-    fn of_specification<S>(name: &str, call: String, specification: S, order: Order) -> Self
+    fn of_specification<S>(name: &str, specification: S, order: Order) -> Self
     where
         S: Specification<Operation: Value, Response: Value> + Send + Sync + 'a,
     {
@@ -73,7 +64,7 @@ impl<'a> Promise<'a> {
         let shared = specification.clone();
         Promise {
             has_enough: of_history(move |history, _| has_observation(&*shared, history)),
-            ..Self::of_every_moment(name, call, move |history, is_hasty| {
+            ..Self::of_every_moment(name, move |history, is_hasty| {
                 check_run(&*specification, history, order, is_hasty)
             })
         }
@@ -82,14 +73,13 @@ impl<'a> Promise<'a> {
     /// Promises that clients of a key-value store observe a [session guarantee](sessions).
     pub fn keeps(guarantee: Guarantee) -> Self {
         let name = format!("the history keeps {}", guarantee.name());
-        let call = format!("keeps(netsplit::checker::sessions::Guarantee::{guarantee:?})");
         let judge = move |history: &History<KeyValueOperation, KeyValueResponse>, _| {
             sessions::check_store(history, guarantee).expect("values of the workload differ")
         };
         Promise {
             needs: "completed read of a key-value store, or no two accesses of a client to a key that the guarantee orders".to_string(),
             has_enough: of_history(move |history, _| sessions::is_exercised(history, guarantee)),
-            ..Self::of_every_moment(&name, call, judge)
+            ..Self::of_every_moment(&name, judge)
         }
     }
 
@@ -97,13 +87,12 @@ impl<'a> Promise<'a> {
     /// [`Step`](transactions::Step)s are considered.
     pub fn isolated(isolation: Isolation) -> Self {
         let name = format!("the isolation of transactions is {}", isolation.name());
-        let call = format!("isolated(netsplit::checker::transactions::Isolation::{isolation:?})");
         let judge = move |history: &TransactionHistory, _| {
             transactions::check(history, isolation).expect("values of the workload differ")
         };
         Promise {
             has_enough: of_history(|history, _| transactions::has_read(history)),
-            ..Self::of_every_moment(&name, call, judge)
+            ..Self::of_every_moment(&name, judge)
         }
     }
 
@@ -116,13 +105,7 @@ impl<'a> Promise<'a> {
             let (access, value) = sessions::of_store();
             converges(&Store, history, healed, convergence, access, value)
         };
-        let Convergence { within, reads } = convergence;
-        let within = format!("std::time::Duration::from_nanos({})", within.as_nanos());
-        let call = format!(
-            "converges(netsplit::checker::convergence::Convergence {{ within: {within}, reads: {reads} }})"
-        );
         Promise {
-            call,
             // Reads must have time to differ.
             watch: 3 * convergence.within,
             needs: "two reads of a key that long after its last write and the last fault".to_string(),
@@ -137,8 +120,7 @@ impl<'a> Promise<'a> {
         name: &str,
         judge: impl Fn(&History<O, R>, Time) -> Verdict + Send + Sync + 'a,
     ) -> Self {
-        let judges = source::function(std::any::type_name_of_val(&judge));
-        Self::of_named(name, judges, move |history, ended| Ok(judge(history, ended.healed)))
+        Self::of_named(name, move |history, ended| Ok(judge(history, ended.healed)))
     }
 
     /// Counts a run as evidence only if its history `has_enough` for the promise to compare. `needs` names that, as in "completed
@@ -162,7 +144,7 @@ impl<'a> Promise<'a> {
         name: &str,
         judge: impl Fn(&History<O, R>, Time, Time) -> Verdict + Send + Sync + 'a,
     ) -> Self {
-        Self::of_named(name, None, move |history, ended| Ok(judge(history, ended.healed, ended.now)))
+        Self::of_named(name, move |history, ended| Ok(judge(history, ended.healed, ended.now)))
     }
 
     /// Like [`of`](Self::of), for a history that programs print. `judge` fails with the reason if it cannot read the history.
@@ -176,21 +158,18 @@ impl<'a> Promise<'a> {
             has_enough: of_history(|history: &History<O, R>, _| {
                 history.operations().iter().any(|it| it.response.is_some())
             }),
-            ..Self::of_named(name, None, move |history, _| judge(history))
+            ..Self::of_named(name, move |history, _| judge(history))
         }
     }
 
     /// `judges` is the name of the user's function, for a printed test.
     fn of_named<O: Value, R: Value>(
         name: &str,
-        judges: Option<&str>,
         judge: impl Fn(&History<O, R>, &Ended<'_>) -> Result<Verdict, String> + Send + Sync + 'a,
     ) -> Self {
-        let judges = judges.unwrap_or("todo!(\"as in the check\")");
         Promise {
             name: name.to_string(),
             part: None,
-            call: format!("promises([netsplit::check::Promise::of({name:?}, {judges})])"),
             holds_before: false,
             watch: Duration::MAX,
             observer: |keeps_server_calls| {
@@ -215,7 +194,6 @@ impl<'a> Promise<'a> {
     /// `judge` is also told whether the run [is hasty](Ended::is_hasty).
     fn of_every_moment<O: Value, R: Value>(
         name: &str,
-        call: String,
         judge: impl Fn(&History<O, R>, bool) -> Verdict + Send + Sync + 'a,
     ) -> Self {
         let needs = format!(
@@ -223,8 +201,8 @@ impl<'a> Promise<'a> {
             type_name::<O>(),
             type_name::<R>()
         );
-        let promise = Self::of_named(name, None, move |history, ended| Ok(judge(history, ended.is_hasty)));
-        Promise { call, holds_before: true, watch: Duration::ZERO, needs, ..promise }
+        let promise = Self::of_named(name, move |history, ended| Ok(judge(history, ended.is_hasty)));
+        Promise { holds_before: true, watch: Duration::ZERO, needs, ..promise }
     }
 }
 
@@ -246,7 +224,7 @@ fn breach(verdict: Verdict, now: Time) -> Decision {
             let seen = |bar: &Bar| Some((NodeId::new(bar.client.node as usize), time(bar)?));
             let (wrong, others): (Vec<&Bar>, Vec<&Bar>) = witness.bars.iter().partition(|bar| bar.impossible);
             moments = others.into_iter().chain(wrong).filter_map(seen).collect();
-            let drawing = witness.draw().unwrap_or_else(|| witness.list()).trim_end().to_string();
+            let drawing = witness.draw_whole().unwrap_or_else(|| witness.list()).trim_end().to_string();
             (witness.sentence, at, drawing)
         }
         Verdict::Unknown(progress) => {

@@ -69,28 +69,25 @@ pub(crate) struct Seen<'s> {
 }
 
 /// Returns the name of each node that has fields about the topic, with these fields. A topic does not say why a run
-/// `is_stuck`, so then all short fields follow. The `involved` nodes, whose states break the property, are never left out.
+/// is stuck or an assertion fails, so if it `is_vague`, all short fields follow. The `involved` nodes, whose states break the property, have all their fields.
 pub(crate) fn summarize_nodes(
     world: &World,
     nodes: &[Seen<'_>],
     topic: &Topic<'_>,
-    is_stuck: bool,
+    is_vague: bool,
     involved: &Set<NodeId>,
-) -> Vec<(String, String)> {
+) -> Vec<(String, Vec<String>)> {
     let all: Vec<&str> = nodes.iter().filter_map(|seen| seen.after).collect();
     let matters = |name: &str, value: &str| name.is_empty() || topic.has_field(name) || topic.is_in(value);
     let summary = |seen: &Seen<'_>| {
-        let Some(after) = seen.after else { return "is down".to_string() };
-        let fields =
-            |is_generous| state::summary(&world.initial_state(seen.node), after, &all, matters, is_generous);
+        let Some(after) = seen.after else { return vec!["is down".to_string()] };
+        let initial = world.initial_state(seen.node);
         if !involved.contains(&seen.node) {
-            return fields(is_stuck);
+            return state::summary(&initial, after, &all, matters, is_vague);
         }
-        [is_stuck, true]
-            .map(fields)
-            .into_iter()
-            .find(|it| !it.is_empty())
-            .unwrap_or(state::UNCHANGED.to_string())
+
+        let fields = state::summary(&initial, after, &all, |_, _| true, true);
+        if fields.is_empty() { vec![state::UNCHANGED.to_string()] } else { fields }
     };
 
     let nodes = nodes.iter().filter(|seen| !world.is_workload(seen.node));

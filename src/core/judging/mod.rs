@@ -11,6 +11,5 @@ pub mod judge;
 pub mod promise;
 pub mod property;
 pub(crate) mod relapses;
-pub(crate) mod source;
 pub(crate) mod stopwatch;
 mod timing;

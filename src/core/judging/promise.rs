@@ -33,8 +33,6 @@ pub struct Promise<'a> {
     pub(crate) name: String,
     /// The name of the part that brings it.
     pub(crate) part: Option<String>,
-    /// The call that adds the promise to a check, as source code.
-    pub(crate) call: String,
     /// Whether it must hold for every prefix of the run, and not only at the end.
     pub(super) holds_before: bool,
     /// How long a run must go on after everything has healed. [`Duration::MAX`]: to its end.
@@ -86,7 +84,6 @@ impl Promise<'_> {
         Promise {
             name: "no read is stale".to_string(),
             part: None,
-            call: "promises([netsplit::check::Promise::no_read_is_stale()])".to_string(),
             holds_before: false,
             watch: Duration::ZERO,
             observer,
@@ -106,21 +103,13 @@ impl Promise<'_> {
     /// default, a history has them only if the simulation has no clients.
     #[must_use]
     pub fn with_server_calls(self) -> Self {
-        Promise { call: self.call_with("with_server_calls()"), keeps_server_calls: true, ..self }
+        Promise { keeps_server_calls: true, ..self }
     }
 
     /// Replaces the name that reports have for it.
     #[must_use]
     pub fn named(self, name: &str) -> Self {
-        Promise { call: self.call_with(&format!("named({name:?})")), name: name.to_string(), ..self }
-    }
-
-    /// Returns its source code with one more method call.
-    fn call_with(&self, method: &str) -> String {
-        let listed = self.call.strip_prefix("promises([").and_then(|rest| rest.strip_suffix("])"));
-        let promise =
-            listed.map_or_else(|| format!("netsplit::check::Promise::{}", self.call), str::to_string);
-        format!("promises([{promise}.{method}])")
+        Promise { name: name.to_string(), ..self }
     }
 
     /// Returns whether the records of `replay` have an operation to check if the calls of servers count.
@@ -171,9 +160,10 @@ impl Promise<'_> {
     #[cfg(feature = "explorer")]
     pub(crate) fn borrowed(&self) -> Promise<'_> {
         let verdict = Box::new(|seen: &dyn Any, ended: &Ended<'_>| (self.verdict)(seen, ended));
-        let (name, call, needs) = (self.name.clone(), self.call.clone(), self.needs.clone());
+        let name = self.name.clone();
+        let needs = self.needs.clone();
         let (part, has_enough) = (self.part.clone(), self.has_enough.clone());
-        Promise { name, part, call, needs, has_enough, verdict, may_be_empty: true, ..*self }
+        Promise { name, part, needs, has_enough, verdict, may_be_empty: true, ..*self }
     }
 
     /// Returns a copy of its observer.

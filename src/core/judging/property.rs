@@ -88,8 +88,6 @@ pub struct Property<'a> {
     pub when: When,
     /// The name of the part that brings it.
     pub(crate) part: Option<String>,
-    /// The path of the condition's function. For a closure it ends with `{{closure}}`.
-    pub(crate) condition: &'static str,
     start: Memory,
     /// Whether it only remembers what it could also read from the state, to save time.
     pub(crate) is_cache: bool,
@@ -139,23 +137,15 @@ impl Memory {
 impl<'a> Property<'a> {
     /// Creates a property.
     pub fn new<A: Answer>(when: When, name: &str, holds: impl Fn(&World) -> A + Send + Sync + 'a) -> Self {
-        let condition = std::any::type_name_of_val(&holds);
         let holds = Box::new(move |_: &mut Memory, world: &World| holds(world).into_result());
-        Property::of_condition(when, name, condition, Memory::default(), holds)
+        Property::of_condition(when, name, Memory::default(), holds)
     }
 
-    fn of_condition(
-        when: When,
-        name: &str,
-        condition: &'static str,
-        start: Memory,
-        holds: Condition<'a>,
-    ) -> Self {
+    fn of_condition(when: When, name: &str, start: Memory, holds: Condition<'a>) -> Self {
         Property {
             name: name.to_string(),
             when,
             part: None,
-            condition,
             start,
             is_cache: false,
             is_default: false,
@@ -191,10 +181,9 @@ impl<'a> Property<'a> {
         start: T,
         holds: impl Fn(&mut T, &World) -> A + Send + Sync + 'a,
     ) -> Self {
-        let condition = std::any::type_name_of_val(&holds);
         let holds =
             Box::new(move |memory: &mut Memory, world: &World| holds(memory.value(), world).into_result());
-        Property::of_condition(when, name, condition, Memory(Some(Arc::new(start))), holds)
+        Property::of_condition(when, name, Memory(Some(Arc::new(start))), holds)
     }
 
     /// Like [`remembering`](Self::remembering), where a violation has the node that is at fault beside its reason.
@@ -236,12 +225,10 @@ impl<'a> Property<'a> {
         name: &str,
         holds: impl Fn(&P) -> A + Send + Sync + 'a,
     ) -> Self {
-        let condition = std::any::type_name_of_val(&holds);
-        let property = Property::caching(name, Checkpoint::default(), move |seen, world| {
+        Property::caching(name, Checkpoint::default(), move |seen, world| {
             let mut changed = world.changed::<P>(seen).filter_map(|node| world.get::<P>(node));
             changed.try_for_each(|process| holds(process).into_result())
-        });
-        Property { condition, ..property }
+        })
     }
 
     /// Creates a property of what processes of type `P` show, each by its node. It must hold after every event, and is only
@@ -296,9 +283,7 @@ impl<'a> Property<'a> {
         start: T,
         holds: impl Fn(&mut T, &World) -> Result<(), String> + Send + Sync + 'a,
     ) -> Self {
-        // The condition is a closure of this module, which a printed test cannot name.
-        let condition = "{{closure}}";
-        Property { condition, is_cache: true, ..Property::always_remembering(name, start, holds) }
+        Property { is_cache: true, ..Property::always_remembering(name, start, holds) }
     }
 
     /// Creates a property that must hold at some moment after everything has healed, together with all others of its kind. That

@@ -1,11 +1,12 @@
 //! A sequence diagram as data, and its layout as text: a lane for each node, time downward, an arrow for each message.
 
+use super::state::in_lines;
 use crate::base::time::Time;
 
 /// Times have at least this many decimals.
 const MIN_DECIMALS: usize = 3;
 /// Lanes become narrow if they leave less room for the text beside them.
-const MIN_TEXT: usize = 50;
+const MIN_TEXT: usize = 70;
 /// The distance of narrow lanes.
 const NARROW: usize = 4;
 
@@ -18,6 +19,8 @@ pub(crate) struct Diagram {
     pub(crate) rows: Vec<Row>,
     /// Says which events are left out.
     pub(crate) footnote: Option<String>,
+    /// The number of the last event before the run only repeats itself, if that is known.
+    pub(crate) last_news: Option<u64>,
     /// Whether rows show the numbers of their events, which the replay of a Rust test takes.
     pub(crate) has_numbers: bool,
 }
@@ -29,8 +32,8 @@ pub(crate) struct Row {
     pub(crate) events: Vec<u64>,
     pub(crate) shape: Shape,
     pub(crate) text: String,
-    /// The changes of state in these events, or an empty string.
-    pub(crate) changes: String,
+    /// The changes of state in these events, each of a field.
+    pub(crate) changes: Vec<String>,
 }
 
 /// The drawn part of a row. Lanes are given by index.
@@ -45,8 +48,6 @@ pub(crate) enum Shape {
     /// An event within a node.
     Point(usize),
     Fault,
-    /// No event, but a text about the rows below.
-    Heading,
 }
 
 /// A line of a diagram. Only its text may be wrapped.
@@ -62,7 +63,7 @@ impl Line {
 }
 
 impl Diagram {
-    /// Lays the diagram out for a terminal of this width, or for a file.
+    /// Lays the diagram out in this width, or without a limit.
     pub(crate) fn lines(&self, width: Option<usize>) -> Vec<Line> {
         let clocks = self.clocks();
         let margin = clocks.iter().map(|clock| 4 + clock.len() + 1).max().unwrap_or(0);
@@ -71,14 +72,21 @@ impl Diagram {
         let spacing = if is_narrow { NARROW } else { self.spacing };
         let columns: Vec<usize> = (0..self.lanes.len()).map(|lane| margin + lane * spacing).collect();
 
-        let aside = |text: String| Line { drawn: " ".repeat(4), text };
-        let line = |(row, clock): (&Row, &String)| match row.shape {
-            Shape::Heading => aside(format!("{}:", row.text)),
-            _ => Line { drawn: row.draw(clock, &columns, spacing), text: row.sentence() },
-        };
-        let headings = self.headings(&columns).into_iter().map(|drawn| Line { drawn, text: String::new() });
-        let footnote = self.footnote.iter().map(|text| aside(format!("({text})")));
-        headings.chain(self.rows.iter().zip(&clocks).map(line)).chain(footnote).collect()
+        let mut lines = Vec::from_iter(
+            self.headings(&columns).into_iter().map(|drawn| Line { drawn, text: String::new() }),
+        );
+        for (row, clock) in self.rows.iter().zip(&clocks) {
+            lines.extend(row.lines(row.draw(clock, &columns, spacing), width.unwrap_or(usize::MAX)));
+        }
+
+        if let Some(footnote) = &self.footnote {
+            let how = if self.has_numbers { "NETSPLIT_TRACE=all" } else { "--diagram" };
+            lines.push(Line {
+                drawn: " ".repeat(4),
+                text: format!("({footnote}; a replay with {how} prints all)"),
+            });
+        }
+        lines
     }
 
     /// Returns the number and the time of each row, aligned. Times have as many decimals as tell the rows apart.
@@ -102,10 +110,9 @@ impl Diagram {
         self.rows.iter().map(|row| format!("{:>numbers$}{:>times$}", number(row), time(row))).collect()
     }
 
-    /// Returns the number of the last event before the run only repeats itself.
-    pub(crate) fn last_news(&self) -> Option<u64> {
-        let news = self.rows.iter().take_while(|row| !matches!(row.shape, Shape::Heading));
-        news.flat_map(|row| &row.events).copied().last()
+    /// Returns the number of the last event.
+    pub(crate) fn last_event(&self) -> Option<u64> {
+        self.rows.iter().flat_map(|row| &row.events).copied().last()
     }
 
     /// Puts each name above its lane, in the first line that has room for it.
@@ -124,16 +131,27 @@ impl Diagram {
 impl Row {
     /// Returns a row that has only a text.
     pub(crate) fn new(time: Time, shape: Shape, text: String) -> Row {
-        Row { time, events: Vec::new(), shape, text, changes: String::new() }
+        Row { time, events: Vec::new(), shape, text, changes: Vec::new() }
     }
 
-    /// Returns the text with the changes.
-    pub(crate) fn sentence(&self) -> String {
+    /// Puts the text beside the `drawn` part. The changes follow on lines of their own, unless everything fits into one.
+    fn lines(&self, drawn: String, width: usize) -> Vec<Line> {
+        let margin = drawn.chars().count();
         if self.changes.is_empty() {
-            self.text.clone()
-        } else {
-            format!("{}  => {}", self.text, self.changes)
+            return vec![Line { drawn, text: self.text.clone() }];
         }
+        let whole = format!("{}  => {}", self.text, self.changes.join(", "));
+        if margin + whole.chars().count() <= width {
+            return vec![Line { drawn, text: whole }];
+        }
+
+        let mut lines = vec![Line { drawn, text: self.text.clone() }];
+        for (index, text) in in_lines(&self.changes, width.saturating_sub(margin + 3)).into_iter().enumerate()
+        {
+            let arrow = if index == 0 { "=>" } else { "" };
+            lines.push(Line { drawn: format!("{:margin$}{arrow:3}", ""), text });
+        }
+        lines
     }
 
     fn draw(&self, clock: &str, columns: &[usize], spacing: usize) -> String {
@@ -150,7 +168,7 @@ impl Row {
                 }
             }
             Shape::Point(lane) => row.put(columns[*lane], "*"),
-            Shape::Fault | Shape::Heading => {}
+            Shape::Fault => {}
         }
         row.text() + "  "
     }

@@ -98,6 +98,20 @@ pub(crate) fn elements(text: &str) -> Option<Vec<&str>> {
     Some(split(inside).collect())
 }
 
+/// Returns the name of a struct or a variant, and its fields as `name: value`.
+pub(crate) fn members(text: &str) -> Option<(&str, Vec<&str>)> {
+    let (name, inside) = as_struct(text)?;
+    Some((name, split(inside).collect()))
+}
+
+/// Splits the entry of a map into its key and its value.
+pub(crate) fn entry(text: &str) -> Option<(&str, &str)> {
+    // A comma after a whole key is outside of all brackets and strings.
+    let is_whole = |key: &str| comma(&format!("{key},")) == Some(key.len());
+    let (end, _) = text.match_indices(": ").find(|(end, _)| is_whole(&text[..*end]))?;
+    Some((&text[..end], &text[end + 2..]))
+}
+
 /// Returns the elements of a tuple.
 pub(crate) fn tuple(text: &str) -> Option<Vec<&str>> {
     Some(split(text.strip_prefix('(')?.strip_suffix(')')?).collect())

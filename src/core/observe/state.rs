@@ -1,13 +1,14 @@
 //! The state of a node as text, and how an event changed it.
 
-use super::fields::{Fields, elements, fields, tuple};
-use crate::base::sort::ColdSort;
+use super::fields::{Fields, elements, entry, fields, members, tuple};
 use crate::base::sorted::Map;
 
-/// The longest value and the longest element of a list that are shown, and the longest line, in characters.
-const LONGEST: usize = 80;
-const ELEMENT: usize = 50;
-const LINE: usize = 110;
+/// A value or a summary of more characters is long.
+const LONG: usize = 80;
+/// The room for the fields of a node in a line.
+const LINE: usize = 100;
+/// A longer list only counts the elements in its middle, so that a backlog or a snapshot does not fill the screen.
+const MAX_ELEMENTS: usize = 12;
 
 /// Lists and maps of at most so many characters are shown whole when they change.
 const SHORT: usize = 24;
@@ -15,15 +16,12 @@ const SHORT: usize = 24;
 /// How much is shown before the first difference of long values.
 const BEFORE: usize = 20;
 
-/// The most lines for one node.
-const LINES: usize = 4;
-
 const BLANK: [&str; 6] = ["", "0", "false", "None", "[]", "{}"];
 pub(crate) const UNCHANGED: &str = "as at the start";
 
 /// Describes the state of a node after an event: the fields that the event changed, with both values, and then those that
 /// differ from `initial`. `others` has the initial and the current state of other nodes: a field that one of them has changed is
-/// shown for comparison, and long values are cut to where they first differ. Returns lines of a moderate length.
+/// shown for comparison. Returns lines of a moderate length.
 pub(crate) fn describe(initial: &str, before: &str, after: &str, others: &[[&str; 2]]) -> Vec<String> {
     let [initial, before, after] = [initial, before, after].map(fields);
     let others: Vec<[Fields; 2]> = others.iter().map(|other| other.map(fields)).collect();
@@ -40,69 +38,59 @@ pub(crate) fn describe(initial: &str, before: &str, after: &str, others: &[[&str
             _ => {
                 let others = others.iter().filter_map(|[_, other]| value_of(other, name));
                 let shown = if initial.contains(field) { &mut compared } else { &mut rest };
-                shown.push(labelled(name, &cut_beside(value, &others.collect::<Vec<_>>())));
+                shown.push(labelled(name, &beside(value, &others.collect::<Vec<_>>())));
             }
         }
     }
-    let mut lines: Vec<String> = Vec::new();
-    for field in new.into_iter().chain(rest).chain(compared) {
-        let length = |text: &str| text.chars().count();
-        let fits = lines.last().is_some_and(|line| length(line) + length(&field) + 2 <= LINE);
-        match lines.len() {
-            count if fits => lines[count - 1] += &format!(", {field}"),
-            LINES => {
-                lines[LINES - 1] += ", ...";
-                break;
-            }
-            _ => lines.push(field),
-        }
-    }
+    let mut lines = in_lines(&[new, rest, compared].concat(), LINE);
     if lines.is_empty() {
         lines.push(UNCHANGED.to_string());
     }
     lines
 }
 
-/// Describes a state in one line: the fields that differ from `initial`, or only those that `matter` if not all fit. If it
-/// `is_generous`, the shortest of the others follow. Long values are cut to where they differ from those of the `others`.
+/// Describes a state by the fields that differ from `initial`. If these are long, it has only those that `matter`, and if it
+/// `is_generous` also the short ones.
 pub(crate) fn summary(
     initial: &str,
     state: &str,
     others: &[&str],
     matters: impl Fn(&str, &str) -> bool,
     is_generous: bool,
-) -> String {
+) -> Vec<String> {
     let (initial, mut state) = (fields(initial), fields(state));
     let others: Vec<Fields> = others.iter().copied().map(fields).collect();
     let shown = |(name, value): &(String, String)| {
         let others: Vec<&str> = others.iter().filter_map(|other| value_of(other, name)).collect();
-        labelled(name, &cut_beside(value, &others))
+        labelled(name, &beside(value, &others))
     };
 
     state.retain(|field| !initial.contains(field));
-    let all = state.iter().map(shown).collect::<Vec<_>>().join(", ");
-    if all.chars().count() <= LONGEST {
+    let all = Vec::from_iter(state.iter().map(shown));
+    if all.join(", ").chars().count() <= LONG {
         return all;
     }
 
     // The fields of a new variant are not in the initial state, but may never have changed.
     let is_blank = |name: &str, value: &str| value_of(&initial, name).is_none() && BLANK.contains(&value);
-    state.retain(|(name, value)| (is_generous || matters(name, value)) && !is_blank(name, value));
-    state.cold_sort_by_key(|field @ (name, value)| {
-        let length = shown(field).len();
-        (length > LONGEST, if matters(name, value) { 0 } else { length })
-    });
-    fitting(&Vec::from_iter(state.iter().map(shown)), if is_generous { 3 * LINE / 2 } else { LINE })
+    state.retain(|(name, value)| !is_blank(name, value));
+    state.retain(|(name, value)| matters(name, value) || is_generous && value.len() <= LONG);
+    state.iter().map(shown).collect()
 }
 
-/// Returns a heading and a line for each pair of a name and a text, or `None` if there are none.
-pub(crate) fn list(heading: &str, entries: &[(String, String)]) -> Option<String> {
+/// Returns a heading, and each name with its items. Returns `None` if there are none.
+pub(crate) fn list(heading: &str, entries: &[(String, Vec<String>)]) -> Option<String> {
     const MAX_ENTRIES: usize = 12;
     let (shown, more) = entries.split_at(entries.len().min(MAX_ENTRIES));
     let width = shown.iter().map(|(name, _)| name.chars().count()).max()?;
 
     let mut lines = vec![format!("  {heading}:")];
-    lines.extend(shown.iter().map(|(name, text)| format!("    {name:width$}  {text}")));
+    for (name, items) in shown {
+        for (index, text) in in_lines(items, LINE).iter().enumerate() {
+            let name = if index == 0 { name } else { "" };
+            lines.push(format!("    {name:width$}  {text}"));
+        }
+    }
     if !more.is_empty() {
         lines.push(format!("    and {} more", more.len()));
     }
@@ -119,10 +107,29 @@ pub(crate) enum Trend {
     Other,
 }
 
+/// Returns the fields that have changed, of those that both states have.
+pub(crate) fn trends(before: &str, after: &str) -> Vec<(String, Trend)> {
+    let size = |value: &str| {
+        let value = inside_some(value).unwrap_or(value);
+        value.parse::<i128>().ok().or_else(|| Some(elements(value)?.len() as i128))
+    };
+
+    let before = fields(before);
+    let mut trends = Vec::new();
+    for (name, new) in fields(after) {
+        let Some(old) = value_of(&before, &name).filter(|old| *old != new) else { continue };
+        let trend = match size(old).zip(size(&new)) {
+            Some((old, new)) if old < new => Trend::Up,
+            Some((old, new)) if old > new => Trend::Down,
+            _ => Trend::Other,
+        };
+        trends.push((name, trend));
+    }
+    trends
+}
+
 /// How an event has changed a field.
 pub(crate) struct Change {
-    pub(crate) field: String,
-    pub(crate) trend: Trend,
     /// The name of the field with both values, or with what differs.
     pub(crate) text: String,
     /// The old and the new value, without the elements that both have.
@@ -130,36 +137,14 @@ pub(crate) struct Change {
     pub(crate) added: String,
 }
 
-/// Returns the changes of the fields that both states have. Structs in a list that keeps its length have fields of their own, such as
-/// `logs[2].end`.
+/// Returns the changes of the fields that both states have.
 pub(crate) fn changes(before: &str, after: &str) -> Vec<Change> {
-    changes_below("", before, after)
-}
-
-fn changes_below(path: &str, before: &str, after: &str) -> Vec<Change> {
-    let (before, mut changes) = (fields(before), Vec::new());
-    let size = |value: &str| {
-        let value = inside_some(value).unwrap_or(value);
-        value.parse::<i128>().ok().or_else(|| Some(elements(value)?.len() as i128))
-    };
+    let before = fields(before);
+    let mut changes = Vec::new();
     for (name, new) in fields(after) {
         let Some(old) = value_of(&before, &name).filter(|old| *old != new) else { continue };
-        let field = format!("{path}{name}");
-        if let Some((old, new)) = elements(old).zip(elements(&new)).filter(|_| new.ends_with(" }]"))
-            && old.len() == new.len()
-        {
-            for (place, (old, new)) in old.iter().zip(&new).enumerate().filter(|(_, (old, new))| old != new) {
-                changes.extend(changes_below(&format!("{field}[{place}]."), old, new));
-            }
-            continue;
-        }
-        let trend = match size(old).zip(size(&new)) {
-            Some((old, new)) if old < new => Trend::Up,
-            Some((old, new)) if old > new => Trend::Down,
-            _ => Trend::Other,
-        };
         let [removed, added] = removed_and_added(old, &new);
-        changes.push(Change { text: labelled(&field, &changed(old, &new)), field, trend, removed, added });
+        changes.push(Change { text: labelled(&name, &changed(old, &new)), removed, added });
     }
     changes
 }
@@ -180,13 +165,13 @@ pub(crate) fn differences(one: &str, other: &str) -> [String; 2] {
             let other = value_of(others, name);
             labelled(name, &cut_beside(value, other.as_slice()))
         });
-        cut(&different.collect::<Vec<_>>().join(", "), 2 * LONGEST)
+        cut(&different.collect::<Vec<_>>().join(", "), 2 * LONG)
     };
     [only_in(&one, &other), only_in(&other, &one)]
 }
 
 /// Describes what a restarted process has lost. Of a collection that keeps some elements, only the others are named.
-pub(crate) fn lost(before: &str, after: &str) -> String {
+pub(crate) fn lost(before: &str, after: &str) -> Vec<String> {
     let after = fields(after);
     let lost = fields(before).into_iter().filter(|field| !after.contains(field)).filter_map(|(name, old)| {
         let new = value_of(&after, &name);
@@ -194,13 +179,13 @@ pub(crate) fn lost(before: &str, after: &str) -> String {
             new.map(|new| unwrapped(&old, new)).and_then(|(old, new)| elements(old).zip(elements(new)));
         match collections.filter(|(_, new)| !new.is_empty()).map(|(old, new)| listed(&without(&old, &new))) {
             None if new.is_some_and(|new| is_gain(&old, new)) => None,
-            None => Some(labelled(&name, &cut_beside(&old, new.as_slice()))),
+            None => Some(labelled(&name, &beside(&old, &[]))),
             Some(gone) if gone.is_empty() => None,
             Some(gone) if name.is_empty() => Some(gone),
             Some(gone) => Some(format!("{gone} from {name}")),
         }
     });
-    cut(&lost.collect::<Vec<_>>().join(", "), 2 * LONGEST)
+    lost.collect()
 }
 
 /// Returns whether a value is no longer blank, or is a number that has grown.
@@ -222,7 +207,12 @@ fn unwrapped<'t>(old: &'t str, new: &'t str) -> (&'t str, &'t str) {
 }
 
 fn listed(elements: &[&str]) -> String {
-    cut(&elements.iter().map(|element| cut(element, ELEMENT)).collect::<Vec<_>>().join(", "), LONGEST)
+    if elements.len() <= MAX_ELEMENTS {
+        return elements.join(", ");
+    }
+    let first = &elements[..MAX_ELEMENTS / 2];
+    let last = &elements[elements.len() - MAX_ELEMENTS / 2..];
+    format!("{}, {} others, {}", first.join(", "), elements.len() - MAX_ELEMENTS, last.join(", "))
 }
 
 fn value_of<'f>(fields: &'f Fields, name: &str) -> Option<&'f str> {
@@ -234,67 +224,93 @@ pub(crate) fn labelled(name: &str, value: &str) -> String {
     if name.is_empty() { value.to_string() } else { format!("{name}: {value}") }
 }
 
-/// Returns both values, or only what differs if they are long lists, maps or structs.
+/// Returns both values, or only the parts that differ if they are long.
 fn changed(old: &str, new: &str) -> String {
-    let both = || format!("{} -> {}", cut_beside(old, &[new]), cut_beside(new, &[old]));
+    let both = || format!("{} -> {}", beside(old, &[]), beside(new, &[]));
     let (old, new) = unwrapped(old, new);
-    let (Some(before), Some(after)) = (elements(old), elements(new)) else { return both() };
-    let places: Vec<usize> = match before.len() == after.len() {
-        true => (0..before.len()).filter(|place| before[*place] != after[*place]).collect(),
-        false => Vec::new(),
-    };
-    let only_place = places.first().filter(|_| places.len() == 1);
-    // Only keys tell several elements apart.
-    if only_place.is_some() || !places.is_empty() && new.starts_with('{') {
-        let inside = places.iter().map(|place| changed_inside(before[*place], after[*place]));
-        if let Some(inside) = inside.collect::<Option<Vec<_>>>() {
-            return cut(&inside.join(", "), 2 * LONGEST + ELEMENT);
-        }
+    if let Some(((one, before), (other, after))) = members(old).zip(members(new))
+        && (one, before.len()) == (other, after.len())
+    {
+        return changed_entries(&before, &after);
     }
-    if before.len().max(after.len()) <= 1 || old.chars().count().max(new.chars().count()) <= SHORT {
+    if old.chars().count().max(new.chars().count()) <= SHORT {
         return both();
     }
-    let index = only_place.filter(|_| new.starts_with('[')).map(|place| format!(" at index {place}"));
-    changed_elements(&before, &after) + &index.unwrap_or_default()
+
+    if let Some((before, after)) = elements(old).zip(elements(new)) {
+        let is_map = new.starts_with('{') && before.iter().chain(&after).all(|it| entry(it).is_some());
+        if is_map {
+            return changed_entries(&before, &after);
+        }
+        let is_single = before.len() + after.len() == 1;
+        return if is_single { both() } else { changed_elements(&before, &after, new.starts_with('[')) };
+    }
+
+    if old.len() > LONG / 2
+        && let Some((before, after)) = tuple(old).zip(tuple(new))
+        && before.len() == after.len()
+    {
+        let parts = before
+            .iter()
+            .zip(after)
+            .map(|(old, new)| if *old == new { "_".to_string() } else { changed(old, new) });
+        return format!("({})", Vec::from_iter(parts).join(", "));
+    }
+
+    both()
 }
 
-/// Says which elements were removed and added, and how many there are now if their number has changed.
-fn changed_elements(old: &[&str], new: &[&str]) -> String {
-    let [removed, added] = [without(old, new), without(new, old)].map(|elements| listed(&elements));
+/// Describes the change of a map, or of the fields of a struct. The key of an entry that is removed says which it is.
+fn changed_entries(old: &[&str], new: &[&str]) -> String {
+    let mut removed = without(old, new);
+    let mut added = Vec::new();
+    let mut parts = Vec::new();
+    for element in without(new, old) {
+        let (key, value) = entry(element).unwrap_or_default();
+        match removed.iter().position(|it| entry(it).is_some_and(|(other, _)| other == key)) {
+            Some(place) => {
+                let (_, before) = entry(removed.remove(place)).unwrap_or_default();
+                parts.push(labelled(key, &changed(before, value)));
+            }
+            None => added.push(element),
+        }
+    }
+
+    for element in removed.iter_mut().filter(|it| it.len() > LONG / 2) {
+        (*element, _) = entry(element).unwrap_or_default();
+    }
+    if !removed.is_empty() {
+        parts.push(format!("removed {}", listed(&removed)));
+    }
+    if !added.is_empty() {
+        parts.push(format!("added {}", listed(&added)));
+    }
+    if parts.is_empty() { "reordered".to_string() } else { parts.join(", ") }
+}
+
+/// Describes the change of a list or a set.
+fn changed_elements(old: &[&str], new: &[&str], is_list: bool) -> String {
+    let removed = without(old, new);
+    let added = without(new, old);
+    let places = Vec::from_iter((0..old.len().min(new.len())).filter(|place| old[*place] != new[*place]));
+    if is_list && old.len() == new.len() && places.len() == added.len() {
+        let parts = places.iter().map(|place| format!("[{place}] {}", changed(old[*place], new[*place])));
+        return Vec::from_iter(parts).join(", ");
+    }
+
     let size = match new.len() {
-        count if count == old.len() => String::new(),
+        0 if old.len() > 2 => return format!("removed all {} entries", old.len()),
         0 => ", now empty".to_string(),
+        count if !is_list || count == old.len() => String::new(),
         1 => ", now 1 entry".to_string(),
         count => format!(", now {count} entries"),
     };
-    match (&*removed, &*added) {
+    match (&*listed(&removed), &*listed(&added)) {
         ("", "") => "reordered".to_string(),
-        ("", _) => format!("added {added}{size}"),
-        (_, "") => format!("removed {removed}{size}"),
-        _ => format!("replaced {removed} with {added}{size}"),
+        ("", added) => format!("added {added}{size}"),
+        (removed, "") => format!("removed {removed}{size}"),
+        (removed, added) => format!("replaced {removed} with {added}{size}"),
     }
-}
-
-/// Returns the fields that differ between two elements of a list, or two entries of a map with the same key. Returns `None` if they
-/// have no fields.
-fn changed_inside(old: &str, new: &str) -> Option<String> {
-    let [old, new] = [old, new].map(|element| match element.split_once(": ") {
-        Some((key, value)) if !key.contains(' ') => (key, value),
-        _ => ("", element),
-    });
-    let (before, after) = unwrapped(old.1, new.1);
-    let is_long = before.len().max(after.len()) > SHORT;
-    if old.0 == new.0 && !new.0.is_empty() && is_long && elements(before).and(elements(after)).is_some() {
-        return Some(labelled(new.0, &changed(before, after)));
-    }
-    let [before, after] = [old.1, new.1].map(fields);
-    if old.0 != new.0 || after.len() < 2 || before.len() != after.len() {
-        return None;
-    }
-    let pairs = before.iter().zip(&after).filter(|(before, after)| before != after);
-    let changes = pairs.map(|((_, before), (name, after))| labelled(name, &changed(before, after)));
-    let changes = changes.collect::<Vec<_>>().join(", ");
-    Some(labelled(new.0, &cut(&changes, 2 * LONGEST)))
 }
 
 /// Returns `all` without `others`. Each of `others` removes one equal element.
@@ -313,17 +329,23 @@ fn without<'t>(all: &[&'t str], others: &[&str]) -> Vec<&'t str> {
     left
 }
 
-/// Joins the first item and those of the others that fit into `room` characters.
-pub(crate) fn fitting(items: &[String], room: usize) -> String {
-    let mut text = items.first().map(|first| cut(first, room.max(LONGEST))).unwrap_or_default();
-    let mut is_whole = true;
-    for item in items.iter().skip(1) {
-        match text.chars().count() + item.chars().count() + 2 <= room {
-            true => text += &format!(", {item}"),
-            false => is_whole = false,
+/// Joins items with commas, in lines of at most `room` characters. A longer item has a line of its own.
+pub(crate) fn in_lines(items: &[String], room: usize) -> Vec<String> {
+    let mut lines: Vec<String> = Vec::new();
+    for item in items {
+        let Some(line) = lines.last_mut() else {
+            lines.push(item.clone());
+            continue;
+        };
+
+        line.push(',');
+        if line.chars().count() + item.chars().count() + 2 <= room {
+            line.extend([" ", item]);
+        } else {
+            lines.push(item.clone());
         }
     }
-    if is_whole || text.ends_with("...") { text } else { text + ", ..." }
+    lines
 }
 
 pub(crate) fn cut(text: &str, longest: usize) -> String {
@@ -342,12 +364,35 @@ fn wraps_none(text: &str) -> bool {
     inside_some(text).map_or(text == "None", wraps_none)
 }
 
+/// Returns a value without `Some` around it. Of a long collection, it only counts the first elements that the `others` have, too.
+fn beside(text: &str, others: &[&str]) -> String {
+    if !wraps_none(text)
+        && let Some(text) = inside_some(text)
+    {
+        return beside(text, &others.iter().filter_map(|other| inside_some(other)).collect::<Vec<_>>());
+    }
+    if text.len() <= LONG {
+        return text.to_string();
+    }
+    let Some(own) = elements(text) else { return text.to_string() };
+
+    let common = |other: Vec<&str>| own.iter().zip(other).take_while(|(one, other)| *one == other).count();
+    let same =
+        others.iter().filter(|other| **other != text).filter_map(|other| elements(other)).map(common).min();
+    let open = &text[..1];
+    let close = &text[text.len() - 1..];
+    match same.unwrap_or(0).min(own.len().saturating_sub(1)) {
+        0 | 1 => format!("{open}{}{close}", listed(&own)),
+        same => format!("{open}{same} as at the others, {}{close}", listed(&own[same..])),
+    }
+}
+
 /// Cuts a long value to where it first differs from `others`, and removes `Some` around a value.
 fn cut_beside(text: &str, others: &[&str]) -> String {
     if let Some(text) = inside_some(text).filter(|_| !wraps_none(text)) {
         return cut_beside(text, &others.iter().filter_map(|other| inside_some(other)).collect::<Vec<_>>());
     }
-    if text.chars().count() <= LONGEST {
+    if text.chars().count() <= LONG {
         return text.to_string();
     }
     if let Some(parts) = tuple(text) {
@@ -356,14 +401,14 @@ fn cut_beside(text: &str, others: &[&str]) -> String {
             let others = others.iter().filter_map(|other| other.get(place).copied());
             cut_beside(part, &others.collect::<Vec<_>>())
         });
-        return cut(&format!("({})", parts.collect::<Vec<_>>().join(", ")), 2 * LONGEST);
+        return cut(&format!("({})", parts.collect::<Vec<_>>().join(", ")), 2 * LONG);
     }
     let common =
         |other: &&str| text.chars().zip(other.chars()).take_while(|(one, other)| one == other).count();
     let same = others.iter().filter(|other| **other != text).map(common).min().unwrap_or(0);
-    match same < LONGEST - BEFORE {
-        true => cut(text, LONGEST),
-        false => format!("...{}", cut(&text.chars().skip(same - BEFORE).collect::<String>(), LONGEST)),
+    match same < LONG - BEFORE {
+        true => cut(text, LONG),
+        false => format!("...{}", cut(&text.chars().skip(same - BEFORE).collect::<String>(), LONG)),
     }
 }
 
@@ -429,7 +474,7 @@ mod tests {
         let log = |high: u32| {
             format!("Broker {{ logs: [Log {{ end: 7, high: {high} }}, Log {{ end: 1, high: 1 }}] }}")
         };
-        assert_eq!(describe(&log(0), &log(3), &log(4), &[]), ["logs: high: 3 -> 4"]);
+        assert_eq!(describe(&log(0), &log(3), &log(4), &[]), ["logs: [0] high: 3 -> 4"]);
         let node = |log: &str| format!("Node {{ peers: {{n1: Peer {{ id: n1, log: {log} }}}} }}");
         assert_eq!(
             describe(&node("[]"), &node("[5, 6]"), &node("[5]"), &[]),
@@ -450,9 +495,11 @@ mod tests {
         let node = |term: u8, log: &str| {
             format!("Node {{ term: {term}, logs: [Log {{ of: [] }}, Log {{ of: {log} }}] }}")
         };
-        let changes = changes(&node(1, "[5, 6]"), &node(2, "[5]"));
-        let changes: Vec<_> = changes.iter().map(|change| (&*change.text, change.trend)).collect();
-        assert_eq!(changes, [("term: 1 -> 2", Trend::Up), ("logs[1].of: [5, 6] -> [5]", Trend::Down)]);
+        let before = node(1, "[5, 6]");
+        let after = node(2, "[5]");
+        let texts = Vec::from_iter(changes(&before, &after).into_iter().map(|change| change.text));
+        assert_eq!(texts, ["term: 1 -> 2", "logs: [1] of: [5, 6] -> [5]"]);
+        assert_eq!(trends(&before, &after), [("term".into(), Trend::Up), ("logs".into(), Trend::Other)]);
     }
 
     #[test]
@@ -461,15 +508,15 @@ mod tests {
         for (new, said) in [
             ("[1000, 2000, 3000, 4000, 5000, 6, 7]", "added 6, 7, now 7 entries"),
             ("[3000]", "removed 1000, 2000, 4000, 5000, now 1 entry"),
-            ("[]", "removed 1000, 2000, 3000, 4000, 5000, now empty"),
-            ("[1000, 2000, 3000, 4001, 5000]", "replaced 4000 with 4001 at index 3"),
+            ("[]", "removed all 5 entries"),
+            ("[1000, 2000, 3000, 4001, 5000]", "[3] 4000 -> 4001"),
             ("[1000, 2000, 3000, 9]", "replaced 4000, 5000 with 9, now 4 entries"),
             ("[2000, 1000, 3000, 4000, 5000]", "reordered"),
         ] {
             assert_eq!(changed(list, new), said);
         }
         let map = |last: u8| format!("{{1: 1000, 2: 2000, 3: 3000, 4: {last}}}");
-        assert_eq!(changed(&map(0), &map(1)), "replaced 4: 0 with 4: 1");
+        assert_eq!(changed(&map(0), &map(1)), "4: 0 -> 1");
     }
 
     #[test]
@@ -487,9 +534,9 @@ mod tests {
     #[test]
     fn a_restart_names_the_elements_that_are_lost_and_not_those_that_stay() {
         let node = |term: u8, keys: &str| format!("Node {{ term: {term}, keys: {keys} }}");
-        assert_eq!(lost(&node(2, "{1, 2, 3}"), &node(0, "{1, 2}")), "term: 2, 3 from keys");
-        assert_eq!(lost(&node(2, "{1, 2, 3}"), &node(2, "{}")), "keys: {1, 2, 3}");
-        assert_eq!(lost(&node(2, "{1}"), &node(2, "{1, 2}")), "");
+        assert_eq!(lost(&node(2, "{1, 2, 3}"), &node(0, "{1, 2}")), ["term: 2", "3 from keys"]);
+        assert_eq!(lost(&node(2, "{1, 2, 3}"), &node(2, "{}")), ["keys: {1, 2, 3}"]);
+        assert!(lost(&node(2, "{1}"), &node(2, "{1, 2}")).is_empty());
     }
 
     #[test]
@@ -507,17 +554,21 @@ mod tests {
     }
 
     #[test]
-    fn long_values_are_cut_to_where_they_differ() {
+    fn a_change_is_never_cut_and_a_long_log_counts_what_all_nodes_have() {
+        let [old, new] = ["x", "y"].map(|end| format!("\"{}{end}\"", "ab".repeat(100)));
+        assert_eq!(changed(&old, &new), format!("{old} -> {new}"));
+        assert_eq!(changed(&format!("(7, {old})"), &format!("(8, {old})")), "(7 -> 8, _)");
+        assert_eq!(changed(&format!("{{1: {old}, 2: 0}}"), "{2: 0, 3: 0}"), "removed 1, added 3: 0");
+
+        let log = |end: u32| format!("{:?}", Vec::from_iter((0..40).chain([end])));
+        assert_eq!(beside(&log(98), &[&log(99)]), "[40 as at the others, 98]");
+        assert_eq!(beside(&log(98), &[]), "[0, 1, 2, 3, 4, 5, 29 others, 35, 36, 37, 38, 39, 98]");
+    }
+
+    #[test]
+    fn states_of_two_runs_are_cut_to_where_they_differ() {
         let node = |count: usize, end: &str| format!("({count}, \"{}{end}\")", "ab".repeat(100));
         let start = "abababababababababab";
-        assert_eq!(
-            describe("(0, \"\")", &node(7, "x"), &node(7, "x"), &[["(0, \"\")", &node(9, "y")]]),
-            [format!("(7, ...{start}x\")")]
-        );
-        assert_eq!(
-            describe("(0, \"\")", &node(7, ""), &node(8, "x"), &[]),
-            [format!("(7, ...{start}\") -> (8, ...{start}x\")")]
-        );
         assert_eq!(differences(&node(7, "x"), &node(7, "y"))[1], format!("(7, ...{start}y\")"));
     }
 }

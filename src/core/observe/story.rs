@@ -6,7 +6,7 @@ use super::record::{Observer, Record, What, is_minor};
 use super::state::cut;
 use super::trace::{Kept, Label, Message, Trace};
 use crate::base::node::{Names, NodeId};
-use crate::base::sorted::Set;
+use crate::base::sorted::{Map, Set};
 use crate::base::time::Time;
 use crate::protocol::process::AnyValue;
 use std::collections::VecDeque;
@@ -128,7 +128,7 @@ impl Story {
         let all = self.faults.iter().chain(&self.lines);
         let trace = self.trace(all.clone());
         let lines = Lines::new(&trace);
-        let mut diagram = lines.draw(&lines.shown().collect(), &Set::new(), &|_, _| Vec::new());
+        let mut diagram = lines.draw(&lines.shown().collect(), &Map::new(), &Set::new(), &|_, _| Vec::new());
 
         // The trace lacks some events, and so counts too few.
         let kept = all.filter(|(.., line)| !matches!(line, Kept::Sent(_)));

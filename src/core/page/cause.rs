@@ -7,7 +7,8 @@ use crate::observe::diagram::{Row, Shape};
 
 impl Recording {
     pub(super) fn write_cause(&self, json: &mut Json) {
-        let Some(Cause { check, ids, diagram, waiting, moment, fields, case, .. }) = &self.cause else {
+        let Some(Cause { check, ids, steps, diagram, waiting, moment, fields, case, .. }) = &self.cause
+        else {
             return json.plain("null");
         };
         let events = &self.trace.events;
@@ -17,6 +18,7 @@ impl Recording {
         json.object(&[
             ("check", &|json| json.text(check)),
             ("ids", &|json| pairs(json, ids)),
+            ("steps", &|json| json.text(steps)),
             ("lanes", &|json| json.list(&diagram.lanes, |json, name| json.text(name))),
             ("hasNumbers", &|json| json.plain(diagram.has_numbers)),
             ("numbered", &|json| json.list(if diagram.has_numbers { &events[..] } else { &[] }, Json::plain)),
@@ -27,7 +29,9 @@ impl Recording {
             ("footnote", &|json| json.text(diagram.footnote.as_deref().unwrap_or_default())),
             ("waiting", &|json| json.text(waiting.as_deref().unwrap_or_default())),
             ("moment", &|json| json.text(moment)),
-            ("fields", &|json| pairs(json, fields)),
+            ("fields", &|json| {
+                pairs(json, &Vec::from_iter(fields.iter().map(|(node, all)| (node.clone(), all.join(", ")))))
+            }),
             ("case", &|json| json.list(case, |json, line| json.text(line))),
         ]);
     }
@@ -38,7 +42,6 @@ fn write_row(json: &mut Json, row: &Row, clock: &str, events: &[usize]) {
         Shape::Arrows { ends, is_lost, .. } => (if *is_lost { "lost" } else { "message" }, ends.clone()),
         Shape::Point(lane) => ("local", vec![(*lane, *lane)]),
         Shape::Fault => ("fault", Vec::new()),
-        Shape::Heading => ("heading", Vec::new()),
     };
     // The recording of a scenario ends before its liveness phases.
     let recorded = || row.events.iter().filter_map(|number| events.get((*number as usize).checked_sub(1)?));
@@ -47,7 +50,7 @@ fn write_row(json: &mut Json, row: &Row, clock: &str, events: &[usize]) {
         ("clock", &|json| json.text(clock)),
         ("ends", &|json| json.list(&ends, |json, (from, to)| json.list([from, to], Json::plain))),
         ("text", &|json| json.text(&row.text)),
-        ("changes", &|json| json.text(&row.changes)),
+        ("changes", &|json| json.text(&row.changes.join(", "))),
         ("rows", &|json| json.list(recorded(), Json::plain)),
     ]);
 }

@@ -49,7 +49,7 @@ pub(crate) struct Hold {
     pub(crate) other_names: Set<String>,
 }
 
-/// What a rule does to a message. One that outlasts its step has the number of that.
+/// The effect of a rule on a message. A rule that outlasts its step has the number of the step.
 #[derive(Clone, Copy)]
 pub(crate) enum Fate {
     /// It waits for the other messages of the current step.

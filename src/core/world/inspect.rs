@@ -154,7 +154,7 @@ impl World {
             let waits = node.process.iter().flat_map(|process| process.get().waiting_tasks());
             waits.map(move |wait| (self.name(id).to_string(), wait))
         });
-        state::list("tasks that still wait", &waits.collect::<Vec<_>>())
+        state::list("tasks that still wait", &Vec::from_iter(waits.map(|(node, tasks)| (node, vec![tasks]))))
     }
 
     /// Returns whether a node runs the library's [`Client`](crate::client::Client), whose state explains no failure.

@@ -105,7 +105,10 @@ fn a_witness_tells_long_values_apart() {
         sim
     };
     let violation = netsplit::check(scenario).linearizable_map::<(), String>().report().violation;
-    assert_has(&violation.expect("it fails").to_string(), "|-write …is too long: second\")-|");
+    assert_has(
+        &violation.expect("it fails").to_string(),
+        "2. user: write Some(\"a value that is too long: second\")",
+    );
 }
 
 #[derive(Clone, Debug, Hash)]
@@ -147,5 +150,5 @@ fn own_requests_are_checked_by_their_meaning() {
     };
     sweep(Some(7)).run();
     assert_has(&sweep(None).report().violation.expect("it fails").how, "but Some(7) had been written");
-    assert_has(&sweep(None).shrink(0).expect("it fails").test, ".linearizable_as(register)");
+    assert_has(&sweep(None).shrink(0).expect("it fails").test, "check the calls are linearizable");
 }

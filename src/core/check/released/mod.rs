@@ -94,8 +94,7 @@ pub struct Small {
     pub digest: String,
     /// The state of the nodes involved, and what led to the violation.
     pub scene: Scene,
-    /// A Rust test that reproduces the failure, to be pasted next to the check. It has a `todo!` for each
-    /// closure of the check.
+    /// The call of [`Sweep::case`] that makes a copy of the check run only this failure.
     pub test: String,
 }
 
@@ -186,7 +185,7 @@ impl fmt::Display for Small {
         for line in case.to_string().lines() {
             writeln!(f, "    {line}")?;
         }
-        write!(f, "\n  as a test, to be pasted beside it:\n\n{}", self.test)
+        write!(f, "\n  for a test of only this run, add before the last call:\n\n{}", self.test)
     }
 }
 

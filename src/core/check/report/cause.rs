@@ -10,9 +10,9 @@ impl Cause {
         let mut document = self.events();
         if is_verbose && !self.state.is_empty() {
             document.prose("  state of the nodes involved, with what the last event changed:");
-            document.prose(&self.state);
+            document.wrapped(&self.state);
         } else if let Some(fields) = list(self.moment, &self.fields) {
-            document.prose(fields);
+            document.wrapped(&fields);
         }
         document
     }

@@ -6,6 +6,8 @@ use crate::observe::story::Story;
 
 /// Narrower terminals count as this wide.
 const MIN_WIDTH: usize = 40;
+/// The width of diagrams and states in a file. Other lines are not wrapped there, so that tests can search them.
+const FILE_WIDTH: usize = 120;
 /// The additional indentation of a wrapped line.
 const HANGING: usize = 4;
 
@@ -22,7 +24,11 @@ enum Block {
         syntax: Syntax,
     },
     Verbatim(String),
+    /// A line that is also wrapped in a file.
+    Wrapped(String),
     Diagram(Diagram),
+    /// The diagram of a whole run. In a file, each row stays one line, so that it can be searched.
+    Story(Diagram),
 }
 
 impl Document {
@@ -47,9 +53,14 @@ impl Document {
         self.0.push(Block::Verbatim(text.as_ref().to_string()));
     }
 
+    /// Adds lines that are as wide as a diagram.
+    pub(crate) fn wrapped(&mut self, text: &str) {
+        self.0.extend(text.lines().map(|line| Block::Wrapped(line.to_string())));
+    }
+
     /// Adds the space-time diagram of a story.
     pub fn story(&mut self, story: &Story) {
-        self.diagram(story.diagram());
+        self.0.push(Block::Story(story.diagram()));
     }
 
     pub(crate) fn diagram(&mut self, diagram: Diagram) {
@@ -79,6 +90,7 @@ impl Document {
     pub fn render(&self, width: Option<usize>) -> String {
         let width = width.map(|width| width.max(MIN_WIDTH));
         let max = width.unwrap_or(usize::MAX);
+        let columns = width.unwrap_or(FILE_WIDTH);
 
         let mut lines = Vec::new();
         for block in &self.0 {
@@ -87,11 +99,12 @@ impl Document {
                     lines.extend(wrap(prefix, text, *syntax, indentation(prefix) + HANGING, max));
                 }
                 Block::Verbatim(text) => lines.push(text.clone()),
-                Block::Diagram(diagram) => {
-                    for Line { drawn, text } in diagram.lines(width) {
-                        lines.extend(wrap(&drawn, &text, Syntax::Prose, drawn.len() + HANGING / 2, max));
-                    }
+                Block::Wrapped(line) => {
+                    let (prefix, text) = line.split_at(indentation(line));
+                    lines.extend(wrap(prefix, text, Syntax::Prose, prefix.len() + HANGING, columns));
                 }
+                Block::Diagram(diagram) => lines.extend(lay_out(diagram, columns)),
+                Block::Story(diagram) => lines.extend(lay_out(diagram, max)),
             }
         }
         lines.join("\n")
@@ -112,6 +125,14 @@ impl<T: AsRef<str>> From<T> for Document {
         document.prose(text);
         document
     }
+}
+
+fn lay_out(diagram: &Diagram, width: usize) -> Vec<String> {
+    let mut lines = Vec::new();
+    for Line { drawn, text } in diagram.lines(Some(width)) {
+        lines.extend(wrap(&drawn, &text, Syntax::Prose, drawn.len() + HANGING / 2, width));
+    }
+    lines
 }
 
 fn indentation(line: &str) -> usize {

@@ -3,7 +3,6 @@
 mod cause;
 mod document;
 mod progress;
-mod rust_test;
 pub mod terminal;
 mod wrap;
 

@@ -10,6 +10,8 @@ use std::time::Instant;
 const PAUSE: u64 = 30;
 /// The seconds before an [early](ProgressLog::early) first line.
 const EARLY: u64 = 2;
+/// Work that takes so many seconds is slow, and may well be interrupted.
+const SLOW: u64 = 5;
 
 pub struct ProgressLog {
     prefix: String,
@@ -51,6 +53,10 @@ impl ProgressLog {
         self.began.elapsed().as_secs()
     }
 
+    pub fn is_slow(&self) -> bool {
+        self.seconds() >= SLOW
+    }
+
     /// Prints a line if one is due. `line` receives the seconds so far.
     pub fn tick(&self, line: impl FnOnce(u64) -> String) {
         let seconds = self.seconds();
@@ -61,9 +67,9 @@ impl ProgressLog {
         }
     }
 
-    /// Like [`tick`](Self::tick), for news that waits no longer than for the next second.
+    /// Like [`tick`](Self::tick), for news, which waits only until the work [is slow](Self::is_slow) since the last line.
     pub(crate) fn tick_soon(&self, line: impl FnOnce(u64) -> String) {
-        self.due.fetch_min(self.last.load(Relaxed) + 1, Relaxed);
+        self.due.fetch_min(self.last.load(Relaxed) + SLOW, Relaxed);
         self.tick(line);
     }
 

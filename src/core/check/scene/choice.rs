@@ -17,8 +17,8 @@ use crate::observe::cause::{Cause, Lines, Moment, Topic, mentions};
 use crate::observe::trace::{Kind, Trace};
 use crate::simulation::Engine;
 
-/// The max number of rows of a diagram. With the check and the headings above them, they fit a screen of 25 lines.
-const ROWS: usize = 18;
+/// With more nodes, the list of states is cut, so those of the violation come first.
+const MANY_NODES: usize = 18;
 /// All faults and edits of a case are drawn, if it has at most this many.
 const MAX_ITEMS: usize = 30;
 
@@ -45,10 +45,11 @@ pub(in crate::check) fn observe_parts(experiment: &Experiment<'_>, sim: &mut Eng
 
 impl Ending<'_> {
     pub(in crate::check) fn cause(&self) -> Cause {
-        let Ending { experiment, sim, trace, healed, violated, memory, .. } = *self;
+        let Ending { experiment, sim, trace, violated, memory, .. } = *self;
         let names = &trace.naming();
         let world = sim.world();
         let is_eventual = violated.must_hold(When::EventuallyAfterHeal);
+        let is_told = violated.name == SCRIPT_PASSES;
         let case = self.case.filter(|case| case.items() <= MAX_ITEMS);
 
         // The words and the nodes of the violation. A panic cannot be asked again, so its message has ids.
@@ -68,7 +69,8 @@ impl Ending<'_> {
         let parts = self.folded();
         let mut involved = property.map(|property| needed(property, memory, world)).unwrap_or_default();
         involved.extend(blamed.iter().copied());
-        if violated.name == SCRIPT_PASSES {
+        let breaking = involved.clone();
+        if is_told {
             // An assertion may have read any node.
             involved.extend(world.ids().filter(|node| !world.is_workload(*node)));
         }
@@ -79,25 +81,19 @@ impl Ending<'_> {
         // The events. A property of the user may read the state of a part.
         let is_opaque =
             |node| world.is_workload(node) || parts.contains_key(&node) && !shown.contains_key(&node);
-        let changes = |node, lines| if is_opaque(node) { Vec::new() } else { trace.changes(node, lines) };
         let moment = Moment {
             topic: &topic,
             named,
             plan: case.map(Case::plan).unwrap_or_default(),
             edits: case.map_or(&[], |case| &case.edits),
-            is_blocked: !world.is_whole(),
             lines,
             ends,
-            is_at_rest: sim.is_at_rest(),
-            changes: &changes,
+            is_told,
+            is_opaque: &is_opaque,
         };
-        let mut diagram = names.scope(|| match is_eventual {
-            true => run.draw_stall(&moment, healed..sim.now(), ROWS),
-            false => run.draw_past(&moment, ROWS),
-        });
-        names.scope(|| run.add_messages_in_flight(&moment, &mut diagram));
+        let mut diagram = names.scope(|| run.draw_past(&moment));
         let steps = Listing::of(sim);
-        if steps.has_timed_out && violated.name == SCRIPT_PASSES {
+        if steps.has_timed_out && is_told {
             diagram = Default::default();
         }
 
@@ -111,8 +107,9 @@ impl Ending<'_> {
             after: trace.state_after(node, line),
         };
         let mut states = Vec::from_iter(lines.map(seen));
-        states
-            .cold_sort_by_key(|Seen { node, .. }| (world.count() > ROWS && !shown.contains_key(node), *node));
+        states.cold_sort_by_key(|Seen { node, .. }| {
+            (world.count() > MANY_NODES && !shown.contains_key(node), *node)
+        });
         // The last states that it knows are not the final ones.
         states.retain(|_| !trace.forgets_states());
 
@@ -127,7 +124,7 @@ impl Ending<'_> {
             diagram,
             waiting: is_eventual.then(|| world.waiting_tasks()).flatten(),
             moment: if is_eventual { "final states" } else { "state at the violation" },
-            fields: summarize_nodes(world, &states, &topic, is_eventual, &involved),
+            fields: summarize_nodes(world, &states, &topic, is_eventual || is_told, &breaking),
             state: describe_nodes(world, &states),
             case: case.map(|case| case.describe(names)).unwrap_or_default(),
         })

@@ -1,7 +1,7 @@
 //! The scene of a violation: the state of the nodes involved, and what led to it.
 //!
 //! The failing run is repeated up to the violation, with a trace that has all states.
-//! So the drawing can leave out what changed nothing, such as most heartbeats.
+//! So the drawing has the changes of each event, and folds what only repeats them, such as most heartbeats.
 
 mod choice;
 

@@ -11,12 +11,16 @@ use crate::check::finding::{Finding, Trace};
 use crate::check::regressions::with_triggers;
 use crate::check::report::{Document, ProgressLog, terminal};
 use crate::check::run::healed;
-use crate::check::shrink::{Case, Options, Progress, Shrinking, Shrunk, call_of_case};
+use crate::check::shrink::{Case, Failure, Options, Progress, Shrinking, call_of_case};
 use crate::check::variables::{KEEP, is_set};
 use crate::check::{Sweep, harness};
 use crate::faults::nemesis::Drawn;
 use crate::judging::property::When;
+use std::fs;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
+
+const HOW_TO_PASTE: &str =
+    "// For a test of only this run, copy the failing test, and add this before the last call of its sweep.";
 
 impl Sweep<'_> {
     /// Shrinks a finding, saves it, and panics with it.
@@ -33,28 +37,27 @@ impl Sweep<'_> {
         if finding.shrunk.as_ref().is_some_and(|shrunk| !shrunk.is_minimal) {
             report.prose("  raise `shrink_runs` to continue");
         }
-        let mut test = String::new();
-        if let Some(Shrunk { case, failure, .. }) = &finding.shrunk {
-            if self.scenario_name.is_some() {
-                test = self.as_test(case, failure);
-                report.prose("\n  as a test, to be pasted beside it:\n");
-            } else {
-                let case = &with_triggers(&self.experiment, case, &failure.property);
-                test = call_of_case(case, &failure.property, None).join("\n");
-                report.prose("\n  for a test of only this run, add before the last call:\n");
-            }
-            report.code(test.trim_end());
-        }
+        let test = finding.shrunk.as_ref().map(|it| self.as_test(&it.case, &it.failure)).unwrap_or_default();
 
         let (caveats, engine) = (&finding.caveats, crate::ENGINE);
         let lowest =
             if self.seeds.end.abs_diff(self.seeds.start) > 1 { ", the lowest that fails" } else { "" };
         report.prose(match finding.seed() {
-            Some(seed) => format!("\n{caveats}  seed    {seed}{lowest} (engine {engine})"),
+            Some(seed) if seed == finding.smallest_case().seed => {
+                format!("\n{caveats}  seed    {seed}{lowest} (engine {engine})")
+            }
+            Some(_) => format!(
+                "\n{caveats}  found   under another seed, which shrinking has replaced (engine {engine})"
+            ),
             None => format!("\n{caveats}  found   {} (engine {engine})", finding.origin()),
         });
-        if let Some(page) = self.write_page(&finding, test, place) {
+        if let Some(page) = self.write_page(&finding, test.clone(), place) {
             report.prose(format!("  viewer  {}", page.display()));
+
+            let file = page.with_extension("rs");
+            if !test.is_empty() && fs::write(&file, format!("{HOW_TO_PASTE}\n{test}")).is_ok() {
+                report.prose(format!("  test    {}", file.display()));
+            }
         }
         if harness::label().is_some()
             && !is_set(KEEP)
@@ -67,6 +70,12 @@ impl Sweep<'_> {
         // The line ends here, because proptest appends its own text.
         report.prose("");
         terminal::fail(&report)
+    }
+
+    /// Returns the call that makes a copy of this sweep run only a case.
+    pub(in crate::check) fn as_test(&self, case: &Case, failure: &Failure) -> String {
+        let case = &with_triggers(&self.experiment, case, &failure.property);
+        call_of_case(case, &failure.property, None).join("\n") + "\n"
     }
 
     /// Panics if repetitions of the failing run have differed.
@@ -87,9 +96,8 @@ impl Sweep<'_> {
         }
 
         let found = format!("found a violation of `{}` {}", finding.check(), finding.origin());
-        terminal::say(&format!("netsplit: {found}; shrinking it").into());
 
-        // Ctrl-C loses the captured output of a test, so each better case is printed at once, as its replay line.
+        // Ctrl-C loses the captured output of a test, so slow shrinking prints its better cases, as their replay lines.
         let log = ProgressLog::of_test(harness::label());
         let (check, printed) = (finding.check().to_string(), AtomicUsize::new(usize::MAX));
         let progress = &|Progress { runs, items }, best: &Case| {
@@ -159,10 +167,10 @@ impl Finding {
         self
     }
 
-    /// Returns the line that replays it. Of a long run, that prints the events which end with those of the diagram.
+    /// Returns the line that replays it. Of a long run, that prints the events which end with the last news of the diagram.
     pub(super) fn how_to_replay(&self, replay: &Replay) -> Document {
         let last = match &self.trace {
-            Some(Trace::Cause(cause)) => cause.diagram.last_news(),
+            Some(Trace::Cause(cause)) => cause.diagram.last_news.or(cause.diagram.last_event()),
             Some(Trace::Account(_)) | None => None,
         };
         replay.document(last.and_then(once::trace_up_to))

@@ -219,7 +219,7 @@ impl Sweep<'_> {
 
         if has_few_seeds {
             // Random faults may miss so few seeds, which gets a warning. Scripted ones must happen, unless the sweep is one of many,
-            // or the printed test of a case, which allows inconclusive checks.
+            // or a test that earlier releases have printed, which allows inconclusive checks.
             let nemesis = self.experiment.faults.nemesis.as_ref();
             let may_miss = nemesis.is_some_and(|nemesis| nemesis.targets().next().is_some())
                 || replay::is_generated()

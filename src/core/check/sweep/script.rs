@@ -44,7 +44,6 @@ impl<'a> Sweep<'a> {
     #[track_caller]
     pub fn play(mut self, goes_on: bool) -> Played<'a> {
         self.has_script = true;
-        self.scenario_name = None;
         if !goes_on {
             self.duration = Duration::ZERO;
             if !self.has_seeds && self.time_limit.is_none() {

@@ -92,7 +92,15 @@ impl Witness {
     /// operation is marked with `!`; a bar without an end has an unknown outcome. Returns `None` if the drawing would
     /// be wider than a terminal.
     pub fn draw(&self) -> Option<String> {
-        let label = |bar: &Bar| distinct_label(bar, &self.bars);
+        self.draw_with(&|bar| distinct_label(bar, &self.bars))
+    }
+
+    /// Like [`draw`](Self::draw), without shortening any operation.
+    pub(crate) fn draw_whole(&self) -> Option<String> {
+        self.draw_with(&|bar| bar.label.clone())
+    }
+
+    fn draw_with(&self, label: &dyn Fn(&Bar) -> String) -> Option<String> {
         let layout = Layout::new(&self.bars, &|bar| label(bar).chars().count());
         let clients = by_client(&self.bars);
         let name = |client: ClientId| client.node_name().unwrap_or_else(|| client.label());

@@ -8,7 +8,6 @@ use crate::base::sorted::LargeMap;
 use crate::base::time::Time;
 use crate::protocol::process::Value;
 use crate::world::World;
-use std::any::type_name_of_val;
 use std::sync::Arc;
 
 /// The memory of such a property.
@@ -89,8 +88,7 @@ impl<'a> Property<'a> {
         items: impl Fn(&World) -> Vec<K> + Send + Sync + 'a,
         is_done: impl Fn(&World, &K) -> bool + Send + Sync + 'a,
     ) -> Self {
-        let paths = [type_name_of_val(&items), type_name_of_val(&is_done)];
-        Property::of_items(name, paths, false, move |known: &mut Items<K>, world| {
+        Property::of_items(name, false, move |known: &mut Items<K>, world| {
             known.begin(items(world), world);
             known.end(world, &is_done);
         })
@@ -103,8 +101,7 @@ impl<'a> Property<'a> {
         items: impl Fn(&World) -> Vec<K> + Send + Sync + 'a,
         done: impl Fn(&World) -> Vec<K> + Send + Sync + 'a,
     ) -> Self {
-        let paths = [type_name_of_val(&items), type_name_of_val(&done)];
-        Property::of_items(name, paths, true, move |known: &mut Items<K>, world| {
+        Property::of_items(name, true, move |known: &mut Items<K>, world| {
             known.begin(items(world), world);
             if !known.outstanding.is_empty() {
                 for item in done(world) {
@@ -116,7 +113,6 @@ impl<'a> Property<'a> {
 
     fn of_items<K: Value + Ord>(
         name: &str,
-        [begin, end]: [&'static str; 2],
         is_recorded: bool,
         update: impl Fn(&mut Items<K>, &World) + Send + Sync + 'a,
     ) -> Self {
@@ -129,22 +125,15 @@ impl<'a> Property<'a> {
             has_any: false,
             unconfirmed: LargeMap::new(),
         };
-        let mut property =
-            Property::remembering(When::EventuallyAfterHeal, name, start, move |items, world| {
-                shared(items, world);
-                match items.outstanding.iter().min_by_key(|(_, begun)| **begun) {
-                    Some((oldest, _)) => Err(format!("item {oldest:?} is outstanding")),
-                    None => Ok(()),
-                }
-            });
-        property.condition = begin;
+        let property = Property::remembering(When::EventuallyAfterHeal, name, start, move |items, world| {
+            shared(items, world);
+            match items.outstanding.iter().min_by_key(|(_, begun)| **begun) {
+                Some((oldest, _)) => Err(format!("item {oldest:?} is outstanding")),
+                None => Ok(()),
+            }
+        });
 
         let update = Box::new(move |memory: &mut Memory, world: &World| update(memory.value(), world));
-        property.of_kind(Kind::LeadsTo(LeadsTo {
-            update,
-            outstanding: Items::<K>::outstanding,
-            is_recorded,
-            end,
-        }))
+        property.of_kind(Kind::LeadsTo(LeadsTo { update, outstanding: Items::<K>::outstanding, is_recorded }))
     }
 }

@@ -75,8 +75,6 @@ pub(crate) struct LeadsTo<'a> {
     pub(crate) outstanding: fn(&mut Memory, Time) -> Option<Outstanding>,
     /// Whether the state keeps all items, so that `update` may miss events.
     pub(crate) is_recorded: bool,
-    /// The path of the function for the end of an item.
-    pub(crate) end: &'static str,
 }
 
 pub(crate) struct Outstanding {
@@ -130,10 +128,9 @@ impl<'a> Property<'a> {
         shows: impl Fn(&P) -> T + Send + Sync + 'a,
         holds: impl Fn(&World) -> A + Send + Sync + 'a,
     ) -> Self {
-        let condition = std::any::type_name_of_val(&holds);
         let property =
             Property::of_shown(name, move |process| Some(shows(process)), move |_, world| holds(world));
-        Property { when: When::EventuallyAfterHeal, condition, ..property }.of_kind(Kind::Converges)
+        Property { when: When::EventuallyAfterHeal, ..property }.of_kind(Kind::Converges)
     }
 
     /// Creates a property that operations of each kind keep succeeding, also while faults last that leave a
@@ -144,9 +141,7 @@ impl<'a> Property<'a> {
 
     /// Like [`progress`](Self::progress), for a number that must keep growing, such as the highest committed index.
     pub fn progress_of(name: &str, count: impl Fn(&World) -> u64 + Send + Sync + 'a) -> Self {
-        let mut property = Property::progress(name);
-        property.condition = std::any::type_name_of_val(&count);
-        property.of_kind(Kind::Grows(Box::new(count)))
+        Property::progress(name).of_kind(Kind::Grows(Box::new(count)))
     }
 
     /// Creates the property that the function of each async client returns, unless the client is a load generator.

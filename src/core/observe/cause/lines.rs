@@ -46,9 +46,4 @@ impl<'t> Lines<'t> {
             _ => None,
         }
     }
-
-    /// Returns the line that sent the message of a line, or began its sync. The setting of a timer explains little.
-    pub(super) fn cause(&self, line: usize) -> Option<usize> {
-        if self.trace.rows[line].kind == Kind::Fired { None } else { self.trace.cause(line) }
-    }
 }

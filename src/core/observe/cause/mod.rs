@@ -1,12 +1,9 @@
 //! The cause of a violation, as data. The terminal, the trace viewer and the figure of a failure draw it, and choose nothing.
 
-mod decisive;
-mod faults;
+mod fold;
 mod lines;
 mod past;
-mod round;
 mod rows;
-mod stall;
 mod subject;
 
 pub(crate) use lines::Lines;
@@ -36,7 +33,7 @@ pub struct Cause {
     /// Says which moment the `fields` show.
     pub(crate) moment: &'static str,
     /// The names of the nodes involved, each with its fields that matter.
-    pub(crate) fields: Vec<(String, String)>,
+    pub(crate) fields: Vec<(String, Vec<String>)>,
     /// All fields of these nodes that have changed.
     pub(crate) state: String,
     /// The lines of the case in words, if the run is a short one.

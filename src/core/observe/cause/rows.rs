@@ -5,36 +5,36 @@ use crate::base::node::NodeId;
 use crate::base::sorted::{Map, Set};
 use crate::base::time::Duration;
 use crate::observe::diagram::{Diagram, Row, Shape};
-use crate::observe::state::{cut, fitting};
 use crate::observe::trace::Kind;
 
-/// The max length of a message or a timer.
-const MAX_EVENT: usize = 110;
-/// Further effects of an event are left out if the text of its row would be longer.
-const MAX_TEXT: usize = 130;
-/// However long the event is, its changes get this much room.
-const MIN_CHANGES: usize = 70;
+/// The max length of a message or a timer. A longer one is a batch, whose changes say what it carries.
+const MAX_EVENT: usize = 600;
 /// Longer names take turns in two lines of the heading.
 const MAX_SPACING: usize = 16;
 
-/// Describes what has changed at a node from its first to its last line in a row, the most important change first.
+/// Describes what has changed at a node from its first to its last line in a row.
 type Effects<'e> = &'e dyn Fn(usize, usize) -> Vec<String>;
 
 impl Lines<'_> {
-    /// Draws these lines, with a lane for each `named` node.
-    pub(crate) fn draw(&self, drawn: &Set<usize>, named: &Set<NodeId>, effects: Effects<'_>) -> Diagram {
+    /// Draws these lines, with a lane for each `named` node. Some stand for further lines, which are `alike`.
+    pub(crate) fn draw(
+        &self,
+        drawn: &Set<usize>,
+        alike: &Map<usize, usize>,
+        named: &Set<NodeId>,
+        effects: Effects<'_>,
+    ) -> Diagram {
         let mut lanes = self.lanes(drawn.iter().copied(), named);
         let names = self.merge_lanes(&mut lanes);
         let late = self.trace.late();
         let row = |places: &Vec<usize>| {
             let mut row = self.row(places, &lanes, late);
-            if let more @ 1.. = self.senders_left_out(places, drawn) {
-                row.text += &format!(" ({more} more not shown)");
+            if let more @ 1.. = places.iter().filter_map(|place| alike.get(place)).sum::<usize>() {
+                row.text += &format!(" (+{more})");
             }
 
-            let room = MAX_TEXT.saturating_sub(row.text.chars().count()).max(MIN_CHANGES);
             let events = places.iter().map(|place| self.trace.number(*place)).collect();
-            Row { events, changes: self.effects(places, effects, room), ..row }
+            Row { events, changes: self.effects(places, effects), ..row }
         };
 
         let longest = names.iter().map(|name| name.chars().count()).max().unwrap_or(0);
@@ -85,7 +85,7 @@ impl Lines<'_> {
 
     /// Returns the sentence of a line, with the writes that its fault has lost.
     pub(crate) fn sentence(&self, line: usize) -> String {
-        let sentence = self.trace.sentence(line, MAX_TEXT);
+        let sentence = self.trace.sentence(line, MAX_EVENT);
         let row = &self.trace.rows[line];
         match (self.trace.faults.get(&line), row.number) {
             (None, _) | (_, 0) => sentence,
@@ -116,39 +116,27 @@ impl Lines<'_> {
         Row::new(time, shape, text)
     }
 
-    /// Counts the messages that are missing from a row with several senders, which a reader would take for a whole quorum.
-    fn senders_left_out(&self, places: &[usize], drawn: &Set<usize>) -> usize {
-        let rows = &self.trace.rows;
-        let first = &rows[places[0]];
-        if places.get(1).is_none_or(|second| rows[*second].node != first.node) {
-            return 0;
-        }
-
-        let instant =
-            (0..self.trace.rows_until(first.time)).rev().take_while(|place| rows[*place].time == first.time);
-        instant.filter(|place| !drawn.contains(place) && self.fits_row(*place, places)).count()
-    }
-
-    /// Describes the effects of a row in about `room` characters. Receivers are named if they react differently.
-    fn effects(&self, places: &[usize], effects: Effects<'_>, room: usize) -> String {
+    /// Describes the effects of a row. Receivers are named if they react differently.
+    fn effects(&self, places: &[usize], effects: Effects<'_>) -> Vec<String> {
         let mut spans: Map<Option<NodeId>, (usize, usize)> = Map::new();
         for &place in places {
             let (_, last) = spans.entry(self.handler(place)).or_insert((place, place));
             *last = place;
         }
-        let describe = |(node, (first, last))| (node, fitting(&effects(first, last), room));
-        let of_nodes: Map<Option<NodeId>, String> = spans.into_iter().map(describe).collect();
-
-        let distinct: Set<&String> = of_nodes.values().collect();
-        if distinct.len() == 1 {
-            return distinct.into_iter().cloned().collect();
+        let of_nodes =
+            Vec::from_iter(spans.into_iter().map(|(node, (first, last))| (node, effects(first, last))));
+        if of_nodes.iter().all(|(_, changes)| *changes == of_nodes[0].1) {
+            return of_nodes[0].1.clone();
         }
-        let changed = of_nodes.iter().filter(|(_, text)| !text.is_empty());
-        let named = changed.filter_map(|(node, text)| {
-            let name = format!("{} ", (*node)?);
-            Some(if text.starts_with(&name) { text.clone() } else { format!("at {name}{text}") })
-        });
-        cut(&named.collect::<Vec<_>>().join("; "), MAX_TEXT)
+
+        let mut all = Vec::new();
+        for (node, mut changes) in of_nodes {
+            if let (Some(node), Some(first)) = (node, changes.first_mut()) {
+                first.insert_str(0, &format!("at {node} "));
+            }
+            all.extend(changes);
+        }
+        all
     }
 
     /// Puts lines into rows: equal messages that arrive together, from one node or at one node, share a row.

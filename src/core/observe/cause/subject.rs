@@ -2,7 +2,6 @@
 
 use crate::base::node::{Names, NodeId};
 use crate::base::sorted::Set;
-use crate::observe::state::Change;
 
 /// A number after one of these words counts things, and names none.
 const BEFORE_COUNTS: [&str; 12] =
@@ -23,11 +22,6 @@ impl<'t> Topic<'t> {
         let mut subjects = Subject::all(error);
         subjects.retain(|subject| names.iter().all(|name| name != subject.value));
         Topic { subjects, stems: stems(check).chain(stems(error)).collect() }
-    }
-
-    /// Returns the values that are recognized without a noun.
-    pub(super) fn values(&self) -> impl Iterator<Item = &'t str> {
-        self.subjects.iter().filter(|subject| subject.noun.is_none()).map(|subject| subject.value)
     }
 
     /// Returns whether the name of a field has one of the words.
@@ -80,10 +74,9 @@ impl<'t> Subject<'t> {
         places(text, self.value).any(|at| self.follows_noun(&text[..at]) || !is_strict)
     }
 
-    /// Returns whether a change adds or removes the value.
-    pub(super) fn is_changed_by(&self, change: &Change, is_strict: bool) -> bool {
-        self.is_in(&change.removed, false) != self.is_in(&change.added, false)
-            && (self.follows_noun(&change.field) || !is_strict)
+    /// Returns how often a text has the value, with any noun.
+    pub(super) fn count_in(&self, text: &str) -> usize {
+        places(text, self.value).count()
     }
 
     fn follows_noun(&self, before: &str) -> bool {
@@ -125,7 +118,6 @@ fn places(text: &str, value: &str) -> impl Iterator<Item = usize> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::observe::state::changes;
 
     #[test]
     fn values_are_words_and_groups_with_digits_but_not_nodes_or_bare_numbers() {
@@ -151,9 +143,5 @@ mod tests {
             assert!(order.is_in(text, true), "{text}");
         }
         assert!(!order.is_in("Publish { call: 17, order: 170 }", true) && order.is_in("Publish(17)", false));
-
-        let shop = |orders| format!("Shop {{ orders: {orders} }}");
-        let is_changed = |old, new| order.is_changed_by(&changes(&shop(old), &shop(new))[0], true);
-        assert!(is_changed("{1}", "{1, 17}") && !is_changed("{17}", "{17, 18}"));
     }
 }

@@ -6,7 +6,7 @@ use crate::base::sorted::abridged::Abridged;
 use crate::base::sorted::{Map, Set};
 use crate::observe::fields::{fields, visit_changed, visit_fields};
 use crate::observe::print::print;
-use crate::observe::state::{self, Change};
+use crate::observe::state::{self, Change, Trend};
 use crate::protocol::process::Status;
 use std::collections::VecDeque;
 use std::fmt::Debug;
@@ -54,6 +54,14 @@ impl Trace {
         }
     }
 
+    /// Returns the fields that an event has changed, with their directions. This is much faster than [`changes`](Self::changes).
+    pub(crate) fn trends(&self, node: NodeId, event: usize) -> Vec<(String, Trend)> {
+        match (self.state_before(node, event), self.state_after(node, event)) {
+            (Some(before), Some(after)) if before != after => state::trends(before, after),
+            _ => Vec::new(),
+        }
+    }
+
     /// Lists the fields that an event has changed, with their new values.
     pub(crate) fn new_values(&self, event: usize) -> String {
         let node = self.rows[event].node;
@@ -69,18 +77,21 @@ impl Trace {
     }
 
     /// Says what a node has lost that restarts in this event, and which values it has recovered beyond those that it had.
-    pub(crate) fn describe_loss(&self, event: usize) -> Option<String> {
+    pub(crate) fn describe_loss(&self, event: usize) -> Vec<String> {
+        let Some((before, after)) = self.states_around_restart(event) else { return Vec::new() };
+        let gains =
+            state::changes(before, after).into_iter().filter(|it| state::is_gain(&it.removed, &it.added));
+
+        let lost = state::lost(before, after).into_iter().map(|it| format!("lost {it}"));
+        gains.map(|gain| gain.text).chain(lost).collect()
+    }
+
+    fn states_around_restart(&self, event: usize) -> Option<(&str, &str)> {
         let node = self.faults.get(&event)?.node()?;
         let states = &self.nodes[node.index()].states.whole;
         let mut earlier = states.iter().rev().skip_while(|(rows, _)| *rows > event);
         let ((_, None), (_, Some(before))) = (earlier.next()?, earlier.next()?) else { return None };
-
-        let after = self.state_after(node, event)?;
-        let lost =
-            Some(state::lost(before, after)).filter(|it| !it.is_empty()).map(|it| format!("lost {it}"));
-        let gains =
-            state::changes(before, after).into_iter().filter(|it| state::is_gain(&it.removed, &it.added));
-        gains.map(|gain| gain.text).chain(lost).reduce(|one, other| format!("{one}; {other}"))
+        Some((before, self.state_after(node, event)?))
     }
 
     /// Returns whether the oldest states have given way to later ones.

@@ -3,6 +3,7 @@
 use super::words::{self, LARGE, LINE, SMALL};
 use crate::observe::cause::Cause;
 use crate::observe::diagram::{Row, Shape as Drawn};
+use crate::observe::state::in_lines;
 use crate::plot::canvas::{Anchor, Canvas, Shape};
 use crate::plot::colour::{BLACK, BLUE, Colour, GREY, PALE, VERMILLION};
 use crate::plot::text::{EM, text_width};
@@ -11,6 +12,8 @@ use crate::plot::text::{EM, text_width};
 const SPACING: i32 = 4 * EM;
 /// The width of the text beside the lanes.
 const TEXT: i32 = 42 * EM;
+/// The characters of changes in one paragraph, whose lines are limited.
+const PARAGRAPH: usize = 400;
 const FAULT: Colour = [253, 243, 205];
 
 /// A page that is filled from the top.
@@ -48,7 +51,10 @@ pub(super) fn draw(cause: &Cause) -> Canvas {
 
     let waiting = cause.waiting.iter().flat_map(|tasks| tasks.lines());
     waiting.for_each(|line| sheet.paragraph(line.trim(), SMALL, EM, BLACK));
-    sheet.list(cause.moment, cause.fields.iter().map(|(node, fields)| format!("{node}: {fields}")));
+    sheet.list(
+        cause.moment,
+        cause.fields.iter().map(|(node, fields)| format!("{node}: {}", fields.join(", "))),
+    );
     sheet.list("the case", cause.case.iter().cloned());
 
     let size = (sheet.canvas.size.0, sheet.y + EM / 2);
@@ -86,15 +92,11 @@ impl Sheet {
 
     fn row(&mut self, row: &Row, clock: &str, margin: i32) {
         let top = self.y;
-        if let Drawn::Heading = row.shape {
-            self.y += LINE / 2;
-            return self.paragraph(&format!("{}:", row.text), EM, EM, VERMILLION);
-        }
-
         let behind = self.canvas.shapes.len();
         self.paragraph(&row.text, SMALL, self.beside, BLACK);
-        if !row.changes.is_empty() {
-            self.paragraph(&format!("⇒ {}", row.changes), SMALL, self.beside + EM, BLUE);
+        for (index, changes) in in_lines(&row.changes, PARAGRAPH).iter().enumerate() {
+            let arrow = if index == 0 { "⇒ " } else { "" };
+            self.paragraph(&format!("{arrow}{changes}"), SMALL, self.beside + EM, BLUE);
         }
         self.y += LINE / 4;
         if let Drawn::Fault = row.shape {
@@ -112,7 +114,7 @@ impl Sheet {
                 ends.iter().for_each(|ends| self.arrow(*ends, y, *is_lost))
             }
             Drawn::Point(lane) => self.canvas.draw(Shape::disc((self.lanes[*lane], y), 5), BLACK),
-            Drawn::Fault | Drawn::Heading => {}
+            Drawn::Fault => {}
         }
     }
 

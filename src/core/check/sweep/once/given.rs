@@ -58,11 +58,11 @@ impl Sweep<'_> {
         if let Some(why) = flaw {
             panic!("netsplit: the case tests nothing: {why}");
         }
-        self.assert_evidence(&tally, Extent::Sample, false);
         // The run has ended with the verdict of its check.
         if let Some(check) = &check {
             tally.checks.retain(|it| it.name == *check);
         }
+        self.assert_evidence(&tally, Extent::Sample, false);
         for warning in stale.into_iter().chain(self.warnings(&tally, Extent::Sample)) {
             warn(&warning);
         }

@@ -5,7 +5,6 @@ use crate::base::node::{Names, NodeId};
 use crate::base::time::Time;
 use crate::check::finding::MAX_STATE_BYTES;
 use crate::observe::record::{Observer, Record, What};
-use crate::observe::state;
 use crate::observe::trace::{Detail, Trace};
 use crate::protocol::process::AnyValue;
 use std::env;
@@ -16,8 +15,6 @@ pub(super) const BREAK: &str = "NETSPLIT_BREAK";
 
 /// The max length of a message or a timer.
 const LONGEST: usize = 300;
-/// The max length of the changes of an event.
-const LONGEST_CHANGES: usize = 240;
 /// The width of the number and the time of an event.
 const MARGIN: usize = 22;
 
@@ -108,7 +105,7 @@ impl Printer {
         let changes = self.trace.changes(node, event..=event).into_iter().map(|change| change.text);
         let changes = Vec::from_iter(self.trace.describe_loss(event).into_iter().chain(changes));
         if !changes.is_empty() {
-            eprintln!("{:MARGIN$}=> {}", "", state::fitting(&changes, LONGEST_CHANGES));
+            eprintln!("{:MARGIN$}=> {}", "", changes.join(", "));
         }
     }
 }

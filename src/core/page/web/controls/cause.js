@@ -22,7 +22,7 @@ export function createCause(parent, change) {
     if (of === run || !showsCause || !violation || !json.cause) return;
     of = run;
 
-    const { ids, lanes, rows, footnote, waiting, moment, fields, case: lines } = json.cause;
+    const { ids, steps, lanes, rows, footnote, waiting, moment, fields, case: lines } = json.cause;
     const [what, check] = headlineOf(violation.check);
     const names = lanes.map((name, lane) =>
       element("span", { style: `--lane: ${lane}` }, button(name, () => showStep(violation.step), { class: "name" })),
@@ -33,6 +33,7 @@ export function createCause(parent, change) {
       parent,
       element("h2", {}, element("span", {}, "Violated:"), element("span", {}, what)),
       check && element("p", {}, check),
+      steps && element("pre", {}, steps),
       ids.length > 0 && element("p", {}, ids.map(([id, name]) => `${id} is ${name}`).join(", ")),
       element("div", { class: "names" }, ...names),
       element("ol", {}, ...rows.map((row) => causeRow(run, row, showStep))),
@@ -55,7 +56,6 @@ export function createCause(parent, change) {
  * @param {(step: number) => void} showStep
  */
 function causeRow({ recording }, { kind, clock, ends, text, changes, rows }, showStep) {
-  if (kind === "heading") return element("li", { class: kind }, `${text}:`);
   const arrows = ends.map(([from, to]) =>
     element("i", {
       class: from === to ? "dot" : from < to ? "right" : "left",
@@ -67,7 +67,7 @@ function causeRow({ recording }, { kind, clock, ends, text, changes, rows }, sho
     { class: "row" },
     element("time", {}, clock),
     element("span", { class: "lanes" }, ...arrows),
-    element("span", {}, text, changes && element("em", {}, ` ⇒ ${changes}`)),
+    element("span", {}, text, changes && element("em", {}, `⇒ ${changes}`)),
   );
   return element("li", { class: kind }, rows.length ? button(content, () => showStep(recording.step[rows[0]])) : content);
 }

@@ -71,6 +71,7 @@ import { stationOf } from "./station.js";
  * @property {boolean} hasNumbers whether rows have the numbers that the replay of a Rust test takes
  * @property {number[]} numbered the rows of these events
  * @property {CauseRow[]} rows
+ * @property {string} steps
  * @property {string} footnote
  * @property {string} waiting
  * @property {string} moment the heading of the fields
