@@ -267,7 +267,7 @@ fn the_picture_of_a_long_run_marks_the_operations_at_fault() {
     let clients: Vec<u32> = said.lines().filter_map(client).collect();
     assert!(!clients.is_empty() && clients.iter().all(|client| (4..12).contains(client)), "{said}");
     assert!(said.contains("is not shrunk") && said.contains('!'), "{said}");
-    assert!(said.contains(" n0    n1 ") && !said.contains("n0 n0"), "{said}");
+    assert!(said.contains(" n0  n1 ") && !said.contains("n0 n0"), "{said}");
     let page = fs::read_to_string(folder.join("netsplit-failures/1-isolation-seed-1000/index.html"));
     let page = page.expect("the trace viewer");
     assert!(
