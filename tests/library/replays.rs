@@ -130,13 +130,13 @@ fn subject_with_two_checks() {
         .run();
 }
 
-/// Shrinks for a minute.
+/// Shrinks so slowly that it prints its progress.
 #[test]
 #[ignore = "another test runs it"]
 fn slow_subject() {
     let slow = |counter: &Counter| {
         #[allow(clippy::disallowed_methods, reason = "it stands for a large system")]
-        once(counter).inspect_err(|_| std::thread::sleep(std::time::Duration::from_millis(100)))
+        once(counter).inspect_err(|_| std::thread::sleep(std::time::Duration::from_millis(400)))
     };
     sweep(30).faults(nemesis::all()).threads(1).always_of_each("each request is added once", slow).run();
 }

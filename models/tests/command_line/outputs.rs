@@ -61,7 +61,7 @@ fn a_run_saves_its_failure_before_it_shrinks_and_an_interrupt_ends_only_that() {
     let mut child = command(&folder, &["run", "doubt.toml"]).spawn_piped();
     while !folder.join("netsplit-failures").exists() {
         assert!(child.try_wait().expect("a status").is_none(), "the command has saved nothing");
-        std::thread::sleep(std::time::Duration::from_millis(1));
+        std::thread::yield_now();
     }
 
     let (rest, status) = interrupt_after("", child);
