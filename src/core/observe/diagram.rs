@@ -63,12 +63,11 @@ impl Line {
 }
 
 impl Diagram {
-    /// Lays the diagram out in this width, or without a limit.
-    pub(crate) fn lines(&self, width: Option<usize>) -> Vec<Line> {
+    /// Lays the diagram out for a `width`. The changes of a row take several lines only if one would be longer than `max`.
+    pub(crate) fn lines(&self, width: usize, max: usize) -> Vec<Line> {
         let clocks = self.clocks();
         let margin = clocks.iter().map(|clock| 4 + clock.len() + 1).max().unwrap_or(0);
-        let is_narrow =
-            width.is_some_and(|width| margin + self.lanes.len() * self.spacing + MIN_TEXT > width);
+        let is_narrow = margin + self.lanes.len() * self.spacing + MIN_TEXT > width;
         let spacing = if is_narrow { NARROW } else { self.spacing };
         let columns: Vec<usize> = (0..self.lanes.len()).map(|lane| margin + lane * spacing).collect();
 
@@ -76,7 +75,7 @@ impl Diagram {
             self.headings(&columns).into_iter().map(|drawn| Line { drawn, text: String::new() }),
         );
         for (row, clock) in self.rows.iter().zip(&clocks) {
-            lines.extend(row.lines(row.draw(clock, &columns, spacing), width.unwrap_or(usize::MAX)));
+            lines.extend(row.lines(row.draw(clock, &columns, spacing), width, max));
         }
 
         if let Some(footnote) = &self.footnote {
@@ -135,7 +134,7 @@ impl Row {
     }
 
     /// Puts the text beside the `drawn` part. The changes follow on lines of their own, unless everything fits into one.
-    fn lines(&self, drawn: String, width: usize) -> Vec<Line> {
+    fn lines(&self, drawn: String, width: usize, max: usize) -> Vec<Line> {
         let margin = drawn.chars().count();
         if self.changes.is_empty() {
             return vec![Line { drawn, text: self.text.clone() }];
@@ -146,8 +145,7 @@ impl Row {
         }
 
         let mut lines = vec![Line { drawn, text: self.text.clone() }];
-        for (index, text) in in_lines(&self.changes, width.saturating_sub(margin + 3)).into_iter().enumerate()
-        {
+        for (index, text) in in_lines(&self.changes, max.saturating_sub(margin + 3)).into_iter().enumerate() {
             let arrow = if index == 0 { "=>" } else { "" };
             lines.push(Line { drawn: format!("{:margin$}{arrow:3}", ""), text });
         }

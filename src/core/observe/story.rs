@@ -114,7 +114,7 @@ impl Story {
             ..Diagram::default()
         };
 
-        let mut lines: Vec<String> = diagram.lines(None).iter().map(Line::joined).collect();
+        let mut lines: Vec<String> = diagram.lines(usize::MAX, usize::MAX).iter().map(Line::joined).collect();
         match self.forgotten {
             0 => {}
             1 => lines.insert(1, "          ... 1 earlier event is left out".to_string()),

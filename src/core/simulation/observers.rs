@@ -164,7 +164,7 @@ impl Engine {
     pub(super) fn last_events(&self) -> String {
         let Some(story) = self.built_in_story() else { return String::new() };
         let diagram = Names::of(&self.world).scope(|| story.diagram());
-        Vec::from_iter(diagram.lines(None).iter().map(Line::joined)).join("\n")
+        Vec::from_iter(diagram.lines(usize::MAX, usize::MAX).iter().map(Line::joined)).join("\n")
     }
 
     fn built_in_story(&self) -> Option<&Story> {

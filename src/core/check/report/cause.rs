@@ -10,9 +10,9 @@ impl Cause {
         let mut document = self.events();
         if is_verbose && !self.state.is_empty() {
             document.prose("  state of the nodes involved, with what the last event changed:");
-            document.wrapped(&self.state);
+            document.prose(&self.state);
         } else if let Some(fields) = list(self.moment, &self.fields) {
-            document.wrapped(&fields);
+            document.prose(fields);
         }
         document
     }

@@ -6,7 +6,7 @@ use crate::observe::story::Story;
 
 /// Narrower terminals count as this wide.
 const MIN_WIDTH: usize = 40;
-/// The width of diagrams and states in a file. Other lines are not wrapped there, so that tests can search them.
+/// In a file, a diagram is laid out for this width. Longer lines are not wrapped there, so that they can be searched.
 const FILE_WIDTH: usize = 120;
 /// The additional indentation of a wrapped line.
 const HANGING: usize = 4;
@@ -24,10 +24,8 @@ enum Block {
         syntax: Syntax,
     },
     Verbatim(String),
-    /// A line that is also wrapped in a file.
-    Wrapped(String),
     Diagram(Diagram),
-    /// The diagram of a whole run. In a file, each row stays one line, so that it can be searched.
+    /// The diagram of a whole run. Its rows have no changes, so its lanes stay wide in a file.
     Story(Diagram),
 }
 
@@ -51,11 +49,6 @@ impl Document {
     /// Adds lines that are never wrapped, such as the drawing of a history.
     pub fn verbatim(&mut self, text: impl AsRef<str>) {
         self.0.push(Block::Verbatim(text.as_ref().to_string()));
-    }
-
-    /// Adds lines that are as wide as a diagram.
-    pub(crate) fn wrapped(&mut self, text: &str) {
-        self.0.extend(text.lines().map(|line| Block::Wrapped(line.to_string())));
     }
 
     /// Adds the space-time diagram of a story.
@@ -90,7 +83,6 @@ impl Document {
     pub fn render(&self, width: Option<usize>) -> String {
         let width = width.map(|width| width.max(MIN_WIDTH));
         let max = width.unwrap_or(usize::MAX);
-        let columns = width.unwrap_or(FILE_WIDTH);
 
         let mut lines = Vec::new();
         for block in &self.0 {
@@ -99,12 +91,8 @@ impl Document {
                     lines.extend(wrap(prefix, text, *syntax, indentation(prefix) + HANGING, max));
                 }
                 Block::Verbatim(text) => lines.push(text.clone()),
-                Block::Wrapped(line) => {
-                    let (prefix, text) = line.split_at(indentation(line));
-                    lines.extend(wrap(prefix, text, Syntax::Prose, prefix.len() + HANGING, columns));
-                }
-                Block::Diagram(diagram) => lines.extend(lay_out(diagram, columns)),
-                Block::Story(diagram) => lines.extend(lay_out(diagram, max)),
+                Block::Diagram(diagram) => lines.extend(lay_out(diagram, width.unwrap_or(FILE_WIDTH), max)),
+                Block::Story(diagram) => lines.extend(lay_out(diagram, max, max)),
             }
         }
         lines.join("\n")
@@ -127,10 +115,10 @@ impl<T: AsRef<str>> From<T> for Document {
     }
 }
 
-fn lay_out(diagram: &Diagram, width: usize) -> Vec<String> {
+fn lay_out(diagram: &Diagram, width: usize, max: usize) -> Vec<String> {
     let mut lines = Vec::new();
-    for Line { drawn, text } in diagram.lines(Some(width)) {
-        lines.extend(wrap(&drawn, &text, Syntax::Prose, drawn.len() + HANGING / 2, width));
+    for Line { drawn, text } in diagram.lines(width, max) {
+        lines.extend(wrap(&drawn, &text, Syntax::Prose, drawn.len() + HANGING / 2, max));
     }
     lines
 }

@@ -11,7 +11,7 @@ const PAUSE: u64 = 30;
 /// The seconds before an [early](ProgressLog::early) first line.
 const EARLY: u64 = 2;
 /// Work that takes so many seconds is slow, and may well be interrupted.
-const SLOW: u64 = 5;
+const SLOW: u64 = 3;
 
 pub struct ProgressLog {
     prefix: String,
