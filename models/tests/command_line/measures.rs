@@ -1,6 +1,6 @@
 //! Warnings, outages and keys that vary together, through the command. `models/tests/theory` has the closed forms.
 
-use crate::support::netsplit_line;
+use crate::support::{netsplit, netsplit_line};
 use serde_json::{Value as Json, json};
 use std::path::Path;
 
@@ -46,6 +46,26 @@ fn an_outage_lasts_until_answers_are_in_time_again() {
             outage.is_some_and(|outage| (0.9..1.2).contains(&(outage / expected))),
             "{arguments}: {outage:?}"
         );
+    }
+}
+
+#[test]
+fn the_outage_of_paxos_ends_with_the_decision() {
+    for (down, duration, proposers) in [(1_500, "10s", 2), (1_500, "60s", 1), (4_000, "10s", 3)] {
+        let fault = format!("--fault=crash acceptor-0 acceptor-1 at 0s for {down}ms");
+        let proposers = format!("--set=proposers={proposers}");
+        let flags = ["paxos", "--json", "--duration", duration, &fault, &proposers];
+        let run = netsplit(Path::new("."), &[&["run"], &flags[..]].concat()).json();
+        let swept =
+            netsplit(Path::new("."), &[&["sweep", "--seeds=1..2", "--search-states=0"], &flags[..]].concat());
+
+        let outage = &run["metrics"]["availability"]["longest_outage_ms"];
+        assert_eq!(*outage, run["metrics"]["latency"]["max_ms"]);
+        let of_sweep = &swept.json()["rows"][0]["metrics"]["measures"]["longest_outage_ms"]["value"];
+        for outage in [outage, of_sweep] {
+            let after_repair = outage.as_f64().expect("an outage") - f64::from(down);
+            assert!((0.0..1_000.0).contains(&after_repair), "{flags:?}: {outage}");
+        }
     }
 }
 

@@ -15,6 +15,7 @@ pub(crate) struct Timeline {
     /// Indexed by node.
     clients: Vec<Option<Client>>,
     /// Whether any client has a second operation.
+    #[cfg_attr(not(feature = "plot"), allow(dead_code))]
     pub has_repeats: bool,
 }
 
@@ -48,9 +49,7 @@ impl Timeline {
     /// Returns the last operation of each client. The client has finished once its longest pause is over.
     pub fn last(&self, metrics: &Metrics) -> impl Iterator<Item = Cover> {
         self.clients.iter().flatten().map(|Client { latest, longest_pause, .. }| {
-            // If no client has a second operation, as in Paxos, each stands for the rest of the run.
-            let until = if self.has_repeats { latest.ended.after(*longest_pause) } else { Time::MAX };
-            cover(latest.clone(), until, metrics)
+            cover(latest.clone(), latest.ended.after(*longest_pause), metrics)
         })
     }
 
