@@ -28,6 +28,8 @@ pub(super) fn pdf(canvas: &Canvas) -> Vec<u8> {
         }
     }
     let ([catalog, pages, id, stream], mut pdf) = ([1, 2, 3, 4].map(Ref::new), Pdf::new());
+    // pdflatex warns of later versions. The newest feature here is opacity, from 1.4.
+    pdf.set_version(1, 5);
     pdf.catalog(catalog).pages(pages);
     pdf.pages(pages).kids([id]).count(1);
     let mut page = pdf.page(id);
