@@ -40,6 +40,10 @@ pub trait Model: Clone + Send + Sync + 'static {
     /// Whether messages take time in a scenario that sets no `network.delay`.
     const HAS_DELAY: bool = true;
 
+    /// The named duration for which a fault can block nodes. With faults, `netsplit plot` also draws the longest one.
+    #[doc(hidden)]
+    const BLOCKING: Option<&'static str> = None;
+
     #[doc(hidden)]
     const CLIENT_TABLE: Option<ClientTable<Self>> = None;
 

@@ -126,6 +126,10 @@ pub trait AnyModel: Send + Sync {
     fn theory(&self, _: &Scenario) -> Vec<Prediction> {
         Vec::new()
     }
+    /// See [`Model::BLOCKING`].
+    fn blocking(&self) -> Option<&'static str> {
+        None
+    }
     /// See [`Model::offered_load`].
     fn offered_load(&self, _: &Scenario) -> Option<f64> {
         None
@@ -389,6 +393,9 @@ impl<M: Model> AnyModel for M {
     }
     fn warm_up(&self, scenario: &Scenario) -> Result<Option<Duration>> {
         Ok(Model::warm_up(self, &Values::<M>::read(Some(scenario))?.parameters))
+    }
+    fn blocking(&self) -> Option<&'static str> {
+        M::BLOCKING
     }
     fn offered_load(&self, scenario: &Scenario) -> Option<f64> {
         Model::offered_load(self, &Values::<M>::read(Some(scenario)).ok()?.parameters)

@@ -32,6 +32,7 @@ pub fn models() -> Models {
 /// The files of `scenarios/`.
 const SCENARIOS: &[(&str, &str)] = netsplit_scenario::scenarios![
     "commit_coordinator_crash.toml",
+    "paxos_commit_crash.toml",
     "paxos_commit_nemesis.toml",
     "saga_nemesis.toml",
     "saga_outage.toml",

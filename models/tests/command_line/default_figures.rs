@@ -1,6 +1,6 @@
 //! The figures that a sweep chooses itself show what was varied, and its output says why a row fails.
 
-use crate::support::{Output, empty_directory, netsplit_line};
+use crate::support::{Output, empty_directory, netsplit, netsplit_line};
 use netsplit::time::{format_span, milliseconds, parse_span};
 use netsplit_tests::sample;
 use std::fs;
@@ -168,4 +168,31 @@ fn a_magnified_cdf_has_all_its_steps() {
     let corners =
         figure.lines().filter(|line| line.contains("polyline")).map(|line| line.matches(',').count()).max();
     assert!(corners > Some(150), "{corners:?}");
+}
+
+#[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
+fn paxos_commit_does_not_block_but_is_as_unavailable_as_two_phase_commit() {
+    let directory = empty_directory("paxos-commit");
+    let plot = |arguments: &[&str]| {
+        netsplit(&directory, &[&["plot", "--seeds=2", "--out=out"], arguments].concat())
+            .assert_code(0)
+            .stdout
+            .clone()
+    };
+    let crash = "--fault=crash coordinator at 3s for 4s";
+    let models = "--vary=model=two-phase-commit,paxos-commit";
+    for arguments in
+        [&["paxos_commit_crash"][..], &["commit_coordinator_crash", models], &["paxos-commit", crash]]
+    {
+        let printed = plot(arguments);
+        assert!(printed.contains("out/time-in-doubt.") && printed.contains("out/availability."), "{printed}");
+    }
+    assert!(!plot(&["paxos-commit"]).contains("out/time-in-doubt."));
+
+    plot(&["2pc", "--set=clients=12", crash, models]);
+    let longest = column(&read(&directory.join("out"), "time-in-doubt.csv"), "p100_ms");
+    assert!(longest[0] > 4_000.0 && longest[1] < 1_000.0, "{longest:?}");
+    let available = column(&read(&directory.join("out"), "sweep.csv"), "availability");
+    assert!(available.iter().all(|fraction| (0.55..0.65).contains(fraction)), "{available:?}");
 }

@@ -2,7 +2,7 @@
 
 use super::{Acceptor, Decision, Message, ResourceManager, TransactionId};
 use crate::two_phase_commit::clients::{ClientMessage, add_clients, default_options};
-use crate::two_phase_commit::{Ledger, Locks, Outcomes, agree, nobody_is_in_doubt};
+use crate::two_phase_commit::{Ledger, Locks, Outcomes, TIME_IN_DOUBT, agree, nobody_is_in_doubt};
 use netsplit::client::ClientOptions;
 use netsplit::prelude::*;
 use netsplit::property::{Phase, Property};
@@ -157,8 +157,8 @@ impl Model for PaxosCommit {
     type Message = Message;
     type Parameters = Parameters;
     const NAME: &'static str = "paxos-commit";
-    const ABOUT: &'static str =
-        "Paxos Commit: acceptors in place of the coordinator's log, so that nobody blocks";
+    const ABOUT: &'static str = "Paxos Commit: without the coordinator, prepared participants do not block, but new transactions fail";
+    const BLOCKING: Option<&'static str> = Some(TIME_IN_DOUBT);
     const MORE_PARAMETERS: Option<NewParameters<Self>> = Some(|| Box::new(Locking::default()));
 
     fn simulation(

@@ -128,6 +128,7 @@ impl Model for ThreePhaseCommit {
     type Parameters = Parameters;
     const NAME: &'static str = "three-phase-commit";
     const ABOUT: &'static str = "three-phase commit: no crash blocks it, and a partition breaks it";
+    const BLOCKING: Option<&'static str> = Some(crate::two_phase_commit::TIME_IN_DOUBT);
     const MORE_PARAMETERS: Option<NewParameters<Self>> = Some(|| Box::new(Transactions::default()));
 
     fn simulation(

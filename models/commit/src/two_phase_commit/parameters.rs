@@ -190,6 +190,7 @@ impl Model for TwoPhaseCommit {
     type Parameters = Parameters;
     const NAME: &'static str = "two-phase-commit";
     const ABOUT: &'static str = "two-phase commit with logs, timeouts, recovery and cooperative termination";
+    const BLOCKING: Option<&'static str> = Some(super::TIME_IN_DOUBT);
     const MORE_PARAMETERS: Option<NewParameters<Self>> = Some(|| Box::new(Tuning::default()));
     const CLIENT_TABLE: Option<ClientTable<Self>> = Some(ClientTable {
         synonyms: &[

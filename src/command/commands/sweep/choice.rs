@@ -6,6 +6,7 @@ use netsplit::plot::sweep::{self, Key};
 use netsplit::plot::{Kind, Measure, Plot, PlotError};
 use netsplit_scenario::file::overrides::Setting;
 use netsplit_scenario::file::{Scenario, shipped};
+use netsplit_scenario::runner::Runner;
 
 /// `netsplit plot` draws no more figures unless the user lists them.
 const MAX_FIGURES: usize = 2;
@@ -47,7 +48,7 @@ pub(super) fn fit(plan: &Plan, scenario: &mut Scenario, keys: &[Key], has_figure
 
 /// Returns the figures beside the listed ones, with their names. A sweep may add the presets that suit its results.
 pub(super) fn added(plan: &Plan, scenario: &Scenario, keys: &[Key]) -> Vec<(String, Plot)> {
-    let Scenario { plots, content, .. } = scenario;
+    let plots = &scenario.plots;
     if plots.is_chosen {
         return Vec::new();
     }
@@ -55,7 +56,7 @@ pub(super) fn added(plan: &Plan, scenario: &Scenario, keys: &[Key]) -> Vec<(Stri
     let mut added = sweep::against_key(keys, &Vec::from_iter(plots.listed.iter().map(|(_, plot)| plot)));
     if plan.only_measures && added.is_empty() && plots.listed.is_empty() {
         added.push(Plot::default().preset("latency-cdf"));
-        if !content.faults.is_empty() || !content.failures.is_empty() || content.nemesis.is_some() {
+        if has_faults(scenario) {
             added.push(Plot::default().preset("availability"));
         }
     }
@@ -67,6 +68,30 @@ pub(super) fn added(plan: &Plan, scenario: &Scenario, keys: &[Key]) -> Vec<(Stri
         added.truncate(if plots.listed.is_empty() { MAX_FIGURES } else { 1 });
     }
     added
+}
+
+/// Returns the figure of the longest time for which faults block nodes, if `netsplit plot` chooses the figures. Latency and
+/// availability do not tell a blocking protocol from a non-blocking one.
+pub(super) fn blocking(plan: &Plan, runners: &[&Runner]) -> Option<(String, Plot)> {
+    let Runner { model, scenario, .. } = runners[0];
+    let duration = model.blocking()?;
+    let is_shared = runners.iter().all(|runner| runner.model.blocking() == Some(duration));
+    let is_default = plan.only_measures && !scenario.plots.is_chosen && scenario.plots.listed.is_empty();
+    if !is_shared || !is_default || !has_faults(scenario) {
+        return None;
+    }
+
+    let against_key = sweep::against_key(&plan.free_keys(), &[]).pop();
+    let plot = against_key.unwrap_or_else(|| Plot::default().x(Measure::Time));
+    let name = duration.replace(' ', "-");
+
+    // No number of runs gives a maximum an upper bound.
+    let longest = plot.name(&name).y(Measure::Percentile(100.0)).of(duration).bands(false);
+    Some((name, longest.or(&scenario.plots.style)))
+}
+
+fn has_faults(Scenario { content, .. }: &Scenario) -> bool {
+    !content.faults.is_empty() || !content.failures.is_empty() || content.nemesis.is_some()
 }
 
 /// Returns the figures to try if all others are empty, because nothing succeeds or the model has no operations.

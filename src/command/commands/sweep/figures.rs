@@ -21,6 +21,7 @@ pub(crate) fn prepare(out: &Path, files: &[&str], plan: &Plan, rows: &[Row]) -> 
     let mut names = scenario.plots.check(Some(&keys))?;
     let presets = if files.is_empty() && !names.is_empty() { Vec::new() } else { sweep::names() };
     names.extend(choice::added(plan, scenario, &keys).into_iter().map(|(name, _)| name));
+    names.extend(blocking(plan, rows).map(|(name, _)| name));
     Directory::prepare(out, files, &Vec::from_iter(names.iter().map(String::as_str).chain(presets)))
 }
 
@@ -78,6 +79,7 @@ pub(crate) fn draw(plan: &Plan, rows: &mut [Row]) -> Figures {
         );
     }
     let chosen = chosen.into_iter().filter_map(|(name, plot)| Some((name, sweep.fitted(plot)?)));
+    let chosen = chosen.chain(blocking(plan, rows));
 
     let is_described = !title.is_empty() && !scenario.content.description.is_empty();
     let is_foreign = choice::has_foreign_description(plan, scenario);
@@ -113,6 +115,10 @@ pub(crate) fn draw(plan: &Plan, rows: &mut [Row]) -> Figures {
     }
     suitable.retain(|name| figures.iter().all(|figure| figure.name != *name));
     Figures { drawn: figures, others: suitable }
+}
+
+fn blocking(plan: &Plan, rows: &[Row]) -> Option<(String, Plot)> {
+    choice::blocking(plan, &Vec::from_iter(rows.iter().map(|row| row.runner)))
 }
 
 /// Returns whether a row has no faults, loses no message, and is always available.
