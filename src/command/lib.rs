@@ -61,10 +61,10 @@ Commands take a model (paxos, raft, queue), a subject (2pc, cap), a scenario or 
 A run that violates a check saves a failure file, as `netsplit run zoo/paxos_ignores_accepted` does.
 
 Examples:
-  netsplit run paxos --loss 10% --delay 10ms --fault 'crash acceptor-0 at 1s for 2s'
-  netsplit run raft --fault 'partition replica-0 | the rest at 2s for 3s'
-  netsplit sweep paxos --seeds 10 --vary acceptors=3..5 --nemesis crashes,partitions --out out
-  netsplit replay 2pc --seed 7 --set participants=5 --duration 30s
+  netsplit run paxos --loss 10% --delay 10ms --fault 'crash acceptor-0 acceptor-1 at 0s for 2s'
+  netsplit run raft --fault 'partition @leader | the rest at 2s for 3s'
+  netsplit sweep raft --seeds 10 --vary replicas=3..5 --fault 'crash replica-0 replica-1 at 2s for 3s' --out out
+  netsplit replay 2pc --seed 7 --set participants=5 --fault 'crash coordinator at 2s for 3s'
 
 Exit status: 0 if no check is violated, 1 if one is, 2 for bad input or another error, 3 if a search is undecided, 130 after Ctrl-C.
 `netsplit COMMAND --help` describes the flags of a command and shows an example. `netsplit guide` is the manual.";
@@ -111,7 +111,7 @@ Example: netsplit plot mm1 --vary utilization=0.1,0.3,0.5,0.7,0.9")]
     #[command(after_help = "\
 A failure file runs once, as it was saved: flags cannot change or shrink it, and --out writes figures only with --plot, and no summary.
 Exit status: 0 if the failure is reproduced, 1 if not. With a scenario, as for `run`.
-Example: netsplit replay paxos --seed 7")]
+Example: netsplit replay zoo/commit_presumed --seed 3")]
     Replay(WithImages<replay::Options>),
     /// List the models and scenarios, or show one in detail
     #[command(after_help = "Example: netsplit list paxos")]
@@ -131,7 +131,9 @@ Example: netsplit replay paxos --seed 7")]
     #[cfg(not(target_family = "wasm"))]
     Guide(guide::Options),
     /// Explain what caused a failure, or which single faults a run that passes would not survive
-    #[command(after_help = "Example: netsplit explain paxos_ballot")]
+    #[command(
+        after_help = "Examples:\n  netsplit explain zoo/commit_presumed --seed 3\n  netsplit explain paxos_ballot"
+    )]
     Explain(WithImages<explain::Options>),
     /// Shrink a saved failure or a failing seed, and print it as a Rust test
     #[command(after_help = "Example: netsplit shrink zoo/commit_presumed --seed 3")]
@@ -140,7 +142,7 @@ Example: netsplit replay paxos --seed 7")]
     #[command(after_help = "\
 The delays, the faults and the duration of the scenario are ignored.
 Exit status: 0 if all checks hold, 1 if one is violated, 3 if a bound was reached first.
-Example: netsplit explore zoo/commit_presumed --timers 3 --crashes 1")]
+Example: netsplit explore zoo/commit_presumed --timers 3")]
     Explore(explore::Options),
     /// Check whether a recorded history is consistent, and show the violation if not
     #[command(after_help = "\

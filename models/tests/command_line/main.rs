@@ -6,6 +6,7 @@ mod command;
 mod course;
 mod default_figures;
 mod events;
+mod examples;
 mod explore;
 mod exports;
 mod failures;
