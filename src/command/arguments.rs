@@ -4,6 +4,7 @@ use crate::consent::Consent;
 use crate::resolve::{self, Named, Rules, resolve};
 use crate::results::failure::watch_seed;
 use crate::settings::{Settings, contradiction, flags, warn_of_overridden, warn_of_parameters};
+use crate::system::memory;
 use crate::system::progress::preparing;
 use crate::system::terminal::{program, quoted};
 use anyhow::{Context, Result, bail, ensure};
@@ -44,8 +45,10 @@ impl ScenarioArguments {
     pub(crate) fn read(&self, models: &Models, varied: &[(String, String)]) -> Result<Scenario> {
         let varied = varied.iter().map(|(key, value)| Setting::new("--vary", &format!("{key}={value}")));
         let settings: Vec<Setting> = Setting::all(&self.set.0).into_iter().chain(varied).collect();
-        let scenario =
-            resolve::read(models, &self.scenario, &settings, self.rules, &self.consent, self.is_saved)?;
+        let read = |settings: &[Setting]| {
+            resolve::read(models, &self.scenario, settings, self.rules, &self.consent, self.is_saved)
+        };
+        let scenario = read(&settings)?;
 
         // Only the model tells whether a short key is another name of a long one.
         let is_own = |key: &str| {
@@ -63,6 +66,11 @@ impl ScenarioArguments {
         warn_of_overridden(&scenario);
         if let Some(model) = models.find(scenario.content.model.get_ref()) {
             warn_of_parameters(&**model, &scenario)?;
+        }
+
+        // A saved sweep may be drawn on a smaller machine.
+        if !self.is_saved {
+            memory::check_nodes(models, &scenario, &|setting| read(&[&settings[..], &[setting]].concat()))?;
         }
         Ok(scenario)
     }

@@ -33,6 +33,8 @@ pub mod file;
 pub mod following;
 mod function;
 #[doc(hidden)]
+pub mod memory;
+#[doc(hidden)]
 pub mod models;
 mod names;
 #[doc(hidden)]

@@ -8,6 +8,7 @@ use crate::file::file_fault::FileFault;
 use crate::file::inputs;
 use crate::file::unused::UnusedKeys;
 use crate::file::{Scenario, format_long, roles_of};
+use crate::memory;
 use crate::model::{Count, Ended};
 use crate::models::{AnyModel, Models};
 #[cfg(not(feature = "plot"))]
@@ -38,9 +39,13 @@ use netsplit::world::World;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
+use std::time::Duration;
 
-/// The list of more operations would take over 20 GB.
-const MAX_OPERATIONS: f64 = 2e8;
+/// The least bytes that a run keeps of an operation: its latency if the run is folded early, and else all of it.
+const FOLDED_BYTES: f64 = 8.0;
+const LISTED_BYTES: f64 = 100.0;
+/// The memory for operations on systems that do not tell their limit.
+const ASSUMED_MEMORY: u64 = 20_000_000_000;
 
 /// A scenario with its model, ready to run.
 pub struct Runner {
@@ -60,6 +65,8 @@ pub struct Runner {
     folds_early: AtomicBool,
     /// The simulated nanoseconds of a recent run.
     progress: Arc<AtomicU64>,
+    /// See [`known_load`].
+    load: f64,
     only_measures: bool,
 }
 
@@ -152,7 +159,7 @@ impl Runner {
             boundary.check(&model.reads(scenario)?)?;
         }
 
-        check_size(&**model, scenario)?;
+        check_size(known_load(&**model, scenario), scenario.content.duration, FOLDED_BYTES)?;
         let (mut asked, others) = chosen(&**model, scenario)?;
 
         // The test's properties come first: if one event violates two checks, the first is reported.
@@ -195,14 +202,20 @@ impl Runner {
         self
     }
 
-    /// Says how far a long run is: `at 2.5 %`.
-    pub fn progress(&self) -> Option<String> {
+    /// Returns the fraction of the duration that a long run has reached.
+    pub fn reached(&self) -> f64 {
         let reached = self.progress.load(Relaxed) as f64 / self.scenario.content.duration.as_nanos() as f64;
-        if reached == 0.0 {
+        // The phases of liveness can outlast the duration.
+        reached.min(1.0)
+    }
+
+    /// Says how far a long run is: `at 2.5 %, 1.500s of simulated time`.
+    pub fn progress(&self) -> Option<String> {
+        let simulated = Duration::from_nanos(self.progress.load(Relaxed));
+        if simulated.is_zero() {
             return None;
         }
-        // The phases of liveness can outlast the duration.
-        Some(format!("at {:.1} %", 100.0 * reached.min(1.0)))
+        Some(format!("at {:.1} %, {:.3}s of simulated time", 100.0 * self.reached(), simulated.as_secs_f64()))
     }
 
     fn with_checks(model: &Arc<dyn AnyModel>, scenario: &Arc<Scenario>, checks: Checks) -> Result<Runner> {
@@ -289,6 +302,7 @@ impl Runner {
             counts: model.counts(),
             folds_early: AtomicBool::new(!needs_list),
             progress: Arc::default(),
+            load: known_load(&**model, scenario),
             only_measures: false,
             effects: Effects {
                 scenario: scenario.clone(),
@@ -426,11 +440,19 @@ impl Runner {
         reporting: Reporting<'_>,
         more: &dyn Fn(&mut Engine),
     ) -> Result<Finished> {
+        let early = if self.folds_early.load(Relaxed) { observe.fold } else { None };
+        if early.is_none() {
+            check_size(
+                self.load,
+                self.scenario.content.duration.min(trial.limit - Time::ZERO),
+                LISTED_BYTES,
+            )?;
+        }
+
         let (mut observers, mut unused) = (None, None);
         let mut attach = |sim: &mut Engine| {
             sim.detach_all();
             let listener = observe.heard.then(|| sim.observe(Listener::default()));
-            let early = if self.folds_early.load(Relaxed) { observe.fold } else { None };
             let metrics = Folding::attach(sim, self.metrics.clone(), early, self.progress.clone());
             let impact = sim.observe(Impact::default());
             let digest = observe.story.then(|| sim.observe_digest());
@@ -654,18 +676,29 @@ pub fn or_aborted<T>(work: impl FnOnce() -> Result<T>) -> Result<T> {
     netsplit::check::catch_abort(work).map_err(anyhow::Error::msg)?
 }
 
-/// Refuses a run whose model knows that it has too many operations.
-fn check_size(model: &dyn AnyModel, scenario: &Scenario) -> Result<()> {
-    let operations = model.offered_load(scenario).unwrap_or(0.0) * scenario.content.duration.as_secs_f64();
-    if operations > MAX_OPERATIONS && scenario.content.requests.is_none() {
-        bail!(
-            "a run of {} has about {:.0} million operations: expected at most {} million; lower the load or the duration",
-            format_long(scenario.content.duration),
-            operations / 1e6,
-            MAX_OPERATIONS / 1e6
-        );
-    }
+/// Refuses a run of this `duration` if its operations cannot fit into memory, at `load` in a second and so many `bytes` each.
+fn check_size(load: f64, duration: Duration, bytes: f64) -> Result<()> {
+    let operations = load * duration.as_secs_f64();
+    let needed = operations * bytes;
+    let limit = memory::limit().unwrap_or(ASSUMED_MEMORY) as f64;
+    ensure!(
+        needed <= limit,
+        "a run of {} has about {:.0} million operations, which need over {} of memory, but the limit is {}; \
+         lower the load or the duration",
+        format_long(duration),
+        operations / 1e6,
+        memory::format(needed),
+        memory::format(limit)
+    );
     Ok(())
+}
+
+/// Returns the operations per second if the model knows them, and else zero.
+fn known_load(model: &dyn AnyModel, scenario: &Scenario) -> f64 {
+    if scenario.content.requests.is_some() {
+        return 0.0;
+    }
+    model.offered_load(scenario).unwrap_or(0.0)
 }
 
 /// Checks that the nodes of a saved plan exist.

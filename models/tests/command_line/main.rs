@@ -28,6 +28,8 @@ mod lab;
 mod labels;
 mod lazy_nodes;
 mod measures;
+#[cfg(target_os = "linux")]
+mod memory;
 mod neighbours;
 mod outcomes;
 mod outputs;

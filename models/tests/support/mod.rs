@@ -67,7 +67,7 @@ impl Capture for Command {
     }
 }
 
-/// The result of a command, whose output must be UTF-8.
+/// The result of a command, whose output must be UTF-8. It lacks the lines of progress, which depend on the machine.
 #[derive(Debug)]
 pub struct Output {
     pub status: ExitStatus,
@@ -118,6 +118,15 @@ impl Output {
 impl From<process::Output> for Output {
     fn from(output: process::Output) -> Output {
         let text = |bytes| String::from_utf8(bytes).expect("output in UTF-8");
-        Output { status: output.status, stdout: text(output.stdout), stderr: text(output.stderr) }
+        let stderr = text(output.stderr);
+        let stderr = stderr.split_inclusive('\n').filter(|line| !is_progress(line)).collect();
+        Output { status: output.status, stdout: text(output.stdout), stderr }
     }
+}
+
+/// Returns whether a line is like `netsplit: running seed 1 (2s)` or `netsplit: 80 runs in 2s`.
+fn is_progress(line: &str) -> bool {
+    let Some(status) = line.strip_prefix("netsplit: ") else { return false };
+    let status = status.trim_end().replace(|c: char| c.is_ascii_digit(), "");
+    status.ends_with(" (s)") || status.starts_with(" runs in s")
 }

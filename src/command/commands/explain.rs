@@ -13,7 +13,6 @@ use anyhow::{Context, Result, anyhow, bail, ensure};
 use netsplit::check::experiment::End;
 use netsplit::check::explain::Explained;
 use netsplit::check::explain::{Comparison, Effort, Explanation, Partial, SingleFault};
-use netsplit::check::report::ProgressLog;
 use netsplit::check::shrink::{Case, Failure, Options as Search};
 use netsplit::judge::Checked;
 use netsplit::plot::Drawing;
@@ -145,7 +144,7 @@ pub(crate) fn explain(models: &Models, options: &Options) -> Result<Exit> {
         }
     };
     let status = || format!("explaining seed {seed}: {} runs{extent}", runs.load(Relaxed));
-    let explanation = progress::show(ProgressLog::of_command().early(), status, || match &violated {
+    let explanation = progress::show(status, || match &violated {
         None => of_pass(&mut runner, &case, &effort, &replay),
         Some(violated) => {
             of_failure(&runner, &case, violated, options.shrink.search(&options.jobs), &effort, &replay)

@@ -9,9 +9,9 @@
 use crate::Exit;
 use crate::arguments::{Jobs, ScenarioArguments, ShrinkOptions};
 use crate::results::failure::{own_line, save, save_and_shrink, say_replay, tell};
-use crate::system::interrupt;
 use crate::system::output::Directory;
 use crate::system::terminal::{program_name, progress_bar, report, say, say_fitted, say_under, warn};
+use crate::system::{interrupt, progress};
 use anyhow::{Result, bail};
 use netsplit::check::Way;
 use netsplit::check::experiment::Trial;
@@ -130,7 +130,7 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
     let mut directory = options.out.as_deref().map(Directory::for_page).transpose()?;
     interrupt::listen();
     let (bar, start) = (progress_bar(None, "{spinner} {msg}"), Instant::now());
-    let searched = search(options, &runner, &|progress| {
+    let watch = |progress: &Progress| {
         let Progress { distinct, depth, frontier, bytes, .. } = progress;
         let rate = *distinct as f64 / start.elapsed().as_secs_f64().max(1e-9);
         let mib = bytes >> 20;
@@ -139,7 +139,9 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
         ));
         bar.tick();
         !interrupt::happened()
-    })?;
+    };
+    let status = || format!("exploring {}", bar.message());
+    let searched = progress::logged(status, || search(options, &runner, &watch))?;
     bar.finish_and_clear();
     let mut json = searched.json(scenario);
     let mut shown = Ok(Vec::new());

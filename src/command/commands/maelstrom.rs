@@ -5,11 +5,11 @@ use crate::arguments::{Jobs, ShrinkOptions};
 use crate::inspection::{keep, say_logs};
 use crate::results::failure::{replay_line, save, save_and_shrink, tell};
 use crate::results::operations::{Operations, three_digits};
-use crate::system::interrupt;
 use crate::system::output::{Directory, say_written};
 use crate::system::terminal::{
     program, quoted, report, runs_bar, say, say_aside, say_caveats, say_heading, say_under, warn,
 };
+use crate::system::{interrupt, progress};
 use anyhow::{Result, bail, ensure};
 use clap::builder::PossibleValuesParser;
 use netsplit::check::driver::{Driver, Event, Job};
@@ -342,7 +342,9 @@ impl TestOptions {
         };
         let jobs = [Job::new(&runner.experiment, seeds.clone())];
         let driver = Driver::new(self.jobs.threads(), &interrupt::happened);
-        let ending = driver.run(&jobs, &|_, trial| runner.run(trial, &observe), &mut keep);
+        let status = || format!("finished {} runs", bar.position());
+        let run = || driver.run(&jobs, &|_, trial| runner.run(trial, &observe), &mut keep);
+        let ending = progress::logged(status, run);
         bar.finish_and_clear();
         ending.map(|_| runs)
     }

@@ -198,9 +198,10 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
             let mut runs = Vec::from_iter(found.as_ref().map_or(Ok(None), |found| found.page_run(&runner))?);
             let command = options.input.run_line_with(&program_name(), seed, &[]);
             let whole = || whole(&runner, &finished, seed, command.clone(), &warn);
-            runs.push(found.as_ref().map_or_else(whole, |found| found.finding.memo.reuse(whole))?);
+            let reused = || found.as_ref().map_or_else(whole, |found| found.finding.memo.reuse(whole));
+            runs.push(progress::during("recording the run", reused)?);
             ensure!(!interrupt::is_cancelled(), "interrupted before the page and the figures were written");
-            directory.add_runs(&runner, runs)?;
+            progress::during("writing the trace viewer", || directory.add_runs(&runner, runs))?;
             directory.finish()
         });
         match written {

@@ -11,9 +11,9 @@ use super::explore::{Looked, look_for as explore};
 use crate::Exit;
 use crate::arguments::Jobs;
 use crate::results::failure::{of_seed, shrink};
-use crate::system::interrupt;
 use crate::system::output::{Directory, say_written};
 use crate::system::terminal::{report, runs_bar, say};
+use crate::system::{interrupt, progress};
 use anyhow::{Context, Result, bail};
 use netsplit::check::driver::{Driver, Job, Outcome};
 use netsplit::check::finding::Finding;
@@ -101,7 +101,8 @@ pub(crate) fn zoo(models: &Models, options: &Options) -> Result<Exit> {
     say(HEAD);
     let mut all = Vec::new();
     for bug in bugs {
-        let found = look_for(models, bug, options)?;
+        let found =
+            progress::during(&format!("searching for {}", bug.name), || look_for(models, bug, options))?;
         if interrupt::happened() {
             break;
         }
@@ -277,8 +278,9 @@ fn correct(models: &Models, bugs: &[KnownBug], seeds: u64, walks: u64, threads: 
     let count = bugs.len() as u64;
     let bar = runs_bar(seeds.checked_mul(count).context("--correct: too many runs")?);
     let jobs: Vec<_> = runners.iter().map(|runner| Job::new(&runner.experiment, 0..seeds)).collect();
-    let outcomes =
-        Driver { progress: &|_| bar.inc(1), ..Driver::new(threads, &interrupt::happened) }.find(&jobs);
+    let driver = Driver { progress: &|_| bar.inc(1), ..Driver::new(threads, &interrupt::happened) };
+    let status = || format!("finished {} runs", bar.position());
+    let outcomes = progress::logged(status, || driver.find(&jobs));
     bar.finish_and_clear();
 
     let mut worst = Status::Passed;

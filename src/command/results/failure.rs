@@ -1,5 +1,6 @@
 //! Failures in the terminal and on disk: saves them, shrinks them with a progress bar, and prints them.
 
+use crate::system::memory::Growth;
 use crate::system::output::Directory;
 use crate::system::terminal::{program, quoted, report, report_lost, say_aside, say_document, warn};
 use crate::system::{interrupt, progress};
@@ -43,15 +44,17 @@ pub(crate) fn watch_seed(
     };
     let reporting = Reporting { at_once: Some(&at_once), ..Reporting::AT_END };
 
+    let growth = Growth::default();
     let status = || {
         let reached = runner.progress().map(|reached| format!(" {reached}")).unwrap_or_default();
+        let shortage = growth.shortage(runner).map(|shortage| format!("; {shortage}")).unwrap_or_default();
         match first.get() {
-            Some(check) => format!("running seed {seed}{reached}, which has violated `{check}`"),
-            None => format!("running seed {seed}{reached}"),
+            Some(check) => format!("running seed {seed}{reached}, which has violated `{check}`{shortage}"),
+            None => format!("running seed {seed}{reached}{shortage}"),
         }
     };
     let run = || runner.run_with(&Trial::of(seed), observe, reporting, attach);
-    let finished = progress::show(ProgressLog::of_command(), status, run)?;
+    let finished = progress::show(status, run)?;
 
     match finished.violated() {
         Some(violated) => set_best(&Failure::of(violated), Some(replay)),
@@ -126,7 +129,7 @@ fn shrink_with(runner: &Runner, found: &mut Counterexample, options: Search, not
         is_stopped: &interrupt::stops_shrinking,
         is_cancelled: &interrupt::is_cancelled,
     };
-    report(progress::show(ProgressLog::of_command(), status, || found.shrink(runner, &shrinking)));
+    report(progress::show(status, || found.shrink(runner, &shrinking)));
 
     // A cancellation also changes what programs do.
     if found.finding.memo.is_spoiled() && found.finding.nondeterminism.is_none() && !interrupt::is_cancelled()

@@ -1,6 +1,7 @@
-//! The surroundings of a command: output files, the terminal and signals.
+//! The surroundings of a command: output files, the terminal, signals and memory.
 
 pub(crate) mod interrupt;
+pub(crate) mod memory;
 #[cfg(target_family = "wasm")]
 mod no_terminal;
 pub(crate) mod output;

@@ -13,6 +13,9 @@ impl ProgressBar {
     }
     pub(crate) fn set_style(&self, _: ProgressStyle) {}
     pub(crate) fn set_message(&self, _: String) {}
+    pub(crate) fn message(&self) -> String {
+        String::new()
+    }
     pub(crate) fn inc(&self, _: u64) {}
     pub(crate) fn tick(&self) {}
     pub(crate) fn position(&self) -> u64 {

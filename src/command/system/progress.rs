@@ -5,7 +5,8 @@ use super::terminal::{printable, progress_bar};
 use netsplit::check::report::ProgressLog;
 
 /// Calls `work`, and meanwhile shows its `status` on the terminal or in the log.
-pub(crate) fn show<T>(log: ProgressLog, status: impl Fn() -> String + Sync, work: impl FnOnce() -> T) -> T {
+pub(crate) fn show<T>(status: impl Fn() -> String + Sync, work: impl FnOnce() -> T) -> T {
+    let log = ProgressLog::of_command();
     let bar = progress_bar(None, "{msg}");
     let line = |seconds| format!("{} ({seconds}s)", printable(&status()));
     let tick = || {
@@ -20,9 +21,15 @@ pub(crate) fn show<T>(log: ProgressLog, status: impl Fn() -> String + Sync, work
     result
 }
 
+/// Like [`show`], for work that has its own bar on a terminal.
+pub(crate) fn logged<T>(status: impl Fn() -> String + Sync, work: impl FnOnce() -> T) -> T {
+    let log = ProgressLog::of_command();
+    ticking(|| log.tick(|seconds| format!("{} ({seconds}s)", status())), work)
+}
+
 /// Like [`show`], for a status that does not change.
 pub(crate) fn during<T>(status: &str, work: impl FnOnce() -> T) -> T {
-    show(ProgressLog::of_command(), || status.to_string(), work)
+    show(|| status.to_string(), work)
 }
 
 /// Shows the progress of preparing a scenario, which may take a run to fit its nemesis.

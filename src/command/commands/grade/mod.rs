@@ -6,8 +6,8 @@ mod hints;
 use crate::Exit;
 use crate::arguments::Jobs;
 use crate::results::junit;
-use crate::system::interrupt;
 use crate::system::terminal::{has_lost_output, program, quoted, report, runs_bar, say, say_aside};
+use crate::system::{interrupt, progress};
 use anyhow::{Context, Result, bail};
 use formats::Format;
 use netsplit::check::seeds::Part;
@@ -128,8 +128,10 @@ fn rows(
     let tests = class.tests()?;
     interrupt::listen();
     let bar = runs_bar(test::runs(&tests) * submissions.len() as u64);
+    let class = Class { tick: &|| bar.inc(1), ..class };
+    let status = || format!("finished {} runs", bar.position());
     let results =
-        Class { tick: &|| bar.inc(1), ..class }.grade_each(submissions, &privacy, options.jobs.threads());
+        progress::logged(status, || class.grade_each(submissions, &privacy, options.jobs.threads()));
     bar.finish_and_clear();
     if interrupt::happened() {
         return Ok(Exit::Interrupted);
@@ -204,7 +206,9 @@ fn one(models: &Models, options: &Options) -> Result<Exit> {
     let tests = test::read_within(models, &files, &command, &place.boundary)?;
     interrupt::listen();
     let bar = runs_bar(test::runs(&tests));
-    let ran = test::run(&tests, options.jobs.threads(), &|| bar.inc(1), &interrupt::goes_on);
+    let status = || format!("finished {} runs", bar.position());
+    let run = || test::run(&tests, options.jobs.threads(), &|| bar.inc(1), &interrupt::goes_on);
+    let ran = progress::logged(status, run);
     bar.finish_and_clear();
     if interrupt::happened() {
         return Ok(Exit::Interrupted);

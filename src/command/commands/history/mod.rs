@@ -9,9 +9,9 @@
 mod directory;
 
 use crate::Exit;
-use crate::system::interrupt;
 use crate::system::output::{PartialFile, leave};
 use crate::system::terminal::{self, quoted, say, say_aside};
+use crate::system::{interrupt, progress};
 use anyhow::{Result, anyhow, bail};
 use directory::find;
 use netsplit::checker::files::{CannotCheck, CheckedFile, Consistency, Fail, SPECIFICATIONS, proposals};
@@ -130,10 +130,10 @@ pub(crate) fn history(options: &Options) -> Result<Exit> {
     let checking = end_in_time(limit, options, model, &file);
     let stop = || start.elapsed() >= limit || interrupt::happened();
     let budget = Budget { steps: u64::MAX, bytes: MEMORY, stop: Some(&stop) };
-    let verdict = match model {
+    let verdict = progress::during("checking the history", || match model {
         Model::Eventual => checked.check_final_reads(&budget),
         Model::Of(_) => checked.check(&budget),
-    };
+    });
     drop(checking);
     let verdict = verdict.map_err(|error| match error {
         CannotCheck::File(error) => anyhow!(place(&error)),

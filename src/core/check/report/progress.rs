@@ -8,7 +8,7 @@ use std::time::Instant;
 
 /// The seconds between two lines.
 const PAUSE: u64 = 30;
-/// The seconds before an [early](ProgressLog::early) first line.
+/// The seconds before the first line of a command.
 const EARLY: u64 = 2;
 /// Work that takes so many seconds is slow, and may well be interrupted.
 const SLOW: u64 = 3;
@@ -26,7 +26,8 @@ pub struct ProgressLog {
 impl ProgressLog {
     /// Starts a log that is hidden on a terminal, where commands have progress bars.
     pub fn of_command() -> ProgressLog {
-        ProgressLog::start("netsplit".to_string(), stderr().is_terminal())
+        let log = ProgressLog::start("netsplit".to_string(), stderr().is_terminal());
+        ProgressLog { due: AtomicU64::new(EARLY), ..log }
     }
 
     pub(crate) fn of_test(name: Option<String>) -> ProgressLog {
@@ -41,12 +42,6 @@ impl ProgressLog {
             due: AtomicU64::new(PAUSE),
             last: AtomicU64::new(0),
         }
-    }
-
-    /// Shortens the pause before the first line.
-    #[must_use]
-    pub fn early(self) -> ProgressLog {
-        ProgressLog { due: AtomicU64::new(EARLY), ..self }
     }
 
     pub fn seconds(&self) -> u64 {
@@ -85,7 +80,7 @@ mod tests {
     #[test]
     fn a_pause_follows_each_line() {
         let lines = |log: ProgressLog| Vec::from_iter((0..70).filter(|second| log.take_line(*second)));
-        assert_eq!(lines(ProgressLog::of_command()), [30, 60]);
-        assert_eq!(lines(ProgressLog::of_command().early()), [2, 32, 62]);
+        assert_eq!(lines(ProgressLog::of_test(None)), [30, 60]);
+        assert_eq!(lines(ProgressLog::of_command()), [2, 32, 62]);
     }
 }
