@@ -12,6 +12,7 @@ mod exports;
 mod failures;
 mod faults;
 mod figures;
+mod file_names;
 mod first_steps;
 mod flags;
 mod gallery;

@@ -121,6 +121,50 @@ fn an_interrupted_sweep_reports_and_writes_what_is_finished() {
 
 #[test]
 #[ignore = "takes seconds; `.ci/run slow` runs it"]
+fn an_interrupt_keeps_earlier_results_and_its_figures_say_that_they_are_partial() {
+    let folder = folder("earlier");
+    let read = |file: &str| fs::read_to_string(folder.join("out").join(file)).expect(file);
+    let results = || [".netsplit", "availability.svg", "index.html", "sweep.csv", "sweep.jsonl"].map(read);
+    netsplit(&folder, &["plot", "holds.toml", "--seeds", "2", "--out", "out"]).assert_code(0);
+    let finished = results();
+    assert!(!read("availability.svg").contains("Partial"));
+
+    for (subcommand, partial) in [("plot", "partial"), ("sweep", "partial-2")] {
+        let endless =
+            [subcommand, "holds.toml", "--seeds", "1000000", "--search-states", "0", "--out", "out"];
+        let (rest, status) = interrupt_after(" runs in ", command(&folder, &endless).spawn_piped());
+        assert!(rest.contains(&format!("wrote out/{partial}/sweep.csv")), "{rest}");
+        assert_eq!(status, Some(130));
+        assert!(results() == finished, "{subcommand} has changed the finished results");
+        assert!(read(&format!("{partial}/availability.svg")).contains(" of 1000000 runs have finished"));
+    }
+
+    netsplit(&folder, &["merge", "out/partial", "--plot", "kind=cdf,name=again"]).assert_code(0);
+    assert!(read("partial/again.svg").contains("Partial results"));
+}
+
+#[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
+fn long_commands_log_their_progress() {
+    let folder = folder("progress");
+    for (line, progress) in [
+        ("run raft --duration 365d", "s of simulated time"),
+        ("run queue --set arrivals=1us --duration 1h", "s of simulated time"),
+        ("plot raft --duration 365d", "; a run is at "),
+        ("explore raft --max-states 1000000000", "exploring "),
+        ("zoo --correct 1000000 lock_no_fencing", "finished "),
+    ] {
+        let mut child = command(&folder, &Vec::from_iter(line.split(' '))).spawn_piped();
+        let lines = BufReader::new(child.stderr.take().expect("a pipe")).lines();
+        let first = lines.map_while(Result::ok).find(|line| line.starts_with("netsplit: "));
+        child.kill().expect("it is running");
+        child.wait().expect("it ends");
+        assert!(first.as_ref().is_some_and(|first| first.contains(progress)), "{line}: {first:?}");
+    }
+}
+
+#[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn an_interrupted_soak_does_not_wait_for_the_end_of_a_long_run() {
     let folder = folder("soak");
     let child = command(&folder, &["soak", "holds.toml", "--set", "duration=1000h"]).spawn_piped();

@@ -72,7 +72,7 @@ fn replay_saved(models: &Models, mut saved: Saved, options: &run::Options) -> Re
             options.directory(&scenario, &["index.html", "operations.csv", "reads.csv"])?;
         (directory, Some((scenario, names)))
     };
-    let trace = options.trace.open(&saved.runner)?;
+    let trace = options.trace.open(&saved.runner, directory.as_ref())?;
 
     let edits = saved.case().edits;
     let mut finished = progress::during("running the saved failure", || saved.run(&warn))?;

@@ -91,7 +91,8 @@ impl Options {
             scenario.window()?;
         }
 
-        let figures = Vec::from_iter(names.iter().map(String::as_str).chain(plot::NAMES));
+        let drawn = names.iter().zip(&scenario.plots.listed).filter(|(_, (_, plot))| plot.shows_a_run());
+        let figures = Vec::from_iter(drawn.map(|(name, _)| name.as_str()).chain(plot::NAMES));
         let directory = Directory::prepare(out, files, &figures)?;
         Ok((Some(directory), names))
     }
@@ -133,7 +134,7 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
     let scenario = &*runner.scenario;
     let (mut directory, names) =
         options.directory(scenario, &["index.html", "summary.json", "operations.csv", "reads.csv"])?;
-    let trace = options.trace.open(&runner)?;
+    let trace = options.trace.open(&runner, directory.as_ref())?;
     let seed = options.seed.unwrap_or(scenario.content.seed);
     let observe = match &trace {
         _ if directory.is_some() => Observe::PAGE,

@@ -15,7 +15,7 @@
 
 #[cfg(target_family = "wasm")]
 use super::no_terminal::ctrlc;
-use super::output::leave;
+use super::output::{keep_earlier_results, leave};
 use super::terminal::say_aside;
 use crate::Exit;
 use netsplit::check::driver::TimeLimit;
@@ -56,6 +56,7 @@ pub(crate) fn handle_signals() {
     let mut first = None;
     let handler = move || {
         let first: &mut Instant = first.get_or_insert_with(Instant::now);
+        keep_earlier_results();
         HAPPENED.store(true, Ordering::SeqCst);
         if !LISTENS.load(Ordering::SeqCst) || first.elapsed() > ONE_SIGNAL {
             give_up();

@@ -6,13 +6,14 @@ use crate::Exit;
 use anyhow::{Context, Result, bail, ensure};
 use netsplit::page::{Page, Run};
 use netsplit::plot::{self, Drawing};
-use netsplit_scenario::file::inputs;
+use netsplit_scenario::file::{inputs, is_same_file};
 use netsplit_scenario::page::page;
 use netsplit_scenario::runner::Runner;
 use std::collections::BTreeSet;
 use std::fs::{self, File, TryLockError};
 use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 /// Temporary files and new directories.
@@ -20,6 +21,13 @@ static UNFINISHED: Mutex<BTreeSet<PathBuf>> = Mutex::new(BTreeSet::new());
 
 fn unfinished() -> MutexGuard<'static, BTreeSet<PathBuf>> {
     UNFINISHED.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+static KEEPS_EARLIER: AtomicBool = AtomicBool::new(false);
+
+/// From now on, results replace no earlier ones. After a signal they may be partial.
+pub(super) fn keep_earlier_results() {
+    KEEPS_EARLIER.store(true, Ordering::SeqCst);
 }
 
 /// Ends the process and removes unfinished output.
@@ -173,14 +181,34 @@ const PAGE: &str = "index.html";
 /// The results of all commands that are no figures.
 const FILES: [&str; 6] = [PAGE, "summary.json", "sweep.csv", "sweep.jsonl", "table.md", "cases.md"];
 
-/// Returns whether a command that writes these files and figures writes one with this name. A page can have several files.
-fn is_output(name: &str, files: &[&str], figures: &[&str]) -> bool {
-    let (stem, extension) = name.rsplit_once('.').unwrap_or((name, ""));
-    let is_page = extension == "html" && stem.starts_with("index-") && files.contains(&PAGE);
-    files.contains(&name)
-        || is_page
-        || Drawing::FORMATS.contains(&extension)
-            && figures.iter().any(|figure| figure.eq_ignore_ascii_case(stem))
+/// The names of the files that a command may write.
+#[derive(Default)]
+struct Outputs(Vec<String>);
+
+impl Outputs {
+    /// Fails if a figure needs the name of one of the `files`. Figures may share a name, since only one of them is drawn.
+    fn new(files: &[&str], figures: &[&str]) -> Result<Outputs> {
+        let mut names = Vec::from_iter(files.iter().map(ToString::to_string));
+        for figure in figures {
+            for format in Drawing::FORMATS {
+                let name = format!("{figure}.{format}");
+                let mut others = files.iter().chain([&written::SWEEP_TABLE]);
+                if let Some(file) = others.find(|file| is_same_file(file, &name)) {
+                    bail!("the figure \"{figure}\" would replace {file}; give this figure another `name`");
+                }
+                names.push(name);
+            }
+        }
+        Ok(Outputs(names))
+    }
+
+    fn contains(&self, name: &str) -> bool {
+        // A page can have several files.
+        let name = name.to_lowercase();
+        let is_page = name.starts_with("index-") && name.ends_with(".html");
+        let name = if is_page { PAGE } else { &name };
+        self.0.iter().any(|output| is_same_file(output, name))
+    }
 }
 
 /// Writes a directory at a path, and returns whether there was anything to write.
@@ -191,11 +219,12 @@ type WriteTree = Box<dyn FnOnce(&Path) -> Result<bool> + Send>;
 pub(crate) struct Directory {
     path: PathBuf,
     failures: BTreeSet<String>,
-    /// The results, with their paths.
+    outputs: Outputs,
+    /// The results, with their names.
     files: Vec<(String, CompleteFile)>,
     results: BTreeSet<Entry>,
     has_page: bool,
-    tree: Option<(PathBuf, WriteTree)>,
+    tree: Option<(String, WriteTree)>,
     /// The earlier results. `None` if this command only writes failures.
     written: Option<(Written, Lock)>,
     /// The directories that did not exist before, the innermost first.
@@ -231,17 +260,18 @@ impl Directory {
 
     /// Creates the directory if it does not exist, and checks that a command may write these files and figures into it.
     pub(crate) fn prepare(path: &Path, files: &[&str], figures: &[&str]) -> Result<Directory> {
+        let outputs = Outputs::new(files, figures)?;
         let directory = Directory::for_failures(path)?;
         let claim = Lock::take(path)?;
         let mut written = Written::read(path)?;
         let all_figures = [&plot::sweep::names()[..], &["decided"]].concat();
+        let of_any_command = Outputs::new(&FILES, &all_figures)?;
         for file in fs::read_dir(path)? {
             let file = file?;
             let name = file.file_name().to_string_lossy().into_owned();
-            // Some file systems ignore case.
-            if !is_output(&name.to_lowercase(), files, figures) {
+            if !outputs.contains(&name) {
                 // The next command would not know it, so it moves with the others.
-                if is_output(&name, &FILES, &all_figures) {
+                if of_any_command.contains(&name) {
                     written.moves(&name);
                 }
                 continue;
@@ -255,7 +285,18 @@ impl Directory {
             }
             written.check(&name)?;
         }
-        Ok(Directory { written: Some((written, claim)), ..directory })
+        Ok(Directory { outputs, written: Some((written, claim)), ..directory })
+    }
+
+    /// Fails if the file of another `flag` would be one of the results in this directory.
+    pub(crate) fn refuse_collision(&self, flag: &str, file: &Path) -> Result<()> {
+        let file = std::path::absolute(file)?;
+        let parent = file.parent().and_then(|parent| parent.canonicalize().ok());
+        let name = file.file_name().unwrap_or_default().to_string_lossy();
+        if parent == Some(self.path.canonicalize()?) && self.outputs.contains(&name) {
+            bail!("{flag}: {name} is a file of --out; choose another name");
+        }
+        Ok(())
     }
 
     /// Prepares the directory for a page.
@@ -286,9 +327,12 @@ impl Directory {
 
     /// Adds a result, which appears with [`Directory::finish`].
     pub(crate) fn add(&mut self, name: &str, content: impl AsRef<[u8]>) -> Result<()> {
-        self.results.insert(entry(name, content.as_ref()));
+        // A figure may be asked for twice.
+        if !self.results.insert(entry(name, content.as_ref())) {
+            return Ok(());
+        }
         let file = self.write(name, |writer| writer.write_all(content.as_ref()))?;
-        self.files.push(file);
+        self.files.push((name.to_string(), file));
         Ok(())
     }
 
@@ -298,12 +342,12 @@ impl Directory {
         name: &str,
         write: impl FnOnce(&mut BufWriter<File>) -> io::Result<()>,
     ) -> Result<()> {
-        let (path, file) = self.write(name, write)?;
+        let file = self.write(name, write)?;
         if let Some(Unfinished(temporary)) = &file.temporary {
             let entry = entry_of_file(name, temporary).with_context(|| temporary.display().to_string())?;
             self.results.insert(entry);
         }
-        self.files.push((path, file));
+        self.files.push((name.to_string(), file));
         Ok(())
     }
 
@@ -313,13 +357,13 @@ impl Directory {
         name: &str,
         write: impl FnOnce(&Path) -> Result<bool> + Send + 'static,
     ) {
-        self.tree = Some((self.path.join(name), Box::new(write)));
+        self.tree = Some((name.to_string(), Box::new(write)));
     }
 
     /// Writes a failure at once, and returns its path. Later commands do not remove it.
     pub(crate) fn add_failure(&mut self, name: &str, content: &str) -> Result<String> {
-        let (path, file) = self.write(name, |writer| writer.write_all(content.as_bytes()))?;
-        file.finish()?;
+        self.write(name, |writer| writer.write_all(content.as_bytes()))?.finish()?;
+        let path = self.path.join(name).display().to_string();
         self.failures.insert(path.clone());
         Ok(path)
     }
@@ -328,12 +372,12 @@ impl Directory {
         &self,
         name: &str,
         write: impl FnOnce(&mut BufWriter<File>) -> io::Result<()>,
-    ) -> Result<(String, CompleteFile)> {
+    ) -> Result<CompleteFile> {
         let path = self.path_of(name)?;
         let mut file = PartialFile::create(&path)?;
         let written = write(&mut file.writer);
         file.check(written)?;
-        Ok((path.display().to_string(), file.complete()?))
+        file.complete()
     }
 
     /// Returns the text of a file in the directory, or `None` if there is none with this name. An input of this command counts as
@@ -375,8 +419,31 @@ impl Directory {
         self.add_page(page(&runner.scenario, runner.model.name().to_string(), runs))
     }
 
-    /// Moves all files to their paths and returns these.
+    /// Sends the results to a new subdirectory, and leaves the earlier ones as they are.
+    fn divert(&mut self) -> Result<()> {
+        let partial = written::create_subdirectory(&self.path, "partial")?;
+        for (name, file) in &mut self.files {
+            file.path = partial.join(name);
+        }
+        if let Some((written, _)) = &mut self.written {
+            *written = Written::read(&partial)?;
+        }
+
+        let (earlier, new) = (self.path.display(), partial.display());
+        say_aside(&format!(
+            "note: interrupted, so {earlier} keeps its earlier results; the new ones are in {new}"
+        ));
+        self.path = partial;
+        Ok(())
+    }
+
+    /// Moves all files to their paths and returns these. After a signal, they replace no earlier results.
     pub(crate) fn finish(mut self) -> Result<Vec<String>> {
+        let has_earlier = self.written.as_ref().is_some_and(|(written, _)| !written.is_empty());
+        if KEEPS_EARLIER.load(Ordering::SeqCst) && has_earlier && !self.files.is_empty() {
+            self.divert()?;
+        }
+
         if let Some((written, _)) = &mut self.written {
             // Others may have written files since the start.
             self.results.iter().try_for_each(|(_, name)| written.check(name))?;
@@ -389,19 +456,20 @@ impl Directory {
             written.finish(&self.results, self.has_page);
         }
         self.save_list()?;
-        let mut paths: Vec<String> =
-            self.failures.into_iter().chain(self.files.into_iter().map(|(path, _)| path)).collect();
-        if let Some((path, write)) = self.tree
-            && write(&path)?
+
+        let mut paths = Vec::from_iter(self.failures);
+        paths.extend(self.files.iter().map(|(name, _)| self.path.join(name).display().to_string()));
+        if let Some((name, write)) = self.tree
+            && write(&self.path.join(&name))?
         {
-            paths.push(format!("{}/", path.display()));
+            paths.push(format!("{}/", self.path.join(name).display()));
         }
         Ok(paths)
     }
 
     fn save_list(&self) -> Result<()> {
         let Some((written, _)) = &self.written else { return Ok(()) };
-        let (_, list) = self.write(written::NAME, |writer| writer.write_all(written.text().as_bytes()))?;
+        let list = self.write(written::NAME, |writer| writer.write_all(written.text().as_bytes()))?;
         list.finish()
     }
 }

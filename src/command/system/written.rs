@@ -25,6 +25,9 @@ use std::path::{Path, PathBuf};
 pub(crate) const NAME: &str = ".netsplit";
 const HEAD: &str = "# Written by netsplit, which replaces these files if they are unchanged. Version 1";
 
+/// The file by which the results of a sweep are recognized. No figure may have its name, in any command.
+pub(crate) const SWEEP_TABLE: &str = "sweep.csv";
+
 /// The max number of removed files that a note names.
 const MAX_NAMED: usize = 8;
 
@@ -74,6 +77,15 @@ pub(crate) fn stays_in(directory: &Path, name: &str) -> bool {
     name.split('/').all(is_plain) && !parents.any(|parent| parent.is_symlink())
 }
 
+/// Creates the first of `NAME`, `NAME-2` and so on that does not exist in `directory`.
+pub(crate) fn create_subdirectory(directory: &Path, name: &str) -> Result<PathBuf> {
+    let numbered = (2..).map(|number| format!("{name}-{number}"));
+    let mut paths = [name.to_string()].into_iter().chain(numbered).map(|name| directory.join(name));
+    let path = paths.find(|path| !path.exists()).expect("some number is free");
+    fs::create_dir(&path).with_context(|| path.display().to_string())?;
+    Ok(path)
+}
+
 impl Written {
     /// Reads the list of `directory`.
     pub(crate) fn read(directory: &Path) -> Result<Written> {
@@ -99,6 +111,11 @@ impl Written {
             Err(error) => return Err(error).with_context(|| path.display().to_string()),
         };
         Ok(Written { directory: directory.to_path_buf(), entries, unlisted })
+    }
+
+    /// Returns whether the directory has no earlier results.
+    pub(crate) fn is_empty(&self) -> bool {
+        self.unlisted.is_none() && !self.entries.iter().any(|(_, name)| self.directory.join(name).exists())
     }
 
     /// Fails if the directory has something else under this name, unless [`Written::make_room`] can move it.
@@ -139,7 +156,7 @@ impl Written {
             return self.move_away(unlisted, "the results there have no list, so they may have been edited");
         }
         let has = |entries: &BTreeSet<Entry>, wanted| entries.iter().any(|(_, name)| name == wanted);
-        if has(new, "sweep.csv") || !has(new, "index.html") || !has(&self.entries, "sweep.csv") {
+        if has(new, SWEEP_TABLE) || !has(new, "index.html") || !has(&self.entries, SWEEP_TABLE) {
             return Ok(());
         }
         let names = self.entries.iter().map(|(_, name)| name).filter(|name| self.is_unchanged(name));
@@ -152,11 +169,7 @@ impl Written {
         if names.is_empty() {
             return Ok(());
         }
-        let others = (2..).map(|number| format!("old-{number}"));
-        let mut directories =
-            ["old".to_string()].into_iter().chain(others).map(|name| self.directory.join(name));
-        let old = directories.find(|old| !old.exists()).expect("some number is free");
-        fs::create_dir(&old).with_context(|| old.display().to_string())?;
+        let old = create_subdirectory(&self.directory, "old")?;
         for name in names {
             let path = self.directory.join(&name);
             let to = old.join(&name);

@@ -42,7 +42,7 @@ pub use content::{Content, SECTIONS};
 pub(crate) use fault_line::FaultLine;
 pub use long_times::{format_long, format_time};
 #[cfg(feature = "plot")]
-pub use plots::Plots;
+pub use plots::{Plots, is_same_file};
 pub use text_files::{LARGEST_SCENARIO, read_scenario, read_text, read_text_up_to};
 
 use crate::did_you_mean::{unknown, unknown_for};

@@ -11,6 +11,7 @@ use netsplit::plot::{Drawing, Plot, PlotError};
 use netsplit::table::times::Clock;
 use std::path::Path;
 use std::time::Duration;
+use unicode_normalization::UnicodeNormalization;
 
 /// The max number of windows in a figure over time. Each takes about 200 bytes.
 const MAX_WINDOWS: u128 = 1_000_000;
@@ -94,13 +95,10 @@ impl Plots {
             };
             let is_drawn = keys.is_some() || plot.shows_a_run();
             let is_taken = |(other, earlier): (&String, &(String, Plot))| {
-                other.eq_ignore_ascii_case(&name) && earlier.1 != *plot
+                is_same_file(other, &name) && earlier.1 != *plot
             };
-            if is_drawn
-                && (names.iter().zip(&self.listed[..index]).any(is_taken)
-                    || ["sweep", "reads"].contains(&&*name.to_lowercase()))
-            {
-                bail!("{place}: other files have the name \"{name}\"; give this figure another `name`");
+            if is_drawn && names.iter().zip(&self.listed[..index]).any(is_taken) {
+                bail!("{place}: another figure has the name \"{name}\"; give this figure another `name`");
             }
             if is_drawn && (name.is_empty() || !name.chars().all(|c| c.is_alphanumeric() || "-_".contains(c)))
             {
@@ -123,6 +121,12 @@ impl Plots {
             None => Ok(()),
         }
     }
+}
+
+/// Returns whether two names are those of one file on some system. Windows ignores case, and macOS also how letters are composed.
+pub fn is_same_file(one: &str, other: &str) -> bool {
+    let folded = |name: &str| name.to_lowercase().to_uppercase();
+    folded(one).nfd().eq(folded(other).nfd())
 }
 
 /// Reads an entry of `plots`: a table, or the same keys in the notation of `--plot`.

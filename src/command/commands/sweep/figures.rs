@@ -10,6 +10,7 @@ use anyhow::{Context, Result, ensure};
 use netsplit::plot::sweep::{self, SweepData};
 use netsplit::plot::{Drawing, Measure, Plot};
 use netsplit::time::Time;
+use netsplit_scenario::file::is_same_file;
 use netsplit_scenario::file::time_scale::noted;
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -84,6 +85,7 @@ pub(crate) fn draw(plan: &Plan, rows: &mut [Row]) -> Figures {
     let is_described = !title.is_empty() && !scenario.content.description.is_empty();
     let is_foreign = choice::has_foreign_description(plan, scenario);
     let draw = |plot: &Plot| {
+        let plot = &marked_if_partial(plot, plan, rows);
         if is_described && !is_foreign {
             return sweep.draw(plot);
         }
@@ -96,10 +98,12 @@ pub(crate) fn draw(plan: &Plan, rows: &mut [Row]) -> Figures {
     for (place, plot) in chosen.chain(scenario.plots.listed.clone()) {
         match draw(&noted(&plot, rows.iter().map(|row| &*row.runner.scenario))).context(place) {
             // A preset or a listed figure can have the name of a figure against the key, and then takes its place.
-            Ok(figure) => match figures.iter_mut().find(|earlier| earlier.name == figure.name) {
-                Some(earlier) => *earlier = figure,
-                None => figures.push(figure),
-            },
+            Ok(figure) => {
+                match figures.iter_mut().find(|earlier| is_same_file(&earlier.name, &figure.name)) {
+                    Some(earlier) => *earlier = figure,
+                    None => figures.push(figure),
+                }
+            }
             error => report(error),
         }
     }
@@ -119,6 +123,18 @@ pub(crate) fn draw(plan: &Plan, rows: &mut [Row]) -> Figures {
 
 fn blocking(plan: &Plan, rows: &[Row]) -> Option<(String, Plot)> {
     choice::blocking(plan, &Vec::from_iter(rows.iter().map(|row| row.runner)))
+}
+
+/// Says below a figure if runs are missing, in place of any other note.
+fn marked_if_partial(plot: &Plot, plan: &Plan, rows: &[Row]) -> Plot {
+    let finished: u64 = rows.iter().map(|row| row.tally.seeds).sum();
+    let planned = (plan.seeds.end - plan.seeds.start).saturating_mul(rows.len() as u64);
+    if finished >= planned {
+        return plot.clone();
+    }
+
+    let of_all = if plan.is_endless() { String::new() } else { format!(" of {planned}") };
+    plot.clone().note(format!("Partial results: only {finished}{of_all} runs have finished."))
 }
 
 /// Returns whether a row has no faults, loses no message, and is always available.

@@ -59,7 +59,12 @@ impl ReportOptions {
         );
         self.junit.as_deref().map(junit::check).transpose()?;
         let files = ["index.html", "summary.json", "sweep.csv", FINISHED];
-        self.out.as_deref().map(|out| figures::prepare(out, &files, plan, rows)).transpose()
+        let Some(out) = &self.out else { return Ok(None) };
+        let directory = figures::prepare(out, &files, plan, rows)?;
+        if let Some(file) = &self.junit {
+            directory.refuse_collision("--junit", file)?;
+        }
+        Ok(Some(directory))
     }
 
     /// Returns a driver that runs all seeds, and searches beside them.

@@ -3,7 +3,7 @@
 mod figure;
 mod lines;
 
-use crate::system::output::PartialFile;
+use crate::system::output::{Directory, PartialFile};
 use crate::system::terminal::warn;
 use anyhow::{Context, Result, bail, ensure};
 use figure::Interval;
@@ -74,7 +74,11 @@ impl TraceOptions {
     }
 
     /// Creates the file before the run, so that a mistake costs no time.
-    pub(crate) fn open(&self, runner: &Runner) -> Result<Option<Trace<'_>>> {
+    pub(crate) fn open(&self, runner: &Runner, out: Option<&Directory>) -> Result<Option<Trace<'_>>> {
+        if let Some((directory, file)) = out.zip(self.trace.as_deref()) {
+            directory.refuse_collision("--trace", file)?;
+        }
+
         // A path that names an input is the worse mistake, and is reported first.
         let file = self.trace.as_deref().map(PartialFile::create).transpose()?;
         self.check()?;
