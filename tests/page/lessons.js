@@ -7,7 +7,7 @@ import { assertAccessible } from "./axe.js";
 /** @import { Tests } from "./page.js" */
 
 /** The scenarios with the sliders of the four first lessons. */
-export const SLIDERS = ["mm1_load", "two_phase_commit_downtime", "paxos_majority", "store_quorum"];
+export const SLIDERS = ["mm1_load", "mm1_overload", "two_phase_commit_downtime", "paxos_majority", "store_quorum"];
 
 /**
  * @param {Page} page
@@ -286,7 +286,7 @@ export const ofASite = (solved) => ({
       assert.ok((slider || figures.length > 0) && !figures.includes(0), `${lesson}: a figure is missing`);
       // Browsers cannot run the programs of this lesson.
       if (lesson.endsWith("/real_cap.html")) continue;
-      assert.ok(runs.length > 0 && runs.every((run) => run === slider || solved.includes(run)), `${lesson}: runs ${runs}`);
+      assert.ok(runs.length > 0 && runs.every((run) => SLIDERS.includes(run) || solved.includes(run)), `${lesson}: runs ${runs}`);
     }
   },
 });

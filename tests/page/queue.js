@@ -33,6 +33,9 @@ const seek = (page, milliseconds) => clockOf(page).fill(String(milliseconds * 1e
  */
 const hasResult = (page, hasText) => page.locator("#station .result", { hasText }).first().waitFor({ state: "attached" });
 
+/** @param {Page} page */
+const tally = (page) => page.locator("#station .tally").evaluate((text) => text.textContent ?? "");
+
 /**
  * Returns the fraction of the server's bar that is dark on a screenshot.
  * @param {Page} page
@@ -98,6 +101,52 @@ export const OF_A_STATION = {
     }
   },
 
+  async "a busy queue begins in its steady state"(page) {
+    await openBeside(page, "mm1_load");
+    await page.locator("#stop").press("End");
+    await page.locator("#slider label", { hasText: "0.95" }).waitFor();
+    for (const milliseconds of [0, 1000, 2000]) {
+      await seek(page, milliseconds);
+      // Theory has a mean of 19.
+      assert.ok((await page.locator("#station .job").count()) > 10, `at ${milliseconds} ms`);
+    }
+    await page.locator("#station").getByText("after the warm-up").waitFor();
+  },
+
+  async "jobs are refused and given up, and the newest job first saves more of them"(page) {
+    await page.setViewportSize({ width: 390, height: 844 });
+    await openBeside(page, "mm1_rush");
+    await seek(page, 204);
+    assert.equal(await tally(page), "4 served · 2 refused · 1 given up");
+    assert.deepEqual(await page.locator("#station .abandoned text:last-child").allTextContents(), ["job 5"]);
+    await page.locator("#station .line").getByText("refused", { exact: true }).waitFor();
+    assert.deepEqual(await overlappingLabels(page), []);
+
+    await page.getByLabel("Order of service").selectOption("last_come");
+    await page.locator(".caption", { hasText: "7 served, 2 refused and 2 given up. Before it, 4 were served" }).waitFor();
+    await page.locator("#outcome", { hasText: "7 of 11 jobs returned a result" }).waitFor();
+    await assertAccessible(page);
+
+    // Without a timeout, a job whose patience ends leaves the queue, and takes no time of the server.
+    await openBeside(page, "mm1_rush", "#set=timeout=0s&set=patience=70ms");
+    await page.locator("#outcome", { hasText: "8 of 11 jobs returned a result" }).waitFor();
+    await seek(page, 165);
+    await page.locator("#station .line").getByText("given up", { exact: true }).waitFor();
+    assert.equal(await page.locator("#station .abandoned").count(), 0);
+  },
+
+  async "in an overload, the figure serves as many jobs as its point has measured"(page) {
+    await openBeside(page, "mm1_overload");
+    for (const [stop, order] of ["FIFO", "PS", "LIFO", "SJF", "SRPT"].entries()) {
+      await page.locator("#stop").fill(String(stop));
+      await page.locator("#slider label", { hasText: order }).waitFor();
+      await seek(page, 30_000);
+      const drawn = parseInt(await tally(page)) / 30;
+      const measured = parseFloat((await page.locator("#slider [role=status] b").textContent()) ?? "");
+      assert.ok(Math.abs(drawn - measured) < 2, `${order}: ${drawn} and ${measured} in a second`);
+    }
+  },
+
   async "each order has its own line, and each job the height of its remaining work"(page) {
     await openBeside(page, "mm1_order");
     for (const [order, mean, jobs] of [
@@ -142,6 +191,7 @@ export const OF_A_STATION = {
     await openBeside(page, "mm1_burst");
     await page.getByRole("button", { name: "Start the task" }).click();
     await page.getByLabel("Order of service").waitFor({ state: "hidden" });
+    await page.locator("#task [role=status]", { hasText: /^longest latency: 130.ms, queue length: 3$/ }).waitFor();
     await seek(page, 60);
     await page.getByRole("button", { name: "Send a job" }).click();
     await page.getByText("Solved with 1 change").first().waitFor();

@@ -198,7 +198,7 @@ export const OF_THE_SUBJECTS = {
       for (const name of SLIDERS) {
         await visit(page, `/${name}/`);
         assert.ok(await slide(page), name);
-        await page.locator(name === "mm1_load" ? "#station .line" : "#sketch > svg").waitFor();
+        await page.locator(name.startsWith("mm1") ? "#station .line" : "#sketch > svg").waitFor();
         await assertPlain(page);
       }
     }

@@ -135,7 +135,7 @@ function verifyFigures({ figures, points, runs, excerpts }) {
 
 /** Returns what the open dialog says, once its viewer follows the operation, and closes it. */
 async function shown(page) {
-  await page.frameLocator("iframe").getByText("the messages of this operation").waitFor({ state: "attached" });
+  await page.frameLocator("iframe").getByRole("heading", { name: "The messages of this operation" }).waitFor();
   const [label, text, replay] = await page.locator("#heading, #example, dialog .replay code").allTextContents();
   await page.keyboard.press("Escape");
   await page.locator("iframe").waitFor({ state: "detached" });
@@ -196,7 +196,7 @@ const tests = {
     await page.getByRole("button", { name: "Show the missed write" }).click();
     await page.locator("[aria-pressed=true]:focus").waitFor();
     const { runs } = JSON.parse(await page.frameLocator("iframe").locator("#data").textContent());
-    assert.equal(runs[0].excerpt.to, verify(await shown(page)).write.to);
+    assert.equal(runs[0].excerpt.example.to, verify(await shown(page)).write.to);
 
     shell(`${netsplit} sweep ${SMALL} --vary read_quorum=1,2 --vary write_quorum=1,2 --plot heat-map-latency --out cells`);
     verifyFigures(dataOf("cells"));
@@ -218,6 +218,46 @@ const tests = {
     assert.ok([...failures].some((it) => it.startsWith("replica-0 reached 1 of the 2 replicas that it needs; ")), [...failures].join());
     for (const reason of failures) assert.match(reason, /the partition drops .* \(at \S+, a partition blocks /);
     assert.ok(reasons(/missed a write/).has("replica-0 answered a read from 1 of 3 replicas."));
+  },
+
+  async "an example opens with its own messages, and has a lane for each node that its reason names"() {
+    const many = "--set replicas=9 --set clients=9 --set model=abd";
+    shell(`${netsplit} sweep ${SMALL} ${many} --plot name=served,x=time,y=availability --out lanes`);
+    const { figures, points } = dataOf("lanes");
+    const spot = figures[0].spots.findIndex(({ point }) => /partition drops/.test(points[point].text));
+    for (const viewport of [{ width: 1366, height: 768 }, { width: 390, height: 844 }]) {
+      const page = await open("lanes", { viewport });
+      await page.locator(".marker").focus();
+      for (const key of [...Array(spot).fill("ArrowRight"), "Enter"]) await page.keyboard.press(key);
+      const viewer = page.frameLocator("iframe");
+      await viewer.locator(".example .closeup .head").first().waitFor();
+
+      const named = (await page.locator("#example").textContent()).match(/(client|replica)-\d/g);
+      const lanes = await viewer.locator(".head .whole").allTextContents();
+      assert.ok(named.length > 2 && named.every((node) => lanes.includes(node)), `${named} among ${lanes}`);
+      assert.deepEqual(lanes.filter((node) => node.startsWith("client")), [named[0]]);
+      assert.ok(await viewer.locator("#legend").isHidden());
+      await viewer.getByRole("button", { name: "Details" }).click();
+      await viewer.getByRole("button", { name: "Timeline" }).waitFor();
+    }
+  },
+
+  async "a point without a reason says so, and one without a moment opens no run"() {
+    shell(`${netsplit} sweep raft --seeds 1 --duration 2s --set warm_up=0s --search-states 0 --plot availability --out start`);
+    const { figures, points } = dataOf("start");
+    const first = points[figures[0].spots[0].point];
+    assert.match(first.text, /no answer after \S+ No reason for that was found\.$/);
+    assert.equal(first.operation.messages.length, 1, "only its request, and no vote");
+    assert.match(points[figures[0].spots[1].point].text, /succeeded after \S+ Nothing was found that held it up\.$/);
+
+    shell(`${netsplit} sweep ${SMALL} --part 1/1 --out bare`);
+    for (const file of readdirSync(join(directory, "bare")).filter((file) => file.endsWith(".jsonl")))
+      writeFileSync(join(directory, "bare", file), read(`bare/${file}`).replace(/,"examples":.*/, "}"));
+    shell(`${netsplit} merge bare --search-states 0 --plot availability --out lacking`);
+    const page = await open("lacking");
+    await page.locator("img").click();
+    assert.equal(await page.locator("#example").textContent(), "No example of this value is known.");
+    assert.equal(await page.locator("iframe").count(), 0);
   },
 
   async "the role of a server is no reason if it has crashed, or took the role after the request"() {

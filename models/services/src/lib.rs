@@ -37,6 +37,8 @@ const SCENARIOS: &[(&str, &str)] = netsplit_scenario::scenarios![
     "mm1_load.toml",
     "mm1_nemesis.toml",
     "mm1_order.toml",
+    "mm1_overload.toml",
+    "mm1_rush.toml",
     "serverless_edge.toml",
     "serverless_keep_alive.toml",
     "serverless_nemesis.toml",

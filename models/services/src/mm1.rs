@@ -83,7 +83,7 @@ impl Station {
             return ctx.send(id.client, Message::Refused(id));
         }
         self.jobs.arrive(id, job.class, Some(job.work));
-        self.show(ctx);
+        self.jobs.show(ctx);
         ctx.start_duration(WAITING_TIME, id);
         if let Some(patience) = &self.patience {
             let patience = ctx.sample(patience);
@@ -115,19 +115,12 @@ impl Station {
             ctx.start_work(Timer::Done(id), after);
         }
 
-        self.show(ctx);
+        self.jobs.show(ctx);
         let gauges = [(QUEUE_LENGTH, self.jobs.queue_length()), (BUSY_SERVERS, self.jobs.busy())];
         for ((name, value), reported) in gauges.into_iter().zip(&mut self.reported) {
             if std::mem::replace(reported, value) != value {
                 ctx.gauge(name, value as u64);
             }
-        }
-    }
-
-    /// The viewer's figure has no place for jobs that are refused or give up.
-    fn show(&self, ctx: &mut Context<Self>) {
-        if self.capacity == usize::MAX && self.patience.is_none() {
-            self.jobs.show(ctx);
         }
     }
 }
@@ -139,7 +132,7 @@ impl Process for Station {
     fn on_start(&mut self, ctx: &mut Context<Self>) {
         ctx.gauge(QUEUE_LENGTH, 0);
         ctx.gauge(BUSY_SERVERS, 0);
-        self.show(ctx);
+        self.jobs.show(ctx);
     }
 
     fn on_message(&mut self, _: NodeId, message: Message, ctx: &mut Context<Self>) {

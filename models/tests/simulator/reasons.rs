@@ -2,7 +2,7 @@
 
 use netsplit::check::experiment::Trial;
 use netsplit::metrics::Operation;
-use netsplit::page::Symptom;
+use netsplit::page::{Explanation, Symptom};
 use netsplit::prelude::*;
 use netsplit::process::Outcome;
 use netsplit::shrink::Case;
@@ -41,10 +41,14 @@ fn answered(operation: &Operation) -> Option<Time> {
     operation.responded.filter(|(_, outcome)| *outcome != Outcome::Unknown).map(|(at, _)| at)
 }
 
-fn reason(run: &Finished, operation: &Operation) -> Option<String> {
+fn explain(run: &Finished, operation: &Operation) -> Option<Explanation> {
     let symptom = if answered(operation).is_some() { Symptom::Slow } else { Symptom::Unanswered };
     let end = operation.responded.map_or(run.end, |(at, _)| at);
-    run.recording.reason(operation.client, operation.invoked..end, symptom)
+    run.recording.explain(operation.client, operation.invoked..end, Some(symptom))
+}
+
+fn reason(run: &Finished, operation: &Operation) -> Option<String> {
+    explain(run, operation)?.reason
 }
 
 fn reasons(run: &Finished) -> Vec<String> {
@@ -182,6 +186,45 @@ fn a_reason_names_the_queue_in_which_the_time_went() {
     let slowest = reason(&run, ended().max_by_key(|it| it.latency()).expect("a job"));
     assert!(slowest.as_ref().is_some_and(|it| it.starts_with("it joins a queue at ")), "{slowest:?}");
     assert_eq!(reason(&run, ended().next().expect("a job")), None);
+}
+
+#[test]
+fn at_a_paused_node_a_reason_names_only_the_request_of_its_own_job() {
+    for settings in
+        [&["utilization=0.3"][..], &["order=last_come"], &["servers=3"], &["order=processor_sharing"]]
+    {
+        let run = run(&model("mm1", settings), 1, "pause n0 at 0.3s until 0.9s");
+        let mut named = 0;
+        for (number, operation) in (1..).zip(run.metrics.operations()) {
+            let Some(reason) = reason(&run, operation).filter(|it| it.contains("(job ")) else { continue };
+            assert!(reason.contains(&format!("(job {number})")), "{settings:?}, job {number}: {reason}");
+            named += 1;
+        }
+        assert!(named > 5, "{settings:?}");
+    }
+}
+
+#[test]
+fn an_explanation_has_the_nodes_of_its_reason() {
+    for name in ["abd", "raft", "multi-paxos", "two-phase-commit", "queue"] {
+        let runner = model(name, &[]);
+        let names = Vec::from_iter(runner.names.iter());
+        let mut mentions = 0;
+        for line in single_faults(3, "at 0.6s until 1.1s").iter().filter(|line| !line.starts_with("drop")) {
+            let run = run(&runner, 0, line);
+            for operation in run.metrics.operations() {
+                let Some(Explanation { reason: Some(reason), nodes, .. }) = explain(&run, operation) else {
+                    continue;
+                };
+                let words = Vec::from_iter(reason.split([' ', ',', ';', '[', ']', '(', ')']));
+                for (node, _) in names.iter().enumerate().filter(|(_, name)| words.contains(name)) {
+                    assert!(nodes.contains(&node), "{name}, {line}: {reason}; {nodes:?}");
+                    mentions += 1;
+                }
+            }
+        }
+        assert!(mentions > 10, "{name}");
+    }
 }
 
 #[test]

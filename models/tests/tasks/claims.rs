@@ -74,6 +74,7 @@ fn facts(run: &Json) -> String {
             facts.extend(((y / theory - 1.0).abs() < 0.15).then(|| format!("{at}it is near {theory:.0};")));
         }
     }
+    facts.extend(super::station::facts(run).iter().map(|fact| format!("{at}{fact}")));
     facts.join("\n")
 }
 
@@ -121,11 +122,11 @@ fn each_caption_and_each_number_has_a_claim() {
 }
 
 #[test]
-fn each_lesson_has_one_slider_and_its_diagrams_have_no_ids() {
+fn each_lesson_has_a_slider_and_its_diagrams_have_no_ids() {
     for name in LESSONS {
         let (sliders, others): (Vec<_>, Vec<_>) =
             embedded(name).into_iter().partition(|name| shipped(name).text.contains("[slider]"));
-        assert_eq!(sliders.len(), 1, "{name}");
+        assert!(!sliders.is_empty(), "{name}");
 
         for run in others.iter().flat_map(|scenario| runs(scenario)) {
             for text in items(&run["sketch"]["sheets"][0]["shapes"], "text") {

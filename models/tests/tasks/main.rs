@@ -5,6 +5,7 @@ mod claims;
 mod extremes;
 mod rules;
 mod slider;
+mod station;
 mod steps;
 #[path = "../support/mod.rs"]
 mod support;

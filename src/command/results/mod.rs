@@ -4,6 +4,7 @@ pub(crate) mod assertions;
 pub(crate) mod change;
 pub(crate) mod diagram;
 pub(crate) mod document;
+pub(crate) mod excerpts;
 pub(crate) mod failure;
 pub(crate) mod gaps;
 pub(crate) mod junit;

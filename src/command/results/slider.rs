@@ -1,11 +1,12 @@
 //! The runs of a page with a slider. All are made in advance, so that moving the slider needs no simulator.
 
+use super::excerpts;
 use super::operations::QUEUED;
 use crate::varied::vary;
 use anyhow::Result;
 use netsplit::check::experiment::Trial;
 use netsplit::metrics::Metrics;
-use netsplit::page::{Reading, Run, Stop};
+use netsplit::page::{Excerpts, Reading, Recording, Run, Stop};
 use netsplit::plot::Measure;
 use netsplit::plot::sweep::{Basis, Runs};
 use netsplit::time::{Time, parse_span};
@@ -16,6 +17,7 @@ use netsplit_scenario::file::slider::SliderEntry;
 use netsplit_scenario::page::run;
 use netsplit_scenario::runner::{Finished, Observe, Runner};
 use std::ops::RangeInclusive;
+use std::time::Duration;
 
 /// Returns the runner of a page's scenario with these settings.
 pub(crate) type RunnerWith<'a> = &'a dyn Fn(&[String]) -> Result<Runner>;
@@ -244,13 +246,32 @@ fn recorded(
         fraction.map_or(Time::MAX, |fraction| Time::ZERO + (finished.end - Time::ZERO).mul_f64(fraction));
     let observe = if fraction.is_some() { Observe::OVERVIEW } else { Observe::PAGE };
     let mut recording = runner.run(&Trial { limit, ..Trial::of(seed) }, &observe)?.recording;
+    let is_short = fraction.is_none() && recording.is_short();
+    if recording.has_station() && !is_short {
+        recording = after_warm_up(runner, finished, limit - Time::ZERO).unwrap_or(recording);
+    }
 
     // Beside the beginning of a run, its outcome would seem to contradict the picture.
     let is_told = fraction.is_none() || finished.violated().is_some();
     recording.set_outcome(finished.end, if is_told { finished.outcome.clone() } else { Vec::new() });
     recording.set_stop(stop);
-    if fraction.is_none() && recording.is_short() {
+    if is_short {
         recording.add_sketch();
     }
     Ok(Run { recording, ..run(value, &finished.case(seed), finished) })
+}
+
+/// Records a station from the end of the warm-up, if there is one. A queue that begins empty would not look like its point.
+fn after_warm_up(runner: &Runner, finished: &Finished, length: Duration) -> Option<Recording> {
+    let content = &runner.scenario.content;
+    if content.warm_up.is_zero() {
+        return None;
+    }
+
+    let start = Time::ZERO + content.warm_up;
+    let end = start + length.min(finished.end.since(start));
+    let observer = Excerpts::of_station(start..end);
+    let mut recording = excerpts::record(runner, content.seed, end, observer, 1).pop()??;
+    recording.set_metrics(finished.metrics.clone());
+    Some(recording)
 }

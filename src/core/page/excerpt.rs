@@ -1,6 +1,7 @@
 //! An observer that records only some intervals of a run. Between them, it formats no message.
 
 use super::recording::Recording;
+use super::station::Schedule;
 use crate::base::node::NodeId;
 use crate::base::sort::ColdSort;
 use crate::base::sorted::Map;
@@ -27,6 +28,7 @@ pub struct Excerpts {
     closed: Map<usize, Recording>,
     max_rows: usize,
     earlier: Earlier,
+    schedule: Option<Schedule>,
     is_complete: Arc<AtomicBool>,
     is_interrupted: fn() -> bool,
 }
@@ -42,9 +44,17 @@ impl Excerpts {
             closed: Map::new(),
             max_rows,
             earlier: Earlier::new(),
+            schedule: None,
             is_complete: Arc::default(),
             is_interrupted: || false,
         }
+    }
+
+    /// Creates an observer for one excerpt with the jobs of a station. The run must stop at the end of the interval.
+    #[doc(hidden)]
+    pub fn of_station(interval: Range<Time>) -> Excerpts {
+        let schedule = Some(Schedule::since(interval.start));
+        Excerpts { schedule, ..Excerpts::new(std::iter::once(interval), usize::MAX) }
     }
 
     /// Also sets the flag of [`completion`](Self::completion) soon after this function returns true.
@@ -61,6 +71,15 @@ impl Excerpts {
 
     /// Returns the excerpt at `index` of a run that has ended at `end`, or `None` if the earlier events alone would fill it.
     pub fn get(&self, index: usize, end: Time) -> Option<Recording> {
+        let mut recording = self.without_jobs(index, end)?;
+        if let Some(schedule) = &self.schedule {
+            recording.since = Some(schedule.since);
+            recording.schedule = Arc::new(schedule.clone());
+        }
+        Some(recording)
+    }
+
+    fn without_jobs(&self, index: usize, end: Time) -> Option<Recording> {
         let open = self.open.iter().find(|(own, ..)| *own == index).map(|(_, to, it)| (*to, it.clone()));
         let idle = || {
             Some((
@@ -105,6 +124,9 @@ impl Observer for Excerpts {
         }
         self.open.iter_mut().for_each(|(.., trace)| trace.observe(record));
         self.earlier.observe(record);
+        if let Some(schedule) = &mut self.schedule {
+            schedule.observe(record);
+        }
     }
 
     fn observe_mark(&mut self, time: Time, operation: RequestId, mark: Mark) {
@@ -114,6 +136,9 @@ impl Observer for Excerpts {
     fn observe_fact(&mut self, time: Time, node: NodeId, fact: &dyn AnyValue) {
         self.open.iter_mut().for_each(|(.., trace)| trace.observe_fact(time, node, fact));
         self.earlier.observe_fact(time, node, fact);
+        if let Some(schedule) = &mut self.schedule {
+            schedule.observe_fact(time, node, fact);
+        }
     }
 
     fn wants_logs(&self) -> bool {

@@ -25,7 +25,8 @@
 //!   captions: [{ rows, text, states: [{ node, text }], question, choices, answer }],
 //!   sketch:  { narration: [{ rows, text }], timers, footnote, sheets: [{ box, lanes, depths, arrows, shapes }] } or null,
 //!   stop:    { xLabel, yLabel, unit, value, x, readings: [{ label, y, theory }] } or null,
-//!   station: { servers, work: [..], phases: [{ from, serving: [job, ..], waiting: [job, ..] }] } or null,
+//!   excerpt: { since } or null,
+//!   station: { servers, jobs: [[work, done, arrived, ended, outcome], ..], phases: [[from, [serving, ..], [waiting, ..]], ..] } or null,
 //!   account: [{ at, kind, node, text, details }],
 //!   cause:   { check, ids, lanes, hasNumbers, numbered, rows: [{ kind, clock, ends, text, changes, rows }], footnote, waiting, moment, fields, case } or null,
 //!   moments: [{ at, question, answer }],
@@ -51,6 +52,8 @@
 //! `faults` describes each row of the kind `fault`; `end` is the row of its repair, or -1.
 //! A check that is not `judged` holds, and `how` says why there is no verdict. A caption is shown after its number of `rows`.
 //! `sketch` is the space-time diagram of a short run, whose `timers` are rows of the kind `fired`. `stop` is the place of the run on a slider.
+//! An `excerpt` begins with the earlier rows that still matter. A job has had `done` of its `work` before the first phase. Its client
+//! has `ended` it with an `outcome`, or both are missing.
 //!
 //! | kind | `of` | `text` | `number` |
 //! |---|---|---|---|
@@ -90,7 +93,7 @@ mod trace;
 
 use crate::judging::judge::{CUT, Checked, without_reason};
 #[doc(hidden)]
-pub use crate::observe::trace::{Label, Symptom};
+pub use crate::observe::trace::{Explanation, Label, Symptom};
 #[doc(hidden)]
 pub use account::{Entry, EntryKind};
 #[doc(hidden)]
@@ -217,6 +220,10 @@ impl Run {
             ("captions", &|json| self.recording.write_captions(json)),
             ("sketch", &|json| json.plain(self.recording.sketch.as_deref().unwrap_or("null"))),
             ("stop", &|json| slider::write_stop(json, self.recording.stop.as_ref())),
+            ("excerpt", &|json| match self.recording.since {
+                Some(since) => json.object(&[("since", &|json| json.plain(since.as_nanoseconds()))]),
+                None => json.plain("null"),
+            }),
             ("station", &|json| {
                 let Recording { schedule, sketch, stop, .. } = &self.recording;
                 schedule.write(json, sketch.is_some() || stop.is_some());

@@ -11,7 +11,7 @@ use crate::faults::fault::describe;
 use crate::observe::cause::Cause;
 use crate::observe::metrics::{Band, Metrics};
 use crate::observe::record::{Observer, Record, What};
-use crate::observe::trace::{Detail, Kind, LONGEST, Label, Symptom, Trace, shortened};
+use crate::observe::trace::{Detail, Explanation, Kind, LONGEST, Label, Symptom, Trace, shortened};
 use crate::protocol::client::RequestId;
 use crate::protocol::process::{AnyValue, Mark};
 use crate::protocol::station::Snapshot;
@@ -34,6 +34,8 @@ pub struct Recording {
     /// The JSON of the space-time diagram, which `plot/spacetime/screen.rs` writes.
     pub(crate) sketch: Option<String>,
     pub(super) stop: Option<Stop>,
+    /// The start of an excerpt.
+    pub(super) since: Option<Time>,
     pub(super) schedule: Arc<Schedule>,
     pub(super) task_details: Vec<TaskDetails>,
     pub(super) account: Vec<Entry>,
@@ -82,10 +84,21 @@ impl Recording {
         self
     }
 
-    /// Explains the symptom of the operation that a client has waited for `during` some time, if the run has evidence.
+    /// Returns the messages of the operation that a client has waited for `during` some time, and the reason for its symptom.
     #[doc(hidden)]
-    pub fn reason(&self, client: NodeId, during: Range<Time>, symptom: Symptom) -> Option<String> {
-        self.trace.reason(client, during, symptom)
+    pub fn explain(
+        &self,
+        client: NodeId,
+        during: Range<Time>,
+        symptom: Option<Symptom>,
+    ) -> Option<Explanation> {
+        self.trace.explain(client, during, symptom)
+    }
+
+    /// Returns whether a station has shown its jobs.
+    #[doc(hidden)]
+    pub fn has_station(&self) -> bool {
+        self.schedule.has_jobs()
     }
 
     /// Sets the account with which the page of a failure begins.
@@ -170,6 +183,9 @@ impl Observer for Recording {
             self.metrics.observe(record);
         }
         Arc::make_mut(&mut self.trace).observe(record);
+        if matches!(record.what, What::Invoked { .. } | What::Responded { .. }) {
+            Arc::make_mut(&mut self.schedule).observe(record);
+        }
 
         let rows = self.trace.rows.len();
         if let What::Delivered { message, .. }
@@ -187,8 +203,8 @@ impl Observer for Recording {
     }
 
     fn observe_fact(&mut self, time: Time, node: NodeId, fact: &dyn AnyValue) {
-        if let Some(snapshot) = fact.downcast_ref::<Option<Snapshot>>() {
-            return Arc::make_mut(&mut self.schedule).add(time, snapshot.as_ref());
+        if fact.downcast_ref::<Option<Snapshot>>().is_some() {
+            return Arc::make_mut(&mut self.schedule).observe_fact(time, node, fact);
         }
         match fact.downcast_ref() {
             Some(timeout) => self.metrics.add_timeout(node, timeout),

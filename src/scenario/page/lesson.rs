@@ -9,7 +9,7 @@ use netsplit::metrics::{Gauge, Metrics, percentile};
 use netsplit::node::{NodeId, role_of};
 use netsplit::page::{Point, Price, Task};
 use netsplit::time::{Time, format_span};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use toml::Spanned;
 
@@ -193,6 +193,10 @@ pub fn tasks(scenario: &Scenario, finished: &Finished) -> Result<Vec<Task>> {
             reached &= is_true;
             now.push(with_unit(name, *measures.get(&**name).unwrap_or(&0.0), &finished.metrics));
         }
+
+        // A range has two conditions on one measure.
+        let mut seen = BTreeSet::new();
+        now.retain(|part| seen.insert(part.clone()));
         Ok(Task {
             text: entry.text.trim().replace('\n', " "),
             hints: entry.hints.clone(),

@@ -15,7 +15,7 @@ mod words;
 
 pub(crate) use earlier::{Earlier, Kept};
 pub(crate) use links::{Deferred, HitByFault, Stopped};
-pub use reasons::Symptom;
+pub use reasons::{Explanation, Symptom};
 pub use texts::Label;
 pub(crate) use texts::{LONGEST, shortened};
 pub(crate) use words::{COPY, TEMPLATES};

@@ -99,6 +99,11 @@ impl Trace {
     /// Says what a fault or a repair does.
     pub(crate) fn describe_fault(&self, fault: &Fault) -> String {
         let links = fault.links().map(|links| self.describe_links(links)).unwrap_or_default();
+        self.describe_fault_on(fault, &links)
+    }
+
+    /// Says the same with other words for its links.
+    pub(super) fn describe_fault_on(&self, fault: &Fault, links: &str) -> String {
         let span = |by: &Duration| format_brief(*by);
         self.naming().scope(|| match fault {
             Fault::Partition(_) => format!("a partition blocks messages {links}"),

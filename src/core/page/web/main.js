@@ -305,13 +305,15 @@ function draw() {
   // A caption describes the nodes after all of its events.
   if (caption && caption.step !== view.step) view = atStep(view, caption.step);
   const width = innerWidth / view.zoom;
-  const isPlain = caption !== null || (drawSlider !== null && !wantsPanel);
+  const isExample = view.trace?.messages !== undefined && view.layout === "closeup" && !wantsPanel;
+  const isPlain = caption !== null || isExample || (drawSlider !== null && !wantsPanel);
   const hasRoom = width >= 1700 || (width > 1000 && view.layout === "closeup" && !view.beside);
   byId("panel").hidden = isPlain || !(wantsPanel ?? hasRoom);
   byId("slider").hidden = !isPlain || !drawSlider;
   byId("setup").hidden = !isPlain || !tasks.isStarted;
   undo.hidden = !isPlain || changes.versions.length < 2;
   document.body.classList.toggle("plain", isPlain);
+  document.body.classList.toggle("example", isExample);
   document.body.classList.toggle("low", width > 760 && innerHeight / view.zoom < LOW_PAGE);
   details.setAttribute("aria-pressed", String(!byId("panel").hidden && !view.showsCause));
   drawLegend(view);

@@ -6,7 +6,7 @@ use super::groups::{LATENCY, SIDES, STAGES};
 use crate::base::node::NodeId;
 use crate::base::time::{Duration, Time, format_span};
 use crate::observe::metrics::gauge_label;
-use crate::page::{Recording, Symptom};
+use crate::page::{Explanation, Recording, Symptom};
 use crate::plot::chart::significant;
 use crate::plot::grouping::Grouping;
 use crate::plot::measure::Measure;
@@ -60,14 +60,20 @@ impl Example {
 
     /// Says why it went wrong or took long, if it is an operation and the recording of its run has evidence.
     pub fn reason(&self, recording: &Recording) -> Option<String> {
-        let Subject::Operation(facts, [.., stage]) = &self.subject else { return None };
-        let symptom = match facts.ending {
-            _ if !STAGES.contains(&stage.as_str()) => return None,
-            _ if facts.is_stale == Some(true) => Symptom::Stale,
-            Ending::Unanswered => Symptom::Unanswered,
-            _ => Symptom::Slow,
+        self.explain(recording)?.reason
+    }
+
+    /// Returns its messages and its reason, if it is an operation that the recording has.
+    #[doc(hidden)]
+    pub fn explain(&self, recording: &Recording) -> Option<Explanation> {
+        let symptom = match &self.subject {
+            Subject::MissedWrite => None,
+            Subject::Operation(facts, [.., stage]) if STAGES.contains(&stage.as_str()) => {
+                Some(symptom(*facts))
+            }
+            _ => return None,
         };
-        recording.reason(self.client?, self.during.clone(), symptom)
+        recording.explain(self.client?, self.during.clone(), symptom)
     }
 
     /// Returns whether it is an operation that went wrong.
@@ -232,6 +238,14 @@ impl fmt::Display for Example {
             (Subject::Count(name), _) => write!(f, "This run counts {} for “{name}”.", self.value / ONE),
             _ => f.write_str("The first run of this setting, from its start."),
         }
+    }
+}
+
+fn symptom(facts: Facts) -> Symptom {
+    match facts.ending {
+        _ if facts.is_stale == Some(true) => Symptom::Stale,
+        Ending::Unanswered => Symptom::Unanswered,
+        _ => Symptom::Slow,
     }
 }
 

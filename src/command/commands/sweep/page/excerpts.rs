@@ -3,14 +3,12 @@
 use super::points::Point;
 use crate::commands::sweep::row::Row;
 use crate::system::interrupt;
-use netsplit::check::experiment::{Experiment, Trial};
-use netsplit::page::{Excerpts, Run};
+use netsplit::page::{Excerpts, Explanation, Recording, Run};
 use netsplit::time::Time;
 use netsplit_scenario::runner::Runner;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::ops::Range;
-use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 /// More would not fit into the page.
@@ -39,8 +37,8 @@ pub(super) struct Excerpt {
 #[derive(Clone)]
 pub(super) struct Recorded {
     pub(super) packed: String,
-    /// For each of its points, why the example went as it did.
-    pub(super) reasons: Vec<Option<String>>,
+    /// For each of its points, if the example is an operation.
+    pub(super) explanations: Vec<Option<Explanation>>,
 }
 
 /// Returns the excerpts for these points, the most wanted first: those of totals, of anomalies, and then the rest.
@@ -104,40 +102,15 @@ pub(super) fn record(runner: &Runner, excerpts: &[&Excerpt], points: &[Point]) -
     let (seed, intervals) = (excerpts[0].seed, excerpts.iter().map(|excerpt| excerpt.interval.clone()));
     let limit = intervals.clone().map(|interval| interval.end).max().unwrap_or_default();
     let observer = Excerpts::new(intervals, MAX_ROWS).with_interruption(interrupt::is_nearly_cancelled);
-    let is_complete = observer.completion();
-    let is_over = || is_complete.load(Relaxed);
-    let trial = Trial { limit, interrupted: Some(&is_over), ..Trial::of(seed) };
-
-    // Checks take time. They matter only to a nemesis, whose faults depend on them, and to the start-up of programs.
-    let checked = &runner.experiment;
-    let unchecked = Experiment {
-        scenario: Box::new(|seed| (checked.scenario)(seed)),
-        faults: checked.faults.clone(),
-        properties: Vec::new(),
-        promises: Vec::new(),
-        end: checked.end,
-    };
-    let needs_checks = checked.faults.nemesis.is_some() || runner.model.runs_programs();
-
-    let mut observer = Some(observer);
-    let mut observed = None;
-    let run = if needs_checks { checked } else { &unchecked }.run(&trial, &mut |sim| {
-        sim.detach_all();
-        observed = observer.take().map(|observer| sim.observe(observer));
-    });
+    let recordings = crate::results::excerpts::record(runner, seed, limit, observer, excerpts.len());
     if interrupt::is_nearly_cancelled() {
         return Vec::new();
     }
-    let Some((run, observed)) = run.ok().zip(observed) else { return Vec::new() };
 
-    let recorded = |index: usize| {
-        let mut recording = run.sim.observer(observed).get(index, run.sim.now())?;
-        let reasons =
-            excerpts[index].points.iter().map(|it| points[*it].example.reason(&recording)).collect();
-        if runner.model.hides_ids() {
-            recording.hide_ids();
-        }
-        Some(Recorded { packed: Run { seed, recording, ..Run::default() }.packed(), reasons })
+    let recorded = |(recording, excerpt): (Option<Recording>, &&Excerpt)| {
+        let recording = recording?;
+        let explanations = excerpt.points.iter().map(|it| points[*it].example.explain(&recording)).collect();
+        Some(Recorded { packed: Run { seed, recording, ..Run::default() }.packed(), explanations })
     };
-    (0..excerpts.len()).map(recorded).collect()
+    recordings.into_iter().zip(excerpts).map(recorded).collect()
 }

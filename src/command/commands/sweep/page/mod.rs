@@ -118,9 +118,10 @@ impl SweepPage {
     /// Returns the JSON of the points, and of the runs that they refer to.
     fn described(&self, results: &SweepResults) -> (Vec<Value>, Vec<Value>) {
         let (mut points, mut runs, mut indices) = (Vec::new(), Vec::new(), BTreeMap::new());
-        let mut reasons = BTreeMap::new();
+        let mut explanations = BTreeMap::new();
         for Excerpt { points, recorded, .. } in self.excerpts().iter() {
-            reasons.extend(recorded.iter().flat_map(|it| points.iter().copied().zip(it.reasons.clone())));
+            let own = recorded.iter().flat_map(|it| it.explanations.clone());
+            explanations.extend(points.iter().copied().zip(own));
         }
 
         for (index, point @ Point { example, .. }) in self.points.iter().enumerate() {
@@ -131,13 +132,13 @@ impl SweepPage {
                 runs.len() - 1
             });
 
-            let lack = if point.lacks_example { "No example of this value is known. " } else { "" };
-            let why =
-                reasons.remove(&index).flatten().map(|reason| format!(" Why: {reason}.")).unwrap_or_default();
+            let explanation = explanations.remove(&index).flatten();
             points.push(json!({
                 "run": run,
                 "label": point.label,
-                "text": row.runner.names.scope(|| format!("{lack}{example}{why}")),
+                "text": row.runner.names.scope(|| point.text(explanation.as_ref())),
+                "operation": explanation.map(|it| json!({"messages": it.messages, "nodes": it.nodes})),
+                "hasMoment": point.has_moment(),
                 "client": example.client.map(|client| client.index()),
                 "from": example.during.start,
                 "to": example.during.end,

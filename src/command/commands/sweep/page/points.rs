@@ -3,8 +3,10 @@
 use crate::commands::sweep::row::Row;
 use crate::commands::sweep::values::{DETAIL, Stated, text_of, with_band};
 use crate::results::operations::rate;
+use netsplit::page::Explanation;
 use netsplit::plot::sweep::{Datum, Example, Examples, OverSeeds};
 use netsplit::plot::{Drawing, Measure};
+use netsplit::time::Time;
 use serde_json::{Value, json};
 
 /// These bound the size of the page without its excerpts.
@@ -18,10 +20,43 @@ pub(super) struct Point {
     pub(super) label: String,
     pub(super) priority: Priority,
     pub(super) example: Example,
-    /// Whether the first run stands in for an example.
-    pub(super) lacks_example: bool,
+    role: Role,
     /// The index of the point for the write that a stale read has missed.
     pub(super) missed: Option<usize>,
+}
+
+/// How the example of a point relates to its label.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Role {
+    /// The label asks for a whole run.
+    FirstRun,
+    /// It shows the value.
+    Example,
+    /// The first run stands in for an example.
+    Substitute,
+    /// It is the write that the example has missed.
+    MissedWrite,
+}
+
+impl Point {
+    /// Returns whether its excerpt shows what the label says. The start of a run shows nothing of a value.
+    pub(super) fn has_moment(&self) -> bool {
+        self.role == Role::FirstRun || self.example.during.end != Time::MAX
+    }
+
+    /// Describes the example, and gives the reason for an operation that was recorded.
+    pub(super) fn text(&self, explanation: Option<&Explanation>) -> String {
+        let example = &self.example;
+        match (self.role, explanation.map(|it| &it.reason)) {
+            (Role::Substitute, _) => "No example of this value is known.".to_string(),
+            (Role::Example, Some(Some(reason))) => format!("{example} Why: {reason}."),
+            (Role::Example, Some(None)) if example.is_anomaly() => {
+                format!("{example} No reason for that was found.")
+            }
+            (Role::Example, Some(None)) => format!("{example} Nothing was found that held it up."),
+            _ => example.to_string(),
+        }
+    }
 }
 
 /// The order in which points get excerpts.
@@ -62,19 +97,22 @@ impl Points<'_> {
         let seed = self.rows[row].examples.as_ref().and_then(Examples::first_seed);
         let example = Example::run(seed.unwrap_or(self.first_seed));
         let priority = if row < FIRST_RUNS { Priority::Total } else { Priority::Spare };
-        Point { row, label: "first run".to_string(), priority, example, lacks_example: false, missed: None }
+        Point { row, label: "first run".to_string(), priority, example, role: Role::FirstRun, missed: None }
     }
 
     fn add_value(&mut self, datum: &Datum) -> usize {
         let priority = if datum.is_on_line { Priority::OnLine } else { Priority::Total };
-        let point = Point { label: label(datum), priority, ..self.first_run(datum.setting) };
+        let point =
+            Point { label: label(datum), priority, role: Role::Example, ..self.first_run(datum.setting) };
         let Some(example) = self.rows[point.row].examples.as_ref().and_then(|all| all.find(datum)) else {
-            return self.add(Point { lacks_example: true, ..point });
+            return self.add(Point { role: Role::Substitute, ..point });
         };
 
         // The write has an excerpt of its own, because it can be minutes before the read.
         let write = example.missed().filter(|_| datum.measure == Measure::StaleReads);
-        let missed = write.map(|example| self.add(Point { example, label: label(datum), ..point }));
+        let missed = write.map(|example| {
+            self.add(Point { example, label: label(datum), role: Role::MissedWrite, ..point })
+        });
         self.add(Point { example, missed, ..point })
     }
 

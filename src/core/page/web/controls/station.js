@@ -6,7 +6,7 @@ import { button, element, fill } from "../view/dom.js";
 import { capitalized } from "../run/format.js";
 import { Line } from "../diagram/line.js";
 import { Schedule, hasFewJobs } from "../diagram/schedule.js";
-import { phaseAt } from "../run/station.js";
+import { meanWork, phaseAt } from "../run/station.js";
 import { atStep, captionOf } from "../view/view.js";
 /** @import { Caption } from "../run/captions.js" */
 /** @import { Change } from "./legend.js" */
@@ -104,14 +104,13 @@ export class StationFigure {
    * @param {number} width
    */
   arrange(view, station, width) {
-    const { jobs, phases } = station;
+    const { since, phases } = station;
     const { json, recording } = view.run;
     // A changed run goes on well beyond its last job. That idle time would make the server look less busy.
     const ownEnd = this.changes.versions[0].run.json.outcomeAt ?? 0;
-    const end = json.sketch ? Math.max(ownEnd, phases[phases.length - 1].from) : recording.end;
-    const meanWork = jobs.reduce((sum, { work }) => sum + work, 0) / jobs.length;
+    const end = json.sketch ? Math.max(ownEnd, phases[phases.length - 1].from) : recording.end - since;
     const seconds = hasFewJobs(station) ? JOB_SECONDS.few : JOB_SECONDS.many;
-    this.clock.wind(end, meanWork / seconds);
+    this.clock.wind(end, meanWork(station) / seconds);
     this.parent.style.setProperty("--walk", `${seconds / 6}s`);
 
     this.shown = { view, station, schedule: new Schedule(station, end, width) };

@@ -1,5 +1,6 @@
 // The lanes of the timeline: who leads, who is down, and what clients do.
 
+import { exampleOf } from "../run/excerpt.js";
 import { duration } from "../run/format.js";
 import { endingOf, labelOf } from "../run/operations.js";
 import { upTo } from "../run/recording.js";
@@ -95,7 +96,7 @@ export function drawClients({ pen, view, lanes, x, left, right, bar }, labels) {
   /** @type {number[]} How far each lane is drawn. Operations of less than a pixel are drawn only where it is free. */
   const drawn = [];
   // The example of an excerpt comes last, so that no later operation covers it.
-  const example = run.json.excerpt ? prices.ofOperation.indexOf(1) : -1;
+  const example = exampleOf(run);
   for (let place = first; place <= last; place++) {
     const index = place < last ? place : example;
     if (index < 0 || (index === example && place < last)) continue;

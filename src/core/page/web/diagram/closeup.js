@@ -121,7 +121,7 @@ export function drawCloseup(closeup) {
   const { violation } = run;
   const isOver = violation !== null && step >= violation.step;
   if (!isOver) drawEnd(closeup);
-  if (!trace || trace.isAlone || view.isVeiled) drawFuture(closeup);
+  if (!trace || (trace.isAlone && !trace.messages) || view.isVeiled) drawFuture(closeup);
   if (isOver) drawEnd(closeup);
   drawLine(closeup);
   context.restore();
@@ -176,13 +176,13 @@ function arrowsOf(closeup) {
     if (shown.messages[message] === HIDDEN || messages.arrived[message] < from) continue;
     const sent = messages.row[message];
     const last = messages.end[message];
-    const arrived = recording.waited.get(last) ?? last;
+    const arrived = recording.waited.get(sent) ?? last;
     const side = Math.sign(x[messages.to[message]] - x[messages.from[message]]) || 1;
     const x0 = x[messages.from[message]] + side * (COLUMN + 2);
     const y0 = y(sent);
     let x1 = x[messages.to[message]] - side * (COLUMN + 3);
-    let y1 = last < 0 ? bottom + 20 : y(arrived);
-    if (last < 0) x1 = x0 + (x1 - x0) * Math.min(0.6, Math.max(0.15, (bottom - y0) / 90));
+    let y1 = arrived < 0 ? bottom + 20 : y(arrived);
+    if (arrived < 0) x1 = x0 + (x1 - x0) * Math.min(0.6, Math.max(0.15, (bottom - y0) / 90));
     else if (kind[last] === ROW.dropped) {
       const isAtOnce = step[last] === step[sent];
       const share = texts[text[last]] === "crash" ? 0.93 : 0.7;
@@ -196,7 +196,7 @@ function arrowsOf(closeup) {
 }
 
 /** @param {Closeup} closeup */
-function drawArrowsDown({ pen, view, arrows, y }) {
+function drawArrowsDown({ pen, view, arrows, x, y, origin, rows }) {
   const { run, shown, colours, message: chosen } = view;
   const { messages, hues, recording } = run;
   const { context } = pen;
@@ -208,7 +208,8 @@ function drawArrowsDown({ pen, view, arrows, y }) {
     const length = Math.hypot(x1 - x0, y1 - y0) || 1;
     const u = (x1 - x0) / length;
     const v = (y1 - y0) / length;
-    const hasHead = !isLost && end >= 0;
+    const waits = recording.waited.has(messages.row[message]);
+    const hasHead = !isLost && (end >= 0 || waits);
     const back = hasHead ? 9 : 0;
     context.globalAlpha = shown.messages[message] === FAINT ? 0.15 : 1;
     pen.line(
@@ -216,6 +217,8 @@ function drawArrowsDown({ pen, view, arrows, y }) {
       color,
       message === chosen ? 3.6 : shown.messages[message] === STRONG ? 2.2 : 1.7,
     );
+    // The rest of the way shows whom a lost message of an example was for.
+    if (isLost && view.trace?.messages) pen.line([x1, y1, x[messages.to[message]], y1 + 8], colours.line, 1.2, [3, 4]);
     if (isLost) pen.cross(x1, y1, 5.5, colours.fault, 2.6);
     if (hasHead) {
       context.beginPath();
@@ -225,7 +228,7 @@ function drawArrowsDown({ pen, view, arrows, y }) {
       context.fillStyle = color;
       context.fill();
       // A message that waits for a paused node.
-      if (recording.waited.has(end)) pen.line([x1, y1 + 3, x1, y(end)], color, 1.6, [2, 4]);
+      if (waits) pen.line([x1, y1 + 3, x1, end < 0 ? origin + rows.height : y(end)], color, 1.6, [2, 4]);
     }
   }
   context.globalAlpha = 1;
@@ -351,7 +354,8 @@ function drawLine({ pen, view, left, right, x, y }) {
   const lane = x[recording.node[row]];
   const isBad = violation !== null && violation.hasMoment && violation.step === step;
   if (!isBad) {
-    pen.line([left - 14, at, right, at], colours.ink, 1.5);
+    // An example is read as a whole, and the line would strike out a label.
+    if (!view.trace?.messages) pen.line([left - 14, at, right, at], colours.ink, 1.5);
     if (lane !== undefined && recording.kind[row] !== ROW.started)
       pen.dot(lane, at, 13, "transparent", colours.ink, 2.4);
   }

@@ -1,6 +1,7 @@
 // The lanes of the close-up: what each node does, when it is down, partitions between nodes, and operations.
 
-import { OUTCOME } from "../run/operations.js";
+import { duration } from "../run/format.js";
+import { OUTCOME, endingOf } from "../run/operations.js";
 import { upTo } from "../run/recording.js";
 /** @import { Closeup } from "./closeup.js" */
 /** @import { Labels } from "../view/pen.js" */
@@ -55,7 +56,7 @@ export function drawColumns(closeup, labels) {
   for (const spell of partitions) (spell.isOneLink ? drawCutLink : drawPartition)(closeup, spell, labels);
   for (const node of shown.lanes) {
     pen.line([x[node], top, x[node], bottom], colours.line, 2.5);
-    drawHeard(closeup, node, bottom);
+    if (!trace?.messages) drawHeard(closeup, node, bottom);
     for (const span of run.states.spans[node]) {
       const begin = Math.max(top, y(span.row));
       const end = span.last < run.recording.count ? Math.min(bottom, y(span.last)) : bottom;
@@ -219,5 +220,9 @@ function drawCalls({ pen, view, x, y, side, head, origin, rows, times }) {
       isBad ? colours.bad : hasFailed ? colours.fault : colours.line,
       2.5,
     );
+    if (!trace?.messages || response < 0) continue;
+
+    const ending = endingOf(recording, response) || `took ${duration(operations.end[index] - operations.begin[index])}`;
+    pen.text(ending, x[node], end + 22, { color: hasFailed ? colours.fault : colours.ink, size: 14, weight: 600, align: "center", halo: colours.ground });
   }
 }

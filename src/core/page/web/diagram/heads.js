@@ -2,6 +2,7 @@
 
 import { brief, leaves } from "../run/debug.js";
 import { element, fill } from "../view/dom.js";
+import { exampleOf } from "../run/excerpt.js";
 import { duration } from "../run/format.js";
 import { OUTCOME, endingOf, labelOf } from "../run/operations.js";
 import { upTo } from "../run/recording.js";
@@ -30,7 +31,7 @@ const mostValues = ({ zoom }) => (zoom > 1.2 ? 1 : 3);
  * @param {number} node
  * @returns {Doing | null}
  */
-export function doing({ run, step, now }, node) {
+export function doing({ run, step, now, trace }, node) {
   const { recording, states, spells, hues, operations } = run;
   const { first, time } = recording;
   const begun = time[first[step]];
@@ -43,8 +44,12 @@ export function doing({ run, step, now }, node) {
       (spell.kind === "crash" || spell.kind === "pause"),
   );
   if (down) return { text: down.kind === "crash" ? "down" : "paused", hue: -1, isNew: down.from === step };
+
+  // In an open loop, the client has invoked other operations since its example.
+  const example = trace?.messages ? exampleOf(run) : -1;
+  const hasExample = operations.node[example] === node;
   const span = spanAt(states.statuses[node], first[step + 1] - 1);
-  if (span) {
+  if (span && !hasExample) {
     return {
       text: span.text,
       hue: hues.byKey.get(String(span.key)) ?? 0,
@@ -52,7 +57,7 @@ export function doing({ run, step, now }, node) {
     };
   }
   const own = operations.ofNode[node];
-  const last = own.index[upTo(own.begin, now) - 1];
+  const last = hasExample ? example : own.index[upTo(own.begin, now) - 1];
   if (last === undefined || showsValues(run, node)) return null;
   const isOpen = operations.end[last] > now || operations.outcome[last] === OUTCOME.open;
   const name = labelOf(run.recording, operations, last);

@@ -13,6 +13,9 @@ const PLACES = [0.5, 0.38, 0.62, 0.28, 0.72];
 /** With more arrows in view than this, names are not placed. */
 const MOST = 120;
 
+/** In pixels. */
+const EXAMPLE_NAME = 120;
+
 /**
  * @param {Closeup} closeup
  * @param {Labels} labels
@@ -44,11 +47,14 @@ export function drawNames(closeup, labels) {
     if (shown.messages[message] === FAINT) continue;
     const whole = messageLabel(run, message);
     const [kind] = whole.split(" ");
-    const sent = `${run.recording.step[run.messages.row[message]]} ${whole}`;
-    const text = pen.fitting([whole, kind], Math.max(each, Math.abs(x1 - x0)) - 2 * COLUMN - 10, 13.5, 600);
+    const loss = run.messages.isLost[message] ? ` lost ${x1 > x0}` : "";
+    const sent = `${run.recording.step[run.messages.row[message]]} ${whole}${loss}`;
+    // The few arrows of an example leave room for names that are longer than they are.
+    const room = Math.max(each, Math.abs(x1 - x0), view.trace?.messages ? EXAMPLE_NAME : 0);
+    const text = pen.fitting([whole, kind], room - 2 * COLUMN - 10, 13.5, 600);
     const half = pen.measure(text, 13.5, 600) / 2;
-    // A message to several nodes is named once, on its shortest arrow.
-    if (!text || (!run.messages.isLost[message] && named.has(sent) && message !== chosen)) continue;
+    // A message to several nodes is named once, on its shortest arrow, and once on each side where it is lost.
+    if (!text || (named.has(sent) && message !== chosen)) continue;
     named.add(sent);
     const side = Math.sign(x1 - x0) || 1;
     const slope = (y1 - y0) / (x1 - x0 || 1);

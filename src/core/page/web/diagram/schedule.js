@@ -2,9 +2,9 @@
 
 import { shape } from "../view/dom.js";
 import { counted, duration } from "../run/format.js";
-import { colourOfJob, lettered } from "./line.js";
-import { latencyOfJob, meanLatency } from "../run/station.js";
-/** @import { Phase, Station } from "../run/station.js" */
+import { colourOfJob, crossAt, lettered } from "./line.js";
+import { FATES, isLost, jobsWith, latencyOfJob, meanLatency } from "../run/station.js";
+/** @import { Job, Phase, Station } from "../run/station.js" */
 
 /** In pixels of normal type. `station.css` has the margins, too. */
 const SCHEDULE = { left: 58, right: 80, row: 20, bar: 14, tick: 54 };
@@ -31,7 +31,7 @@ export class Schedule {
     this.width = width;
     this.bars = shape("g", {});
     this.labels = shape("g", {});
-    /** The numbers on the right, each with the time from which it is known. @type {{known: number, text: SVGElement}[]} */
+    /** The marks and the numbers on the right, each with the time from which it is known. @type {{known: number, part: SVGElement}[]} */
     this.results = [];
     /** The bottom of the last row. */
     this.y = SCHEDULE.row;
@@ -51,7 +51,7 @@ export class Schedule {
   /** @param {number} time */
   x(time) {
     const { left, right } = SCHEDULE;
-    return left + (this.width - left - right) * Math.min(1, time / this.end);
+    return left + (this.width - left - right) * Math.max(0, Math.min(1, time / this.end));
   }
 
   /**
@@ -79,7 +79,7 @@ export class Schedule {
     const text = lettered(words, this.width, this.y - 2, "end");
     text.classList.add("result");
     this.labels.append(text);
-    this.results.push({ known, text });
+    this.results.push({ known, part: text });
   }
 
   addJobs() {
@@ -92,23 +92,49 @@ export class Schedule {
       this.addRow(`job ${job + 1}`);
       this.addBar({ class: "stay", style }, ({ remaining }) => (remaining.has(job) ? SCHEDULE.bar : 0));
       this.addBar({ class: "work", style }, ({ serving, speed }) => (serving.includes(job) ? SCHEDULE.bar * speed : 0));
-      if (left <= this.end) this.addResult(duration(latencyOfJob(jobs[job])), left);
+      if (isLost(jobs[job])) this.addLoss(jobs[job]);
+      else if (left <= this.end) this.addResult(duration(latencyOfJob(jobs[job])), left);
     }
 
+    // Lost jobs have no latency.
+    if (jobs.some(isLost)) return;
     const last = Math.max(...jobs.map(({ left }) => left));
     this.addRow("mean");
     if (last <= this.end) this.addResult(duration(meanLatency(this.station)), last);
   }
 
+  /** @param {Job} job */
+  addLoss({ fate, ended }) {
+    const cross = crossAt(this.x(ended), this.y - SCHEDULE.bar / 2, 5);
+    this.labels.append(cross);
+    this.results.push({ known: ended, part: cross });
+    this.addResult(fate ?? "", ended);
+  }
+
+  /** Adds a row for each fate, with a tick for each job. */
+  addFates() {
+    const { station, end } = this;
+    for (const fate of FATES) {
+      const jobs = jobsWith(station, fate, end);
+      this.addRow(fate);
+      const d = jobs.map(({ ended }) => `M${this.x(ended)} ${this.y}v${-SCHEDULE.bar}`).join("");
+      this.bars.append(shape("path", { class: fate === "served" ? "ticks" : "ticks lost", d }));
+      this.addResult(counted(jobs.length, "job"), end);
+    }
+  }
+
   addCurve() {
-    const max = this.station.phases.reduce((max, { remaining }) => Math.max(max, remaining.size), 1);
-    this.labels.append(lettered(`the first ${duration(this.end)}: up to ${counted(max, "job")} at once`, SCHEDULE.left, this.y - 4, "start"));
+    const { since, phases } = this.station;
+    const part = since ? `${duration(this.end)} after the warm-up` : `the first ${duration(this.end)}`;
+    const max = phases.reduce((max, { remaining }) => Math.max(max, remaining.size), 1);
+    this.labels.append(lettered(`${part}: up to ${counted(max, "job")}`, SCHEDULE.left, this.y - 4, "start"));
     this.y += (CURVE_ROWS - 1) * SCHEDULE.row + 4;
     this.addRow("jobs");
 
     // A short queue must look short beside that of another run.
     const height = Math.min(3, (CURVE_ROWS * SCHEDULE.row) / max);
     this.addBar({ class: "work", style: colourOfJob(0) }, ({ remaining }) => remaining.size * height);
+    if (this.station.jobs.some(isLost)) this.addFates();
   }
 
   /** @param {number} server */
@@ -119,7 +145,7 @@ export class Schedule {
     this.addBar({ class: "idle" }, () => SCHEDULE.bar);
     this.addBar({ class: "busy" }, (phase) => (isBusy(phase) ? SCHEDULE.bar : 0));
 
-    const busy = phases.filter(isBusy).reduce((sum, { from, to }) => sum + Math.min(to, this.end) - from, 0);
+    const busy = phases.filter(isBusy).reduce((sum, { from, to }) => sum + Math.min(to, this.end) - Math.max(from, 0), 0);
     this.addResult(`${Math.round((100 * busy) / this.end)}\u00a0% busy`, this.end);
   }
 
@@ -136,6 +162,6 @@ export class Schedule {
   /** @param {number} time */
   draw(time) {
     for (const part of [this.curtain, this.hand]) part.setAttribute("transform", `translate(${this.x(time)})`);
-    for (const { known, text } of this.results) text.classList.toggle("later", known > time);
+    for (const { known, part } of this.results) part.classList.toggle("later", known > time);
   }
 }

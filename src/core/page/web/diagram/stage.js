@@ -135,6 +135,8 @@ export class Stage {
     const cursor = closeup.y(recording.first[step]);
     const names = /** @type {const} */ (["step", "shown", "layout"]);
     const isMoved = names.some((name) => before?.[name] !== view[name]);
+    // An example is read from its start.
+    if (!before && view.trace?.messages) this.top = 0;
     if (this.leader) this.top = this.leader.top;
     else if (isMoved) {
       const isEnd = step === violation?.step && violation.hasMoment;

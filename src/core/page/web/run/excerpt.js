@@ -1,33 +1,49 @@
-// A part of a run, to which a point of a sweep's figure leads.
+// A part of a run: the one to which a point of a sweep's figure leads, or that of a slider after its warm-up.
 
-import { consequencesOf, pathTo } from "./causes.js";
 /** @import { Run } from "./run.js" */
 
 /**
- * Before `since`, the recording has only the events that still matter. `client` waits for the example `from` one time `to` another.
- * @typedef {{since: number, client: number | null, from: number, to: number}} ExcerptJson
+ * The operation that `client` waits for `from` one time `to` another. `messages` has the rows that send its own, and `nodes` those
+ * that its reason names.
+ * @typedef {{client: number, from: number, to: number, messages: number[], nodes: number[]}} ExampleJson
  */
 
 /**
- * Marks the operation that an excerpt is about, and returns the steps that belong to it.
+ * Before `since`, the recording has only the events that still matter. The page of a sweep adds the other fields.
+ * @typedef {{since: number, from?: number, example?: ExampleJson | null}} ExcerptJson
+ */
+
+/**
+ * Returns the index of the operation that an excerpt is about, or -1.
+ * @param {Pick<Run, "json" | "operations">} run
+ */
+export function exampleOf({ json, operations }) {
+  if (!json.excerpt?.example) return -1;
+  const { client, from, to } = json.excerpt.example;
+  const invoked = operations.ofNode[client].index.filter((index) => operations.begin[index] === from);
+  return invoked.find((index) => operations.end[index] === to) ?? invoked.at(0) ?? -1;
+}
+
+/**
+ * Marks that operation, and returns its messages with the faults of their nodes.
  * @param {Run} run
  * @returns {import("../view/filter.js").Trace | null}
  */
 export function markExample(run) {
-  const { json, recording, operations, prices } = run;
-  if (!json.excerpt || json.excerpt.client === null) return null;
-  const { client, from, to } = json.excerpt;
-  const invoked = operations.ofNode[client].index.filter((index) => operations.begin[index] === from);
-  const operation = invoked.find((index) => operations.end[index] === to) ?? invoked.at(0);
-  if (operation === undefined) return null;
-
+  const { json, recording, operations, messages, prices, spells } = run;
+  const operation = exampleOf(run);
+  if (!json.excerpt?.example || operation < 0) return null;
+  const { client, from, to, nodes: named, messages: sent } = json.excerpt.example;
   prices.ofOperation[operation] = 1;
-  const row = operations.row[operation];
-  const response = recording.answer[row];
-  const causes = response < 0 ? [] : pathTo(run, recording.step[response]);
-  const steps = [...consequencesOf(recording, recording.step[row]), ...causes];
-  // In a closed loop, each response leads to the next operation.
-  const isDuring = (/** @type {number} */ time) => from <= time && time <= to;
-  const own = steps.filter((step) => isDuring(recording.time[recording.first[step]]));
-  return { steps: new Set(own), isAlone: false, title: "the messages of this operation" };
+
+  const own = sent.map((row) => messages.ofRow[row]);
+  const nodes = [...new Set([client, ...own.flatMap((message) => [messages.from[message], messages.to[message]]), ...named])];
+  const invoked = operations.row[operation];
+  const ends = own.flatMap((message) => [messages.row[message], messages.end[message], recording.waited.get(messages.row[message]) ?? -1]);
+  const rows = [invoked, recording.answer[invoked], ...ends].filter((row) => row >= 0);
+
+  const faults = spells.filter((spell) => spell.begin <= to && from <= spell.end && spell.nodes.some((node) => nodes.includes(node)));
+  const repairs = faults.filter((spell) => spell.to >= 0 && spell.end <= to);
+  const steps = [...rows.map((row) => recording.step[row]), ...faults.map((spell) => spell.from), ...repairs.map((spell) => spell.to)];
+  return { steps: new Set(steps), nodes, messages: new Set(own), isAlone: true, title: "the messages of this operation" };
 }

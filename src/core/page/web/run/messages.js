@@ -55,7 +55,7 @@ export function messagesOf(recording) {
     messages.to[index] = of[original];
     messages.text[index] = text[original];
     messages.sent[index] = time[row];
-    messages.arrived[index] = end < 0 ? over : time[waited.get(end) ?? end];
+    messages.arrived[index] = end < 0 ? over : time[waited.get(row) ?? end];
     messages.isLost[index] = end >= 0 && kind[end] === ROW.dropped ? 1 : 0;
     messages.latest[index] = latest = Math.max(latest, messages.arrived[index]);
     messages.ofRow[row] = index;

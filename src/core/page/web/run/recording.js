@@ -93,7 +93,7 @@ const CAUSED = new Set([ROW.delivered, ROW.dropped, ROW.fired, ROW.synced]);
  * @property {number} steps the number of steps
  * @property {Int32Array} first the first row of each step, and `count`
  * @property {Int32Array} cause the step that caused each step, or -1
- * @property {Map<number, number>} waited For the ends of messages that waited for a paused node: the row of their arrival.
+ * @property {Map<number, number>} waited For the rows that begin messages which wait for a paused node: the row of their arrival.
  */
 
 /**
@@ -129,7 +129,7 @@ export function decode(given) {
     waited: new Map(),
   };
 
-  const { time, kind, of, answer, step, first, cause, waited } = recording;
+  const { time, kind, of, step, first, cause, waited } = recording;
   for (let row = 0; row < count; row++) time[row] = (time[row - 1] ?? 0) + json.time[row];
   json.steps.forEach((length, index) => {
     const row = first[index];
@@ -137,7 +137,7 @@ export function decode(given) {
     step.fill(index, row, row + length);
     if (of[row] < 0) return;
     if (CAUSED.has(kind[row])) cause[index] = step[of[row]];
-    if (kind[row] === ROW.waits && answer[of[row]] >= 0) waited.set(answer[of[row]], row);
+    if (kind[row] === ROW.waits) waited.set(of[row], row);
   });
   return recording;
 }

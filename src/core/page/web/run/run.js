@@ -94,7 +94,7 @@ import { stationOf } from "./station.js";
  * @property {string[]} [outcome]
  * @property {number} [outcomeAt]
  * @property {Point | null} [point]
- * @property {import("./excerpt.js").ExcerptJson} [excerpt] The page of a sweep adds it.
+ * @property {import("./excerpt.js").ExcerptJson | null} [excerpt]
  * @property {CaptionJson[]} [captions]
  * @property {import("../diagram/sketch.js").Sketch | null} [sketch]
  * @property {import("../controls/slider.js").Stop | null} [stop]

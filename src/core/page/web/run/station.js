@@ -4,7 +4,25 @@ import { countWhile } from "./recording.js";
 /** @import { Messages } from "./messages.js" */
 /** @import { RunJson } from "./run.js" */
 
-/** @typedef {{servers: number, work: number[], phases: {from: number, serving: number[], waiting: number[]}[]}} StationJson */
+/**
+ * `src/core/page/mod.rs` describes it.
+ * @typedef {object} StationJson
+ * @property {number} servers
+ * @property {[work: number, done: number, arrived: number, ended?: number, outcome?: number][]} jobs
+ * @property {[from: number, serving: number[], waiting: number[]][]} phases
+ */
+
+/** How a job ends for its client, in the order of `OUTCOME`. */
+export const FATES = /** @type {const} */ (["served", "refused", "given up"]);
+
+/**
+ * @typedef {object} Job
+ * @property {number} work is zero if the job was refused
+ * @property {number} arrived
+ * @property {number} left when it leaves the station, which is after its end if the client has given up in the meantime
+ * @property {number} ended is infinite without a fate
+ * @property {typeof FATES[number] | null} fate
+ */
 
 /**
  * The jobs from one change to the next.
@@ -20,8 +38,9 @@ import { countWhile } from "./recording.js";
 
 /**
  * @typedef {object} Station
+ * @property {number} since the time of the run from which all other times count
  * @property {number} servers
- * @property {{work: number, arrived: number, left: number}[]} jobs
+ * @property {Job[]} jobs
  * @property {Phase[]} phases
  */
 
@@ -34,23 +53,28 @@ const MAX_SERVERS = 6;
  * @param {Messages} messages
  * @returns {Station | null}
  */
-export function stationOf({ station, recording }, { sent, arrived, isLost }) {
+export function stationOf({ station, recording, excerpt }, messages) {
   if (!station || station.servers > MAX_SERVERS) return null;
   if (recording.faults.some(({ kind }) => kind !== "request")) return null;
-  if (sent.some((time, message) => isLost[message] || arrived[message] > time)) return null;
+  if (messages.sent.some((time, message) => messages.isLost[message] || messages.arrived[message] > time)) return null;
 
-  const { servers, work } = station;
-  const jobs = work.map((work) => ({ work, arrived: Infinity, left: Infinity }));
-  const remaining = [...work];
+  const { servers } = station;
+  const since = excerpt?.since ?? 0;
+  const jobs = station.jobs.map(([work, , arrived, ended, outcome]) => ({
+    work,
+    arrived: arrived - since,
+    left: arrived - since,
+    ended: (ended ?? Infinity) - since,
+    fate: outcome === undefined ? null : FATES[outcome],
+  }));
+  const remaining = station.jobs.map(([work, done]) => work - done);
   let seats = Array(servers).fill(-1);
 
-  const phases = station.phases.map(({ from, serving, waiting }, place) => {
-    const to = station.phases[place + 1]?.from ?? Infinity;
+  const phases = station.phases.map(([start, serving, waiting], place) => {
+    const from = start - since;
+    const to = (station.phases[place + 1]?.[0] ?? Infinity) - since;
     const present = [...serving, ...waiting];
-    for (const job of present) {
-      jobs[job].arrived = Math.min(jobs[job].arrived, from);
-      jobs[job].left = to;
-    }
+    for (const job of present) jobs[job].left = to;
 
     const speed = Math.min(1, servers / serving.length);
     const before = new Map(present.map((job) => [job, remaining[job]]));
@@ -58,7 +82,7 @@ export function stationOf({ station, recording }, { sent, arrived, isLost }) {
     seats = seated(seats.slice(0, servers), serving);
     return { from, to, serving, waiting, seats, speed, remaining: before };
   });
-  return { servers, jobs, phases };
+  return { since, servers, jobs, phases };
 }
 
 /**
@@ -91,8 +115,42 @@ export function workLeft({ from, serving, speed, remaining }, job, time) {
   return Math.max(0, (remaining.get(job) ?? 0) - done);
 }
 
-/** @param {Station["jobs"][0]} job */
+/** @param {Job} job */
 export const latencyOfJob = ({ arrived, left }) => left - arrived;
 
 /** @param {Station} station */
 export const meanLatency = ({ jobs }) => jobs.reduce((sum, job) => sum + latencyOfJob(job), 0) / jobs.length;
+
+/**
+ * Returns the mean service time of the jobs that were admitted.
+ * @param {Station} station
+ */
+export function meanWork({ jobs }) {
+  const admitted = jobs.filter(({ work }) => work > 0);
+  return admitted.reduce((sum, { work }) => sum + work, 0) / admitted.length;
+}
+
+/** @param {Job} job */
+export const isLost = ({ fate }) => fate === "refused" || fate === "given up";
+
+/**
+ * Returns whether a job's client has given up by some time.
+ * @param {Job} job
+ * @param {number} time
+ */
+export const isAbandoned = ({ fate, ended }, time) => fate === "given up" && ended <= time;
+
+/**
+ * Returns the jobs that have met a fate between the start of the figure and some time.
+ * @param {Station} station
+ * @param {Job["fate"]} wanted
+ */
+export function jobsWith({ jobs }, wanted, time = Infinity) {
+  return jobs.filter(({ fate, ended }) => fate === wanted && 0 <= ended && ended <= time);
+}
+
+/**
+ * Returns the counts such as `4 served`.
+ * @param {Station} station
+ */
+export const fatesInWords = (station, time = Infinity) => FATES.map((fate) => `${jobsWith(station, fate, time).length} ${fate}`);

@@ -11,6 +11,8 @@ import { byId } from "../view/dom.js";
  * @property {number | null} client the node, if the example is an operation
  * @property {number} from
  * @property {number} to
+ * @property {{messages: number[], nodes: number[]} | null} operation its own messages, and the nodes that its reason names
+ * @property {boolean} hasMoment whether its excerpt shows the value, and not only the start of a run
  * @property {number | null} missed the point of the write that a stale read has missed
  * @property {boolean} isAnomaly
  */

@@ -24,7 +24,7 @@ export function replayLine(command) {
  */
 export async function showPoint(point, choices = [], shown = point) {
   const { run, text, missed } = sweep.points[point];
-  const { client, to } = sweep.points[shown];
+  const { client, to, operation, hasMoment } = sweep.points[shown];
   const { replay } = sweep.runs[run];
   const excerpt = excerpts.get(shown);
   const buttons = choices.map(({ label, act }) => button(label, act));
@@ -33,8 +33,10 @@ export async function showPoint(point, choices = [], shown = point) {
     buttons.unshift(button("Show the missed write", toggle, { "aria-pressed": String(shown === missed) }));
   }
 
-  const extent = element("span", {}, !excerpt && `There is no excerpt of it: ${WHY_NO_EXCERPT}.`);
-  const frame = excerpt && element("iframe", { title: "Trace viewer" });
+  const lack = hasMoment ? `There is no excerpt of it: ${WHY_NO_EXCERPT}.` : "No single moment of a run shows it.";
+  const hasFrame = hasMoment && excerpt !== undefined;
+  const extent = element("span", {}, !hasFrame && lack);
+  const frame = hasFrame && element("iframe", { title: "Trace viewer" });
   showDialog(
     titleOfPoint(point),
     element("p", { id: "example" }, text),
@@ -50,7 +52,7 @@ export async function showPoint(point, choices = [], shown = point) {
   const runs = (await Promise.all([shown, ...compared].map(runOfPoint))).filter((json) => json !== null);
   const isCut = client !== null && runs[0].recording.end < to;
   extent.textContent = isCut ? "The excerpt ends before the operation does." : "This is an excerpt.";
-  await loadViewer(frame, "Excerpt", runs);
+  await loadViewer(frame, operation ? "The messages of this operation" : "Excerpt", runs);
 }
 
 /**
@@ -62,16 +64,15 @@ async function runOfPoint(point) {
   const excerpt = excerpts.get(point);
   if (!excerpt) return null;
 
-  const { run, client, from, to } = sweep.points[point];
+  const { run, client, from, to, operation } = sweep.points[point];
   const { since, packed } = excerpt;
   const json = JSON.parse(await unpacked(packed));
-  const window = [since, Math.max(json.recording.end, since + 1)];
   return {
     ...json,
     name: sweep.runs[run].setting,
     command: sweep.runs[run].replay,
-    excerpt: { since, client, from, to },
-    point: { text: "", window, nodes: [], messages: [], slow: null, gauge: "" },
+    excerpt: { since, from, example: operation && { client, from, to, ...operation } },
+    point: { text: "", window: [], nodes: [], messages: [], slow: null, gauge: "" },
     // Measures of a few operations would pass for those of the run.
     recording: { ...json.recording, measures: undefined },
   };

@@ -11,6 +11,7 @@ import { ROUTINE } from "../run/states.js";
  * @typedef {object} Trace
  * @property {Set<number>} steps
  * @property {number[]} [nodes] those that get a lane, also without a step
+ * @property {Set<number>} [messages] those that are followed, in place of all between the steps
  * @property {boolean} isAlone whether everything else is hidden, and not only faint
  * @property {string} title such as `what led to the violation`
  */
@@ -106,7 +107,8 @@ function strengthOf(run, { folded, trace }, message) {
  * @param {Trace} trace
  * @param {number} message
  */
-function isFollowed({ recording, messages }, { steps }, message) {
+function isFollowed({ recording, messages }, { steps, messages: chosen }, message) {
+  if (chosen) return chosen.has(message);
   const { step, kind } = recording;
   const { row, end } = messages;
   if (!steps.has(step[row[message]])) return false;
@@ -132,6 +134,7 @@ function lanesOf(run, { hidden, trace, order, earlier }, most) {
   const lanes = nodes.map((_, index) => index).filter((index) => !hidden.has(index) && involved?.has(index) !== false);
   const hasClients = nodes.some(({ client }) => client);
   if (lanes.length <= most) {
+    if (trace?.messages) return fromClient(run, (trace.nodes ?? []).filter((node) => lanes.includes(node)));
     if (earlier?.length === lanes.length && lanes.every((lane) => earlier.includes(lane))) return earlier;
     return hasClients || lanes.length > MOST_ORDERED ? lanes : ordered(run, lanes);
   }
@@ -157,10 +160,26 @@ function lanesOf(run, { hidden, trace, order, earlier }, most) {
     const index = nodes.findIndex((it) => it.name === name);
     if (index >= 0 && kind !== "event") weight[index] += kind === "fault" ? 1e15 : 1e13;
   }
-  if (trace?.isAlone !== false || run.json.excerpt)
+  // Nor are those that the reason for an example names.
+  const example = run.json.excerpt?.example;
+  for (const index of example ? [example.client, ...example.nodes] : []) weight[index] += 1e15;
+  if (trace?.isAlone !== false)
     for (const step of trace?.steps ?? run.violation?.causes ?? []) weight[node[first[step]]] += 1e9;
   const heaviest = [...lanes].sort(heavier).slice(0, Math.max(2, most));
   return heaviest.sort((a, b) => a - b);
+}
+
+/**
+ * Returns the lanes of an example, with those that a partition separates from its client last.
+ * @param {Run} run
+ * @param {number[]} lanes in the order in which its messages reach them
+ */
+function fromClient({ json, spells }, lanes) {
+  const { client = 0, from = 0 } = json.excerpt?.example ?? {};
+  const partition = spells.find(({ kind, end }) => kind === "partition" && end > from);
+  const near = partition?.sides.find((side) => side.includes(client));
+  const rank = (/** @type {number} */ node) => Number(near?.includes(node) === false);
+  return lanes.toSorted((a, b) => rank(a) - rank(b));
 }
 
 /**

@@ -60,8 +60,9 @@ export function opened(run, page, earlier = null) {
   const hasAccount = Boolean(run.json.account?.length);
   const causes = isLesson || hasAccount ? null : causesTrace(run);
   const folded = new Set(kinds.all.flatMap(({ isNoise, name }, which) => (isNoise && !point?.messages.includes(name) ? [which] : [])));
-  const hidden = new Set([...absentNodes(run), ...besideThePoint(run)]);
-  const filter = { folded, hidden, trace: causes ?? markExample(run), order: null, earlier };
+  const example = markExample(run);
+  const hidden = new Set(example ? [] : [...absentNodes(run), ...besideThePoint(run)]);
+  const filter = { folded, hidden, trace: causes ?? example, order: null, earlier };
   const isShort = steps <= SHORT || (causes !== null && run.json.name.endsWith("Shrunk"));
   const from = run.json.excerpt?.from ?? point?.window[0];
   const opensWhole = run.json.stop || run.captions[0]?.isNarrated;
@@ -72,7 +73,7 @@ export function opened(run, page, earlier = null) {
     run,
     step,
     showsCause: !isLesson && Boolean(violation && run.json.cause),
-    layout: run.captions.length ? "sketch" : isShort && !point && !hasAccount ? "closeup" : "timeline",
+    layout: run.captions.length ? "sketch" : example || (isShort && !point && !hasAccount) ? "closeup" : "timeline",
     now: from ?? time[first[step]],
     window: causes ? homeOf(run) : firstWindow(run),
     shown: shownOf(run, filter, page.most),
@@ -92,6 +93,7 @@ export function opened(run, page, earlier = null) {
  */
 export function firstWindow(run) {
   const { json, spells, gauges, states, prices, recording } = run;
+  if (json.excerpt) return [json.excerpt.since, Math.max(recording.end, json.excerpt.since + 1)];
   if (json.point) return json.point.window.length ? [json.point.window[0], json.point.window[1]] : whole(recording.end);
   const isMarked = prices.points.length > 0 || prices.ofOperation.includes(1);
   const isEven = !spells.length && !gauges.length && !isMarked && states.spans.every((spans) => !spans.length);
