@@ -34,6 +34,9 @@ pub trait Model: Clone + Send + Sync + 'static {
     /// The name in scenarios, such as `multi-paxos`.
     const NAME: &'static str;
 
+    /// The name in the titles and legends of figures, such as `Multi-Paxos`.
+    const TITLE: &'static str = Self::NAME;
+
     /// A description in one line.
     const ABOUT: &'static str;
 
@@ -101,6 +104,12 @@ pub trait Model: Clone + Send + Sync + 'static {
     /// Returns the gauges that show what a run costs although it breaks no promise: those that count what goes wrong, such as
     /// lost messages, and the lengths of queues. The page of a run says so if they rise, or do not stop growing.
     fn prices(&self) -> Vec<&'static str> {
+        Vec::new()
+    }
+
+    /// Returns the words of figures for names that do not read as English: of a parameter, as in `("fan_out", "fan-out")`, of a
+    /// value, as in `("order=fcfs", "FCFS")`, or of a measure, as in `("y=errors", "refused jobs")`.
+    fn words(&self) -> Vec<(&'static str, &'static str)> {
         Vec::new()
     }
 

@@ -103,6 +103,10 @@ pub trait AnyModel: Send + Sync {
     fn prices(&self) -> Vec<&'static str> {
         Vec::new()
     }
+    /// Returns [`Model::words`], and its title as the words for `model=NAME`.
+    fn words(&self) -> Vec<(String, String)> {
+        Vec::new()
+    }
     fn symmetries<'a>(&self, search: Exploration<'a>) -> Exploration<'a> {
         search
     }
@@ -375,6 +379,10 @@ impl<M: Model> AnyModel for M {
     }
     fn prices(&self) -> Vec<&'static str> {
         Model::prices(self)
+    }
+    fn words(&self) -> Vec<(String, String)> {
+        let own = Model::words(self).into_iter().map(|(typed, words)| (typed.to_string(), words.to_string()));
+        own.chain([(format!("model={}", M::NAME), M::TITLE.to_string())]).collect()
     }
     fn latency(&self, scenario: &Scenario) -> &'static str {
         // `simulation` reports invalid parameters.

@@ -285,6 +285,7 @@ impl Runner {
             .with_overload(content.overload)
             .with_prices(model.prices())
             .with_latency_label(model.latency(scenario));
+        metrics.words = model.words().into_iter().collect();
         if let Some(deadline) = content.deadline {
             metrics = metrics.with_deadline(deadline);
         }

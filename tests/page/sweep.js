@@ -93,7 +93,7 @@ function verify({ label, text, replay }, minority = ["client-0"]) {
 
   const [, from, to] = / from (\S+) to ([^:,]+)/.exec(label) ?? [];
   if (from) expect(operation.from < nanoseconds(to) && (operation.to ?? Infinity) >= nanoseconds(from), "another window");
-  if (/ side/.test(label)) expect(minority.includes(client) === /smaller/.test(label), "the other side");
+  if (/ side/.test(label)) expect(minority.includes(client) === /smaller|minority/.test(label), "the other side");
   if (/(Read|Write), /.test(label)) expect(label.includes(type), "another type");
   expect(/beyond the end/.test(text) === (operation.to === undefined), "another end");
   if (operation.to === undefined) return operation;
@@ -102,7 +102,7 @@ function verify({ label, text, replay }, minority = ["client-0"]) {
   const isNear = (duration, error) => Math.abs((operation.to - operation.from) / nanoseconds(duration) - 1) <= error;
   expect(isNear(took, 0.0005), "another duration");
   if (/\bp\d/.test(label)) expect(operation.isOk && isNear(value, 0.01), "another latency");
-  if (/availability|served/.test(label) && !/missed its deadline/.test(text)) expect(operation.isOk === (value === "100.00 %"), "another outcome");
+  if (/availab|with answers|requests answered/.test(label) && !/missed its deadline/.test(text)) expect(operation.isOk === (value === "100.00 %"), "another outcome");
   if (!/stale reads/.test(label)) return operation;
 
   const [write] = missedBy(operation, operations).sort((a, b) => a.to - b.to);
@@ -143,7 +143,9 @@ async function shown(page) {
 }
 
 async function firstCell(page, name) {
-  const column = (await page.locator("thead th").allTextContents()).indexOf(name);
+  const names = await page.locator("thead th").allTextContents();
+  const column = names.indexOf(name);
+  assert.ok(column >= 0, `${name} among ${names}`);
   return page.locator("tbody tr > *").nth(column).getByRole("button");
 }
 
@@ -156,7 +158,7 @@ async function placeOfText(page, out, name, text, anchor = "middle") {
 }
 
 const tests = {
-  async "the page of the README is small, and opens on its table and figures"() {
+  async "the page of the README is small, and opens on its figures"() {
     const readme = readFileSync(new URL("../../README.md", import.meta.url), "utf8");
     shell(`${netsplit} ${/^cargo run --release -- (plot .*)$/m.exec(readme)[1]}`);
     assert.ok(statSync(join(directory, "out/index.html")).size <= 4e6);
@@ -172,7 +174,7 @@ const tests = {
     const { y } = await placeOfText(page, "out", "cap", "0", "end");
     await page.locator("[data-name=cap] img").click({ position: { x: x + 3, y } });
     const dip = await shown(page);
-    assert.equal(dip.label, "model=abd · availability on the smaller side from 30s to 31s: 0.00 %");
+    assert.equal(dip.label, "Model: Wait for a majority (ABD) · available on the minority side from 30s to 31s: 0.00 %");
     verify(dip, ["client-0", "client-1"]);
   },
 
@@ -192,7 +194,7 @@ const tests = {
     verifyFigures(data);
 
     const page = await open("kinds");
-    await (await firstCell(page, "stale reads")).click();
+    await (await firstCell(page, "Stale reads (%)")).click();
     await page.getByRole("button", { name: "Show the missed write" }).click();
     await page.locator("[aria-pressed=true]:focus").waitFor();
     const { runs } = JSON.parse(await page.frameLocator("iframe").locator("#data").textContent());
@@ -273,27 +275,28 @@ const tests = {
     const page = await open("bars");
     assert.match(await page.locator("#about").textContent(), /The checks of dynamo allow stale reads/);
     assert.equal(await page.locator("h1").textContent(), "</script><b>split");
-    const cell = await firstCell(page, "p99");
+    const cell = await firstCell(page, "Latency, p99 (ms)");
     await cell.click();
     await assertAccessible(page);
     const slow = await shown(page);
-    assert.equal(slow.label, `model=abd · p99: ${await cell.textContent()}`);
+    const [, exact] = /^Model: ABD · p99: ([\d.]+)ms$/.exec(slow.label);
+    assert.equal(await cell.textContent(), `(${Number(exact).toPrecision(3)})`, "the partition makes requests fail");
     verify(slow);
 
     await page.getByRole("checkbox").check();
     await assertAccessible(page);
     for (const key of ["Tab", "ArrowRight", "Enter"]) await page.keyboard.press(key);
     const second = await shown(page);
-    assert.match(second.label, /^model=dynamo · p99/);
+    assert.match(second.label, /^Model: Dynamo · p99/);
     assert.equal(await page.locator(":focus").getAttribute("aria-label"), second.label);
 
-    await page.getByRole("button", { name: "model=abd", exact: true }).click();
+    await page.getByRole("button", { name: "ABD", exact: true }).click();
     await page.frameLocator("iframe").getByRole("button", { name: "Compare" }).click();
     await page.frameLocator("iframe").locator("#other").waitFor();
 
     const phone = await open("bars", { viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true });
     assert.equal(await phone.evaluate(() => document.documentElement.scrollWidth), 390);
-    await phone.locator("img").tap({ position: await placeOfText(phone, "bars", "bars", "dynamo") });
+    await phone.locator("img").tap({ position: await placeOfText(phone, "bars", "bars", "Dynamo") });
     await phone.getByRole("button", { name: "Previous point" }).tap();
     assert.deepEqual(await shown(phone), slow);
   },

@@ -221,6 +221,7 @@ impl Model for ChandyLamport {
     type Message = Frame<Message>;
     type Parameters = Parameters;
     const NAME: &'static str = "chandy-lamport";
+    const TITLE: &'static str = "Chandy–Lamport snapshots";
     const ABOUT: &'static str = "consistent snapshots of a running bank (Chandy and Lamport)";
 
     fn simulation(

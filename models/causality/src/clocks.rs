@@ -215,6 +215,7 @@ impl Model for LogicalClocks {
     type Message = Message;
     type Parameters = Parameters;
     const NAME: &'static str = "logical-clocks";
+    const TITLE: &'static str = "logical clocks";
     const ABOUT: &'static str = "Lamport clocks and vector clocks, compared with wall clocks";
 
     fn simulation(

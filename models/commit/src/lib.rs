@@ -29,6 +29,9 @@ pub fn models() -> Models {
         .with_scenarios(SCENARIOS)
 }
 
+/// The words of figures for the transactions that fail in a commit protocol.
+const ABORT_WORDS: (&str, &str) = ("y=errors", "aborts by faults or conflicts");
+
 /// The files of `scenarios/`.
 const SCENARIOS: &[(&str, &str)] = netsplit_scenario::scenarios![
     "commit_coordinator_crash.toml",

@@ -43,3 +43,15 @@ const SCENARIOS: &[(&str, &str)] = netsplit_scenario::scenarios![
     "serverless_keep_alive.toml",
     "serverless_nemesis.toml",
 ];
+
+/// The words of figures for the abbreviated orders of service.
+const ORDER_WORDS: [(&str, &str); 8] = [
+    ("order=fcfs", "FCFS"),
+    ("order=fifo", "FIFO"),
+    ("order=lcfs", "LCFS"),
+    ("order=lifo", "LIFO"),
+    ("order=ps", "PS"),
+    ("order=sjf", "SJF"),
+    ("order=srpt", "SRPT"),
+    ("order=srtf", "SRTF"),
+];

@@ -262,7 +262,7 @@ fn tables_and_figures_name_their_fraction_and_their_deadlines() {
          --plot name=time,y=availability --plot name=own,y=operations-served,y_label=Uptime",
     );
     output
-        .assert_contains("time served  requests served")
+        .assert_contains("time with answers  requests answered")
         .assert_contains("within 1 s to 2 s, depending on the row");
 
     for (file, text) in [

@@ -139,7 +139,10 @@ fn keys_that_vary_together_can_repeat_a_value_and_the_heading_names_each_scenari
     let (output, out) = sweep("together", &format!("calls --duration 1s {together} --plot kind=cdf"));
     output.assert_code(0);
     let svg = read(&out, "latency-cdf.svg");
-    assert!([">Max attempts, max tokens<", ">1, 0<", ">4, 0<", ">4, 10<"].iter().all(|it| svg.contains(it)));
+    for (attempts, tokens) in [(1, 0), (4, 0), (4, 10)] {
+        assert!(svg.contains(&format!(">max attempts {attempts}, max tokens {tokens}<")), "{svg}");
+    }
+    assert!(!svg.contains("Max attempts"), "the entries need no heading");
 
     let (output, _) = sweep("heading", "2pc 3pc --duration 1s --vary clients=1,2 --plot y=mean");
     assert!(output.stdout.starts_with("two-phase-commit, three-phase-commit  ("), "{output:?}");
@@ -152,10 +155,10 @@ fn a_figure_of_several_models_is_not_named_after_one() {
         "2pc --duration 1s --vary model=two-phase-commit,paxos-commit --plot y=messages,name=m",
     );
     let figure = read(&out, "m.svg");
-    assert!(figure.contains("paxos-commit"), "{figure}");
+    assert!(figure.contains("Paxos Commit"), "{figure}");
     assert_eq!(
-        figure.matches("two-phase-commit").count(),
-        figure.matches("paxos-commit").count(),
+        figure.to_lowercase().matches("two-phase commit").count(),
+        figure.matches("Paxos Commit").count(),
         "{figure}"
     );
 }

@@ -53,10 +53,7 @@ fn the_first_command_of_the_readme_prints_one_table() {
         netsplit_line(&empty_directory("readme"), &command.replace("0..20", "0..2")).code_and_text();
     assert!(status == 0 && printed.lines().count() <= 30, "{printed}");
     let heads: Vec<&str> = printed.lines().filter(|line| line.starts_with("  model ")).collect();
-    assert!(
-        matches!(heads[..], [head] if head.contains("on smaller side") && head.contains("stale reads")),
-        "{printed}"
-    );
+    assert!(heads.len() == 1 && printed.contains("minority") && printed.contains("Stale reads"), "{printed}");
 }
 
 #[test]

@@ -51,6 +51,7 @@ mod roles;
 mod same_findings;
 mod same_in_rust;
 mod shipped;
+mod slides;
 mod space_time;
 #[path = "../support/mod.rs"]
 mod support;

@@ -25,13 +25,9 @@ fn it_needs_no_flag_for_its_seeds_its_directory_or_its_title() {
     assert!(
         fs::read_to_string(out.join("latency-against-loss.svg"))
             .unwrap()
-            .contains(">Latency of raft against loss<")
+            .contains(">Raft: latency against loss<")
     );
-    assert!(
-        fs::read_to_string(out.join("index.html"))
-            .unwrap()
-            .contains("40 runs were measured, and not checked")
-    );
+    assert!(fs::read_to_string(out.join("index.html")).unwrap().contains("summarize 40 simulated runs"));
 }
 
 #[test]

@@ -473,8 +473,11 @@ fn the_table_accounts_for_operations_that_are_not_served() {
     fs::write(directory.join("queue.toml"), queue).expect("a file");
 
     for (vary, expected) in [
-        ("capacity=1,4", "requests served errors .. 25.00 % 75.00 % .. 100.00 % 0.00 %"),
-        ("service=300ms,2s", "requests served errors .. ms 25.00 % 75.00 % .. s 25.00 % 75.00 %"),
+        ("capacity=1,4", "requests answered refused messages .. 25.00 % 75.00 % .. 100.00 % 0.00 %"),
+        (
+            "service=300ms,2s",
+            "requests answered refused messages .. 300ms 25.00 % 75.00 % .. 2s 25.00 % 75.00 %",
+        ),
         ("network.delay=1ms,20s", "late or unanswered"),
     ] {
         let arguments = ["sweep", "queue.toml", "--seeds", "1", "--search-states", "0", "--vary", vary];

@@ -72,7 +72,7 @@ fn axes_tables_and_windows_follow_the_data() {
         "sweep mm1 --seeds 2 --search-states 0 --set service_time=4min --vary rate=6/h,12/h --duration 2d --out out \
          --plot name=mean,y=mean --plot name=rate,x=time,y=throughput",
     );
-    output.assert_contains("ok per hour").assert_contains("min ");
+    output.assert_contains("throughput per hour").assert_contains("min ");
 
     let read = |file: &str| fs::read_to_string(directory.join("out").join(file)).expect(file);
     for (file, label) in

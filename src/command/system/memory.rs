@@ -33,7 +33,8 @@ pub(crate) fn check_nodes(
     };
 
     for parameter in parameters {
-        let (name, count) = (parameter.name, parameter.value.parse().unwrap_or(0));
+        let name = parameter.name;
+        let count = parameter.value.parse().unwrap_or(0);
         let nodes = count / SAMPLED;
         if nodes < MIN_SAMPLE {
             continue;
@@ -84,7 +85,8 @@ pub(crate) struct Growth {
 impl Growth {
     /// Describes the memory that the whole run needs at its rate so far, if that exceeds the limit.
     pub(crate) fn shortage(&self, runner: &Runner) -> Option<String> {
-        let (used, limit) = (memory::used()? as f64, memory::limit()? as f64);
+        let used = memory::used()? as f64;
+        let limit = memory::limit()? as f64;
         let reached = runner.reached();
         if reached == 0.0 {
             return None;

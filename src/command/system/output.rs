@@ -429,7 +429,8 @@ impl Directory {
             *written = Written::read(&partial)?;
         }
 
-        let (earlier, new) = (self.path.display(), partial.display());
+        let earlier = self.path.display();
+        let new = partial.display();
         say_aside(&format!(
             "note: interrupted, so {earlier} keeps its earlier results; the new ones are in {new}"
         ));

@@ -60,3 +60,9 @@ pub fn in_words(span: Duration) -> String {
     }
     parts.join(" ")
 }
+
+/// Rounds to a number of significant digits.
+#[cfg(feature = "plot")]
+pub(crate) fn significant(value: f64, digits: usize) -> f64 {
+    format!("{value:.0$e}", digits - 1).parse().unwrap_or(value)
+}

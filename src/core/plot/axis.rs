@@ -1,7 +1,9 @@
 //! Axes: their unit, range and ticks, and the position of each value.
 
-use super::chart::{Form, Quantity, significant};
+use super::chart::{Form, Quantity};
+use super::description::Plot;
 use super::values::{Scale, Unit};
+use crate::base::units::significant;
 
 /// The margin at each end of an axis, as a fraction of the data's range. Marks stay clear of the frame.
 const MARGIN: f64 = 0.035;
@@ -15,7 +17,15 @@ pub(super) struct Keys<'a>(
     pub Option<(f64, f64)>,
 );
 
-impl Keys<'_> {
+impl<'a> Keys<'a> {
+    pub fn x(plot: &'a Plot) -> Keys<'a> {
+        Keys('x', plot.x_label.as_deref(), plot.x_unit, plot.x_scale, plot.x_range)
+    }
+
+    pub fn y(plot: &'a Plot) -> Keys<'a> {
+        Keys('y', plot.y_label.as_deref(), plot.y_unit, plot.y_scale, plot.y_range)
+    }
+
     /// Returns whether the data may choose the unit. A label and a range are written for the usual one.
     pub fn leave_unit_open(&self) -> bool {
         matches!(self, Keys(_, None, None, _, None))
@@ -148,14 +158,16 @@ impl Axis {
     }
 }
 
-/// Returns whether values cover two decades, and a linear axis would crowd half of them into its first tenth.
+/// Returns whether values cover two decades, and a linear axis would crowd half of them into its first tenth, although they differ
+/// by a factor of two. Values that differ less are one baseline, which a linear axis shows well.
 pub(super) fn spans_decades(range: Option<(f64, f64)>, unit: f64, values: &[f64]) -> bool {
     let values = Vec::from_iter(values.iter().map(|value| value / unit).filter(|value| value.is_finite()));
     let extremes = values.iter().fold((f64::MAX, 0.0), |(low, high), it| (it.min(low), it.max(high)));
     let (low, high) = range.unwrap_or(extremes);
 
-    let crowded = values.iter().filter(|value| **value <= high / 10.0).count();
-    low > 0.0 && high >= 100.0 * low && 2 * crowded >= values.len()
+    let crowded = Vec::from_iter(values.iter().filter(|value| **value <= high / 10.0));
+    let is_baseline = crowded.iter().all(|value| **value < 2.0 * low);
+    low > 0.0 && high >= 100.0 * low && 2 * crowded.len() >= values.len() && !is_baseline
 }
 
 /// Returns `digits` times every `step`th power of ten, in ascending order.

@@ -2,7 +2,8 @@
 
 use super::measure::Measure;
 use crate::base::time::Duration;
-use crate::observe::metrics::{Deadlines, Fraction};
+use crate::base::units::{in_words, significant};
+use crate::observe::metrics::{Attempts, Deadlines, Fraction};
 
 /// The meaning of availability in some settings. Axes, captions and tables take their words from it.
 #[derive(Clone, Copy, Debug, Default)]
@@ -21,10 +22,15 @@ pub struct Basis {
     pub(super) has_many_late: bool,
     /// The number of answers that are in time only because of a long timeout.
     pub(super) tolerated: u64,
+    /// The longest wait that a client has ended before the deadline.
+    pub(super) given_up_after: Option<Duration>,
+    pub(super) attempts: Option<Attempts>,
 }
 
 impl Basis {
     /// Names the fraction that these measures of availability show, and its deadline: `requests answered within 1 s`.
+    ///
+    /// The deadline would mislead if clients give up before it. Then [`giving_up`](Self::giving_up) states both.
     pub fn label(&self, measures: &[Measure]) -> String {
         let shows = |fraction: Measure, is_default: bool| {
             let is_either = |it: &Measure| !matches!(it, Measure::TimeServed | Measure::OperationsServed);
@@ -33,11 +39,31 @@ impl Basis {
         let shows_time = shows(Measure::TimeServed, self.has_closed_loops);
         let shows_requests = shows(Measure::OperationsServed, self.has_open_loops);
 
-        self.with_deadline(match (shows_time, shows_requests) {
+        let fraction = match (shows_time, shows_requests) {
             (true, true) => "time or requests with answers",
             (true, false) => "time with answers",
             (false, _) => "requests answered",
-        })
+        };
+        if self.given_up_after.is_some() { fraction.to_string() } else { self.with_deadline(fraction) }
+    }
+
+    /// Like [`label`](Self::label), for the durations that `noun` names: `waiting time within 1 s`.
+    pub(super) fn label_of(&self, noun: &str, measures: &[Measure]) -> String {
+        match measures {
+            [Measure::TimeServed] => self.with_deadline(&format!("time in which each {noun} is")),
+            [Measure::Unanswered] => self.with_deadline(&format!("{noun} not")),
+            _ => self.with_deadline(noun),
+        }
+    }
+
+    /// Says when clients give up, if any has done so before the deadline.
+    pub fn giving_up(&self) -> Option<String> {
+        let longest = self.given_up_after?;
+        let clients = match self.attempts {
+            Some(attempts) => format!("clients give up after {attempts}"),
+            None => format!("clients gave up after at most {}", in_words(to_three_digits(longest))),
+        };
+        Some(format!("{}, but {clients}", self.with_deadline("answers count")))
     }
 
     /// Appends the deadline to a phrase.
@@ -66,4 +92,8 @@ impl Basis {
         }
         notes
     }
+}
+
+fn to_three_digits(duration: Duration) -> Duration {
+    Duration::from_secs_f64(significant(duration.as_secs_f64(), 3))
 }

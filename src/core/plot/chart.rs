@@ -7,9 +7,9 @@ use super::measure::Measure;
 use super::spot::Datum;
 use super::values::Unit;
 use crate::base::time::Time;
-use crate::base::units::TimeUnit;
+use crate::base::units::{TimeUnit, significant};
 use crate::base::variables::Variables;
-use crate::observe::metrics::Band;
+use crate::observe::metrics::{Band, Words};
 
 /// The width of a line.
 pub(super) const LINE: i32 = 3;
@@ -221,6 +221,7 @@ impl Quantity {
         let label = match measures {
             [Measure::Mean] => format!("mean {noun}"),
             [only] if *only == Measure::P50 => format!("median {noun}"),
+            [Measure::MAX] => format!("longest {noun}"),
             [only @ Measure::Percentile(_)] => format!("{noun}, {only}"),
             _ => noun.to_string(),
         };
@@ -228,8 +229,8 @@ impl Quantity {
     }
 
     /// Returns the axis of measures of one quantity.
-    pub fn of(measures: &[Measure], basis: Basis) -> Quantity {
-        let label = if let [only] = measures { only.label() } else { String::new() };
+    pub fn of(measures: &[Measure], basis: Basis, words: &Words) -> Quantity {
+        let label = if let [only] = measures { only.label_in(words) } else { String::new() };
         let plain = |label: &str, form| Quantity::new(label, Unit::Fraction, form);
         match (measures.first().map_or("gauge", Measure::quantity), &*label) {
             ("latency", _) => Quantity::latency(measures, "latency"),
@@ -328,6 +329,11 @@ impl Chart {
         }
     }
 
+    /// Lets `rename` accept the short names of its measures.
+    pub fn add_aliases(&mut self, measures: &[Measure], words: &Words) {
+        self.aliases.extend(measures.iter().map(|measure| (measure.short_label(), measure.label_in(words))));
+    }
+
     /// Gives a chart without points the reason why `measures` have no values.
     pub fn or_empty(self, measures: &[Measure], any_finished: bool) -> Chart {
         let has = |wanted: Measure| measures.contains(&wanted);
@@ -354,11 +360,6 @@ pub(super) fn capitalized(text: &str) -> String {
 
     let mut rest = text.chars();
     rest.next().map(|first| first.to_ascii_uppercase()).into_iter().chain(rest).collect()
-}
-
-/// Rounds to a number of significant digits.
-pub(super) fn significant(value: f64, digits: usize) -> f64 {
-    format!("{value:.0$e}", digits - 1).parse().unwrap_or(value)
 }
 
 /// Formats a latency in seconds with three significant digits.

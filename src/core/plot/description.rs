@@ -92,9 +92,9 @@ keys! {
     x_unit: Unit,
     /// Like `x_unit`. Default: `ms` for latencies, `%` for fractions.
     y_unit: Unit,
-    /// `linear` or `log`. Default: `log` for latencies and keys that span two decades, with half of the values in the first tenth.
+    /// `linear` or `log`. Default: `log` for latencies and keys that span two decades, if a linear axis would crowd half of them into its first tenth.
     x_scale: Scale,
-    /// Like `x_scale`.
+    /// Like `x_scale`. Over time, the default is `linear`, and so it is along a linear `x` unless that would crowd whole lines.
     y_scale: Scale,
     /// The ends of the axis in its unit: `[0, 100]`.
     x_range: (f64, f64),
@@ -127,6 +127,14 @@ impl Plot {
     /// Returns whether the description names no data, and so can only change the looks of another.
     pub fn is_style(&self) -> bool {
         self.preset.is_none() && self.x.is_none() && self.y.is_none() && self.kind.is_none()
+    }
+
+    /// Puts a sentence before its note.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn before_note(self, sentence: &str) -> Plot {
+        let note = format!("{sentence} {}", self.note.as_deref().unwrap_or_default());
+        self.note(note.trim_end())
     }
 
     /// Returns the path of its font, if that is a file.

@@ -3,6 +3,7 @@
 use super::canvas::Canvas;
 use super::empty::Missing;
 use super::spot::Spot;
+use super::table::Table;
 use super::{pdf, raster, svg};
 use crate::base::table::Reading;
 use std::path::Path;
@@ -26,6 +27,7 @@ pub struct Drawing {
     pub(super) missing: Option<Missing>,
     pub(super) canvas: Canvas,
     pub(super) spots: Vec<Spot>,
+    pub(super) table: Table,
 }
 
 /// Begins the description of an SVG without data.

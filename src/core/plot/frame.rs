@@ -2,7 +2,7 @@
 
 use super::axis::{Axis, Keys};
 use super::canvas::Canvas;
-use super::chart::{Caption, Chart, Mark, Panel, Series};
+use super::chart::{Caption, Chart, Form, Mark, Panel, Series};
 use super::colour::GREY;
 use super::curves;
 use super::description::Plot;
@@ -40,6 +40,7 @@ pub(super) fn draw(mut chart: Chart, plot: &Plot, name: &str, title: &str) -> Re
         tables,
         canvas,
         spots,
+        table: Default::default(),
     })
 }
 
@@ -61,6 +62,23 @@ fn blank(plot: &Plot, scale: f64) -> Result<Canvas, String> {
     Ok(Canvas::new((side(width), side(height)), (width, height)))
 }
 
+/// Chooses the units and the scales that a description leaves open.
+pub(super) fn fit_axes(chart: &mut Chart, plot: &Plot) {
+    // Over time, the subject is how a value rises and falls, and a logarithm would bend a steady change.
+    if chart.x.form == Form::Time && chart.y.form == Form::Wide {
+        chart.y.form = Form::Linear;
+    }
+
+    // References are written for the usual units.
+    let points = || chart.series.iter().flat_map(|series| &series.points);
+    if plot.reference.is_none() && Keys::x(plot).leave_unit_open() {
+        chart.x.fit(points().map(|point| point.x.middle));
+    }
+    if plot.reference.is_none() && Keys::y(plot).leave_unit_open() {
+        chart.y.fit(points().map(|point| point.y.middle));
+    }
+}
+
 fn paint(
     chart: &mut Chart,
     plot: &Plot,
@@ -68,17 +86,9 @@ fn paint(
     warnings: &mut Vec<String>,
     tables: &mut Vec<Reading>,
 ) -> Result<Painted, String> {
-    let x_keys = Keys('x', plot.x_label.as_deref(), plot.x_unit, plot.x_scale, plot.x_range);
-    let y_keys = Keys('y', plot.y_label.as_deref(), plot.y_unit, plot.y_scale, plot.y_range);
-
-    // References are written for the usual units.
-    let points = || chart.series.iter().flat_map(|series| &series.points);
-    if plot.reference.is_none() && x_keys.leave_unit_open() {
-        chart.x.fit(points().map(|point| point.x.middle));
-    }
-    if plot.reference.is_none() && y_keys.leave_unit_open() {
-        chart.y.fit(points().map(|point| point.y.middle));
-    }
+    let x_keys = Keys::x(plot);
+    let y_keys = Keys::y(plot);
+    fit_axes(chart, plot);
     let units = (x_keys.unit(&chart.x)?.0, y_keys.unit(&chart.y)?.0);
 
     name_single_line(chart, plot);
@@ -94,6 +104,13 @@ fn paint(
         Vec::from_iter(points().flat_map(|point| point.x.extent()).chain(chart.x.without_points.clone()));
     let y_values = Vec::from_iter(points().flat_map(|point| point.y.extent()));
     let x = Axis::new(&chart.x, &x_keys, &x_values, blank(plot, 1.0)?.size.0 / 100)?;
+    if chart.y.form == Form::Wide
+        && !x.is_log
+        && chart.x.names.is_empty()
+        && !has_crowded_lines(&chart.series[..lines])
+    {
+        chart.y.form = Form::Linear;
+    }
     formulas.iter().try_for_each(|formula| formula.sample(chart, &x, units.1, warnings))?;
 
     let has_names = plot.legend != Some(Names::from([]));
@@ -118,6 +135,18 @@ fn paint(
     }
     Err("there is no room for the data; increase size, reduce font_size, or remove the title or the legend"
         .into())
+}
+
+/// Returns whether lines that stay in the first tenth of a linear axis differ by a factor of two. Otherwise, a logarithm would only
+/// flatten a knee, or bend a straight line.
+fn has_crowded_lines(lines: &[Series]) -> bool {
+    let heights = |line: &Series| Vec::from_iter(line.points.iter().map(|point| point.y.middle));
+    let highest = lines.iter().flat_map(heights).fold(0.0, f64::max);
+
+    let is_low = |heights: &Vec<f64>| heights.iter().all(|height| *height <= highest / 10.0);
+    let low = Vec::from_iter(lines.iter().map(heights).filter(is_low).flatten());
+    let lowest = low.iter().copied().fold(f64::MAX, f64::min);
+    low.iter().any(|height| *height >= 2.0 * lowest)
 }
 
 /// A single line needs a name only beside other entries, or to be renamed.
@@ -147,8 +176,9 @@ fn apply_bands(chart: &mut Chart, plot: &Plot) {
     chart.series.extend(has_band.then(|| Series::new("95 % confidence", Mark::Band, GREY, Vec::new())));
 }
 
-/// Applies the keys that replace names.
-fn rename(chart: &mut Chart, plot: &Plot) -> Result<(), String> {
+/// Returns each name that the key `rename` replaces, as it is drawn, with the new one.
+pub(super) fn new_names(chart: &Chart, plot: &Plot) -> Result<Vec<(String, String)>, String> {
+    let mut names = Vec::new();
     for pair in plot.rename.iter().flat_map(|Names(pairs)| pairs) {
         // A name of the user's can have a colon of its own.
         let given = chart.given_names.iter().filter(|name| pair.starts_with(&format!("{name}:")));
@@ -159,15 +189,21 @@ fn rename(chart: &mut Chart, plot: &Plot) -> Result<(), String> {
 
         let aliases = chart.aliases.iter().filter(|(earlier, _)| earlier == old);
         let drawn = Set::from_iter(aliases.map(|(_, current)| current.as_str()).chain([old]));
+        names.extend(drawn.into_iter().map(|old| (old.to_string(), new.to_string())));
+    }
+    Ok(names)
+}
+
+/// Applies the keys that replace names.
+fn rename(chart: &mut Chart, plot: &Plot) -> Result<(), String> {
+    for (old, new) in new_names(chart, plot)? {
         let panels = chart.panels.iter_mut().map(|panel| &mut panel.name);
         let series = chart.series.iter_mut().map(|series| &mut series.name);
         let faults = chart.lanes.iter_mut().map(|lane| &mut lane.label);
         for name in panels.chain(series).chain(faults).chain(&mut chart.x.names) {
-            for old in &drawn {
-                *name = with_parts_replaced(name, old, new);
-            }
+            *name = with_parts_replaced(name, &old, &new);
         }
-        chart.given_names.push(new.to_string());
+        chart.given_names.push(new);
     }
 
     let panels = chart.panels.iter_mut().map(|panel| &mut panel.name);

@@ -1,5 +1,12 @@
 //! The properties of operations by which a figure can divide them into lines or panels.
 
+use crate::observe::metrics::PROCESSING;
+
+/// The groups of [`Grouping::Stage`] in a queue. Each other named duration is such a group, too.
+pub(super) const STAGES: [&str; 2] = ["confirmation", PROCESSING];
+/// The name of the first stage outside of queues.
+pub(super) const LATENCY: &str = "latency";
+
 /// A way to divide operations. Saved parts depend on the order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Grouping {

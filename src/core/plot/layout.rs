@@ -3,7 +3,7 @@
 use super::axis::{Axis, Keys};
 use super::bands::{self, LABEL_SIZE, Span};
 use super::canvas::{Anchor, Canvas, Shape};
-use super::chart::{Caption, Chart, Form, Mark, Point, Series};
+use super::chart::{Caption, Chart, Mark, Point, Series};
 use super::colour::{BLACK, Colour, GREEN, GREY, ORANGE, PALE, PURPLE, SKY, VERMILLION, YELLOW};
 use super::free_space::FreeSpace;
 use super::labels::Rect;
@@ -230,8 +230,7 @@ impl Layout<'_> {
         let band = chart.series.iter().find(|series| series.mark == Mark::Band && !series.name.is_empty());
         method.extend(band.filter(|_| self.has_names).map(|band| format!("Bands: {}.", band.name)));
         if chart.series.iter().flat_map(|series| &series.points).any(|it| it.x.is_open() || it.y.is_open()) {
-            let remedy = if chart.x.form == Form::Time { "use wider windows" } else { "run longer" };
-            method.push(format!("Open band: the data gives no upper bound; {remedy}, or more seeds."));
+            method.push("Open ends: the data gives no upper bound.".to_string());
         }
 
         let (width, mut height) = canvas.size;

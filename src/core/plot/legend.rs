@@ -151,36 +151,31 @@ fn take_shared(names: &mut [&mut String], heading: &str) -> String {
         take(&remark[2..remark.len() - 1], &|name| name.strip_suffix(remark).map(String::from));
     }
 
-    // The keys come last, directly above their values. Results follow a colon, and keep their names.
-    let setting = names[0].split(": ").next().unwrap_or_default();
-    let places = setting.split(", ").count();
-    let keys = Vec::from_iter((0..places).map_while(|place| take_key(names, place))).join(", ");
-    if keys.is_empty() && !heading.is_empty() {
+    // The key comes last, directly above its values.
+    let key = take_key(names);
+    if key.is_none() && !heading.is_empty() {
         let remark = if shared.is_empty() { String::new() } else { format!(" ({})", shared.join("; ")) };
         return capitalized(heading) + &remark;
     }
 
-    shared.extend((!keys.is_empty()).then_some(keys));
+    shared.extend(key);
     capitalized(&shared.join("; "))
 }
 
-/// Removes the words before the value in the part of each name at `place`, if these are the same, and returns them.
-fn take_key(names: &mut [&mut String], place: usize) -> Option<String> {
+/// Removes the words before the value of each name, if these are the same, and returns them. Names of several parts keep all their
+/// keys, since a bare value would not say which it belongs to.
+fn take_key(names: &mut [&mut String]) -> Option<String> {
     let is_value =
         |text: &str| text.starts_with(|c: char| c.is_ascii_digit()) || ["true", "false"].contains(&text);
     let key_of = |name: &str| {
-        let part = name.split(", ").nth(place)?;
-        part.match_indices(' ')
-            .find(|(end, _)| is_value(&part[end + 1..]))
-            .map(|(end, _)| part[..end].to_string())
+        // Results follow a colon, and keep their names.
+        let setting = name.split(": ").next().filter(|setting| !setting.contains(", "))?;
+        let (end, _) = setting.match_indices(' ').find(|(end, _)| is_value(&setting[end + 1..]))?;
+        Some(setting[..end].to_string())
     };
     let key = key_of(names[0]).filter(|key| names.iter().all(|name| key_of(name).as_ref() == Some(key)))?;
 
-    for name in names {
-        let mut parts = Vec::from_iter(name.split(", "));
-        parts[place] = &parts[place][key.len() + 1..];
-        **name = parts.join(", ");
-    }
+    names.iter_mut().for_each(|name| name.replace_range(..=key.len(), ""));
     Some(key)
 }
 
@@ -194,7 +189,8 @@ mod tests {
             (["read quorum 1", "read quorum 3"], "Read quorum", ["1", "3"]),
             (["abd, replicas 3", "abd, replicas 5"], "Abd; replicas", ["3", "5"]),
             (["open loop (100 ms)", "closed loop (100 ms)"], "100 ms", ["open loop", "closed loop"]),
-            (["reads 1, writes 3", "reads 2, writes 1"], "Reads, writes", ["1, 3", "2, 1"]),
+            (["reads 1, writes 3", "reads 2, writes 1"], "", ["reads 1, writes 3", "reads 2, writes 1"]),
+            (["quorum 1, Read", "quorum 2, Write"], "", ["quorum 1, Read", "quorum 2, Write"]),
             (["n 1: p50 2, p99 3", "n 2: p50 4, p99 5"], "n", ["1: p50 2, p99 3", "2: p50 4, p99 5"]),
             (["no retries", "no timeout"], "", ["no retries", "no timeout"]),
             (["p99", "p99"], "", ["p99", "p99"]),

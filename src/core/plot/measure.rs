@@ -3,7 +3,7 @@
 use super::values::{Parse, choice};
 use crate::base::time::{Duration, Time, nanoseconds_of};
 use crate::observe::metrics::gauge_label;
-use crate::observe::metrics::{Fraction, Measures, Metrics, percentile};
+use crate::observe::metrics::{Fraction, Measures, Metrics, Words, percentile};
 use std::fmt;
 
 /// A quantity on an axis. See [`measures`](crate::guide::measures).
@@ -99,6 +99,7 @@ impl Measure {
     pub const P90: Measure = Percentile(90.0);
     /// The 99th percentile of latency.
     pub const P99: Measure = Percentile(99.0);
+    pub(super) const MAX: Measure = Percentile(100.0);
 
     /// Returns the measure with this name, or an error that lists the names.
     #[doc(hidden)]
@@ -132,14 +133,38 @@ impl Measure {
         matches!(self, Availability | SmallerSide | LargerSide | TimeServed | OperationsServed)
     }
 
+    /// Returns whether a named duration has it. One has no client on a side of a partition, and cannot fail.
+    pub(super) fn suits_durations(&self) -> bool {
+        matches!(self.quantity(), "latency" | "downtime")
+            || matches!(self, Availability | TimeServed | OperationsServed | Unanswered)
+    }
+
     /// Returns whether higher values are better.
     pub(super) fn is_good(&self) -> bool {
         matches!(self, Load | Throughput) || self.is_availability()
     }
 
-    /// Returns its name in a legend.
+    /// Returns its name in figures and tables.
     #[doc(hidden)]
     pub fn label(&self) -> String {
+        match self {
+            TimeServed => "time with answers".to_string(),
+            OperationsServed => "requests answered".to_string(),
+            Refused => "refused requests".to_string(),
+            Errors => "failed requests".to_string(),
+            Unanswered => "late or unanswered requests".to_string(),
+            _ => self.short_label(),
+        }
+    }
+
+    /// Like [`label`](Self::label), unless the model has words of its own.
+    #[doc(hidden)]
+    pub fn label_in(&self, words: &Words) -> String {
+        words.get(&format!("y={self}")).map_or_else(|| self.label(), String::from)
+    }
+
+    /// Returns its part of the name of a file. `rename` accepts it, too.
+    pub(super) fn short_label(&self) -> String {
         match self {
             Gauge(name) => gauge_label(name).to_string(),
             _ => self.csv_label(),
@@ -232,7 +257,7 @@ impl fmt::Display for Measure {
 
 /// Returns the error for a name that is no measure.
 pub(super) fn expected_measure() -> String {
-    choice(&[], &NAMED[1..], ", a percentile such as p99, gauge:NAME, count:NAME or messages:KIND")
+    choice(&[], &NAMED[1..], ", a percentile such as p99, max, gauge:NAME, count:NAME or messages:KIND")
         .err()
         .unwrap_or_default()
 }
@@ -246,6 +271,7 @@ impl Parse for Measure {
             (Some(("count", name)), _) => Count(name.trim().to_string()),
             (Some(("messages", kind)), _) => MessagesOf(kind.trim().to_string()),
             (_, Some(rank)) => Percentile(rank),
+            _ if text == "max" => Measure::MAX,
             _ => choice(texts, &NAMED, "").unwrap_or(Parameter(text)),
         })
     }

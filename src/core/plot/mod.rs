@@ -39,6 +39,7 @@ mod spacetime;
 mod spot;
 mod svg;
 pub mod sweep;
+mod table;
 mod text;
 mod values;
 mod windows;

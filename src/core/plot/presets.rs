@@ -2,9 +2,9 @@
 
 use super::description::Plot;
 use super::drawing::PlotError;
-use super::grouping::Grouping;
+use super::grouping::{Grouping, LATENCY, STAGES};
 use super::measure::{Measure, expected_measure};
-use super::values::Kind;
+use super::values::{Kind, Names};
 
 /// The name and the description of each preset. Those of [`NAMES`] come first.
 pub(super) const PRESETS: [(&str, &str); 16] = [
@@ -40,9 +40,25 @@ pub(super) struct Complete {
     pub along: Option<usize>,
     /// The groups that `x` or `lines` names. They are like a further varied key, after the others.
     pub grouping: Option<Grouping>,
+    /// The words for the durations that it shows, unless these are "latency". They depend on the runs.
+    pub noun: Option<String>,
 }
 
 impl Complete {
+    /// Returns the name of the duration that it shows, unless that is a stage of the clients' operations.
+    pub fn duration(&self) -> Option<&str> {
+        self.plot.of.as_deref().filter(|of| *of != LATENCY && !STAGES.contains(of))
+    }
+
+    /// Returns how it divides the operations, and the groups that it shows unless it shows all.
+    pub fn groups(&self) -> Option<(Grouping, Option<Names>)> {
+        match (self.grouping, &self.plot.of) {
+            (Some(grouping), _) => Some((grouping, self.plot.only.clone())),
+            (None, Some(stage)) => Some((Grouping::Stage, Some(Names(vec![stage.clone()])))),
+            (None, None) => None,
+        }
+    }
+
     pub fn is_over_time(&self) -> bool {
         self.kind == Kind::Line && self.x == Measure::Time
     }
@@ -109,6 +125,10 @@ pub(super) fn complete(plot: &Plot, keys: &[(&str, bool)]) -> Result<Complete, P
         y if y.is_empty() => return invalid(format!("y is missing: {}", expected_measure())),
         y => y,
     };
+    // No number of runs gives a maximum an upper bound.
+    if y == [Measure::MAX] {
+        plot.bands.get_or_insert(false);
+    }
     let first = keys.first().map_or(Measure::Time, |(key, _)| (*key).into());
     let x = plot.x.clone().unwrap_or(first);
     let grouping = grouping(&plot, keys)?;
@@ -122,12 +142,19 @@ pub(super) fn complete(plot: &Plot, keys: &[(&str, bool)]) -> Result<Complete, P
     if let Some(other) = y.iter().find(|other| other.quantity() != y[0].quantity()) {
         return invalid(format!("{} and {other} cannot share an axis; draw two figures", y[0]));
     }
+    if let Some(of) = plot.of.as_deref().filter(|of| *of != LATENCY && !STAGES.contains(of))
+        && let Some(wrong) = y.iter().find(|y| !y.suits_durations())
+    {
+        return invalid(format!(
+            "`{of}` has no {wrong}: expected mean, a percentile, availability, time-served, unanswered, longest-outage or recovery as y"
+        ));
+    }
     let x_key = if let Measure::Parameter(name) = &x { Some(name) } else { None };
     if let Some(name) = x_key.into_iter().chain(&plot.lines).find(|name| place(name).is_none()) {
         let varied: String = keys.iter().map(|(key, _)| format!(" {key}")).collect();
         let varied = if keys.is_empty() { " nothing" } else { &varied };
         return Err(PlotError::Unfit(format!(
-            "`{name}` is no measure and no varied key; the sweep varies{varied}, and its groups are region, side, operation and stage"
+            "`{name}` is no measure and no varied key; the sweep varies{varied}, and its groups are region, side, operation and stage; kind=cdf draws all percentiles"
         )));
     }
     let is_free = |(key, has_numbers): &(&str, bool)| *has_numbers && Some(*key) != plot.lines.as_deref();
@@ -155,7 +182,7 @@ pub(super) fn complete(plot: &Plot, keys: &[(&str, bool)]) -> Result<Complete, P
         }
         _ => "",
     };
-    let y_names = Vec::from_iter(y.iter().map(Measure::label)).join("-");
+    let y_names = Vec::from_iter(y.iter().map(Measure::short_label)).join("-");
     let name = plot.name.clone().or(plot.preset.clone()).unwrap_or_else(|| {
         let name = match (kind, &x) {
             (Kind::Cdf, _) => format!("{y_names}-cdf"),
@@ -170,7 +197,7 @@ pub(super) fn complete(plot: &Plot, keys: &[(&str, bool)]) -> Result<Complete, P
         name.replace(|c: char| !c.is_alphanumeric(), "-")
     });
     match preset {
-        _ if needs.is_empty() => Ok(Complete { plot, name, kind, x, y, along, grouping }),
+        _ if needs.is_empty() => Ok(Complete { plot, name, kind, x, y, along, grouping, noun: None }),
         Some((name, _)) => Err(PlotError::NotApplicable { name, needs }),
         None => Err(PlotError::Unfit(format!("the figure `{name}` needs {needs}"))),
     }

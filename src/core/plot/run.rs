@@ -1,6 +1,6 @@
 //! The charts of a single run.
 
-use super::chart::{Chart, Mark, Panel, Point, Quantity, Series, significant, steps};
+use super::chart::{Chart, Mark, Panel, Point, Quantity, Series, steps};
 use super::colour::{BLACK, BLUE, Colour, GREY, VERMILLION, line_colour};
 use super::description::Plot;
 use super::drawing::{Drawing, PlotError};
@@ -13,6 +13,7 @@ use super::values::Kind;
 use super::windows;
 use crate::base::csv::csv_cell;
 use crate::base::time::{Duration, Time, format_span, nanoseconds_of};
+use crate::base::units::significant;
 use crate::base::variables::Variables;
 use crate::observe::metrics::{Limit, Metrics, Operation, percentile};
 use crate::protocol::process::Outcome;
@@ -60,6 +61,7 @@ impl Plot {
             Runs::new(&[], end - Time::ZERO, Some(window).filter(|_| is_divided && !window.is_zero()))
                 .with_variables(variables.clone());
         runs.add(metrics, None);
+        runs.set_words(&metrics.words);
         let alone = SweepData { title, keys: &[], settings: vec![&runs] };
 
         let has_points = *y == [Measure::Latency] && kind != Kind::Cdf;
@@ -114,6 +116,7 @@ impl Plot {
         }
         let types = metrics.selected_types().filter(|_| y[0].quantity() != "gauge");
         chart.series.extend(types.map(|types| Series::note(format!("operations: {}", types.join(", ")))));
+        chart.add_aliases(y, &metrics.words);
         chart.scopes[0].variables = variables.clone();
         chart.captions.extend(alone.method(&it).filter(|_| durations.is_none()));
         chart.captions.extend(alone.availability(&it));
@@ -183,7 +186,8 @@ fn by_window(metrics: &Metrics, y: &[Measure], end: Time, window: Duration, basi
     let window = wider.unwrap_or(window);
 
     let sides = if y == [Measure::Availability] { sides(metrics) } else { Vec::new() };
-    let named = |measure: &Measure| if y.len() > 1 { measure.label() } else { String::new() };
+    let named =
+        |measure: &Measure| if y.len() > 1 { measure.label_in(&metrics.words) } else { String::new() };
     let (first, lines): (_, Vec<_>) = match sides.is_empty() {
         true => ("measure,", y.iter().map(|measure| (named(measure), metrics, measure)).collect()),
         false => ("clients,", sides.iter().map(|(name, side)| (name.clone(), side, &y[0])).collect()),
@@ -193,7 +197,8 @@ fn by_window(metrics: &Metrics, y: &[Measure], end: Time, window: Duration, basi
     let (mut series, mut has_gap) = (Vec::new(), false);
     for (index, (name, metrics, measure)) in lines.iter().enumerate() {
         let windows = measure.by_window(metrics, end, window);
-        let cell = if lines.len() > 1 { csv_cell(name) + "," } else { String::new() };
+        let csv_name = if sides.is_empty() { measure.short_label() } else { name.clone() };
+        let cell = if lines.len() > 1 { csv_cell(&csv_name) + "," } else { String::new() };
         for (start, value) in &windows {
             let value = if unit == 1e9 { *value } else { (value * 1e9).round() / unit };
             let _ = writeln!(csv, "{cell}{},{value}", start.as_seconds());
@@ -207,7 +212,7 @@ fn by_window(metrics: &Metrics, y: &[Measure], end: Time, window: Duration, basi
     series.extend(has_gap.then(|| Series::note(gap(&y[0]))));
 
     let time = Quantity::time("time", end.as_seconds());
-    let mut chart = Chart::new(time, Quantity::of(y, basis), series, csv);
+    let mut chart = Chart::new(time, Quantity::of(y, basis, &metrics.words), series, csv);
     chart.captions.extend(windows::caption(window, wider.is_some(), end - Time::ZERO));
     chart
 }
@@ -227,8 +232,9 @@ fn gauges(metrics: &Metrics, y: &[Measure], end: Time) -> Result<Chart, PlotErro
             before = value as f64;
         }
         points.push(Point::new(end.as_seconds(), before));
-        let name = if y.len() > 1 { gauge.label() } else { String::new() };
+        let name = if y.len() > 1 { gauge.label_in(&metrics.words) } else { String::new() };
         series.push(Series::new(name, Mark::Line(0), line_colour(index, y.len()), points));
     }
-    Ok(Chart::new(Quantity::time("time", end.as_seconds()), Quantity::of(&y, Basis::default()), series, csv))
+    let axis = Quantity::of(&y, Basis::default(), &metrics.words);
+    Ok(Chart::new(Quantity::time("time", end.as_seconds()), axis, series, csv))
 }

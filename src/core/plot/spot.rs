@@ -3,6 +3,7 @@
 use super::grouping::Grouping;
 use super::measure::Measure;
 use crate::base::time::Time;
+use crate::observe::metrics::Words;
 use std::ops::Range;
 
 /// One value in a figure or a table.
@@ -43,6 +44,11 @@ impl Datum {
 
     /// Returns the name of its measure, after that of its group.
     pub fn label(&self) -> String {
+        self.label_in(&Words::default())
+    }
+
+    /// Like [`label`](Self::label), in the words of a model.
+    pub fn label_in(&self, words: &Words) -> String {
         let measure = match self.measure {
             Measure::SmallerSide | Measure::LargerSide => {
                 format!("availability on the {}", self.measure.label())
@@ -50,7 +56,7 @@ impl Datum {
             Measure::Messages | Measure::MessagesOf(_) | Measure::Syncs => {
                 format!("{} per operation", self.measure.label())
             }
-            _ => self.measure.label(),
+            _ => self.measure.label_in(words),
         };
         self.group.iter().map(|(_, group)| format!("{group}, ")).chain([measure]).collect()
     }

@@ -2,7 +2,7 @@
 //!
 //! They stand between the world and the process, which sees only the result of each call, as a message.
 
-use super::effect::{Core, Effect, Mark, Other, Outcome};
+use super::effect::{AttemptLimit, Core, Effect, Mark, Other, Outcome};
 use super::exchange::{Answer, Exchange, TimedOut};
 use super::mail::AnyMail;
 use super::request::{Backoff, NoReply, Reply, RequestId};
@@ -248,7 +248,8 @@ impl Calls {
                 *next = (*next + 1) % call.servers.len();
             }
             if call.attempt == call.attempts {
-                let server = call.servers[call.server];
+                let (server, attempts, timeout) = (call.servers[call.server], call.attempts, call.timeout);
+                core.report_attempt_limit(AttemptLimit { operation: number, attempts, timeout });
                 return Some((server, active.end(number, Outcome::Unknown, Err(TimedOut), core)));
             }
             (call.attempt, call.redirects) = (call.attempt + 1, 0);

@@ -80,6 +80,14 @@ pub(crate) struct AttemptTimeout {
     pub timeout: Duration,
 }
 
+/// The attempts after which a client gives up an operation. Observers get it as a fact.
+#[derive(Clone, Copy, Debug, Hash)]
+pub(crate) struct AttemptLimit {
+    pub operation: u64,
+    pub attempts: u32,
+    pub timeout: Duration,
+}
+
 /// The kind of a limit on what a run says about a real system. See [`Context::caveat`](crate::process::Context::caveat).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
@@ -280,6 +288,13 @@ impl Core<'_> {
     pub(crate) fn mark(&mut self, operation: RequestId, mark: Mark) {
         if mark.is_recorded(self.environment.observed(), self.environment.position().is_some()) {
             self.request(Other::Mark(operation, mark));
+        }
+    }
+
+    #[cold]
+    pub(crate) fn report_attempt_limit(&mut self, limit: AttemptLimit) {
+        if self.environment.observed() {
+            self.request(Other::Fact(Arc::new(limit)));
         }
     }
 

@@ -181,11 +181,13 @@ impl Scenario {
     /// Draws the plots of the scenario that show a single run.
     pub fn figures(&self, metrics: &Metrics) -> Vec<Result<Drawing>> {
         let shown = self.shown(metrics);
+        // A model that stands for a scenario gives it its name.
+        let title = metrics.words.get(&format!("model={}", self.title())).unwrap_or(self.title());
         let draw = |(place, plot): &(String, Plot)| {
             noted(plot, [self])
                 .draw_with(
                     &shown,
-                    self.title(),
+                    title,
                     self.content.duration.max(metrics.end() - netsplit::time::Time::ZERO),
                     self.window()?,
                     &self.variables(),

@@ -44,22 +44,18 @@ fn lines(svg: &str, attribute: &str) -> Vec<Vec<(f64, f64)>> {
 #[test]
 fn each_key_has_its_effect() {
     for (keys, has, lacks) in [
-        (
-            "",
-            "Default|Clients|Requests answered within 1 s (%)|a|b|100|Bands: 95 % confidence.",
-            "simulation",
-        ),
+        ("", "Default|Clients|Requests answered (%)|a|b|100", "simulation"),
         ("title=", "Clients", "Default"),
         (
             "title=\"ρ = λ/μ, <b>\", x_label=N, y_label=",
             "ρ = λ/μ, &lt;b&gt;|N",
-            "Clients|Requests answered within 1 s (%)",
+            "Clients|Requests answered (%)",
         ),
         ("legend=[Paxos, \"Two, phases\"]", "Paxos|Two, phases", "a|b"),
         ("rename=[b: Raft, c: absent]", "a|Raft", "b|absent"),
         ("x=design, rename=[clients 5: few]", "few|clients 10", "5"),
         ("legend=[]", "Clients", "a|b"),
-        ("y_unit=fraction", "Requests answered within 1 s|0.8", "100"),
+        ("y_unit=fraction", "Requests answered|0.8", "100"),
         ("y_range=[70, 100]", "70|75|100", "60"),
         ("x_unit=20, x_scale=log", "Clients (× 20)|0.5|1", "0.4"),
         ("x=design, x_names=[First]", "First|b|Clients|5|80", "a"),
@@ -72,6 +68,7 @@ fn each_key_has_its_effect() {
     }
     let band = r#"<polygon opacity="0.2""#;
     assert!(svg("x=load, y=p50").contains(band));
+    assert!(svg("x=load, y=p50").contains("Bands: 95 % confidence."));
     assert!(!svg("x=load, y=p50, bands=false").contains(band));
     assert!(
         svg("y=p99, size=[400, 300], font_size=10")

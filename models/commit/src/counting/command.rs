@@ -22,6 +22,7 @@ impl Model for TwoPhase {
     type Message = two_phase::Message;
     type Parameters = Parameters;
     const NAME: &'static str = "two-phase";
+    const TITLE: &'static str = "abstract two-phase commit";
     const ABOUT: &'static str =
         "two-phase commit as in TLA+, without logs, timeouts or failures, for exhaustive search";
 

@@ -157,6 +157,7 @@ impl Model for PaxosCommit {
     type Message = Message;
     type Parameters = Parameters;
     const NAME: &'static str = "paxos-commit";
+    const TITLE: &'static str = "Paxos Commit";
     const ABOUT: &'static str = "Paxos Commit: without the coordinator, prepared participants do not block, but new transactions fail";
     const BLOCKING: Option<&'static str> = Some(TIME_IN_DOUBT);
     const MORE_PARAMETERS: Option<NewParameters<Self>> = Some(|| Box::new(Locking::default()));
@@ -178,6 +179,10 @@ impl Model for PaxosCommit {
             Timer::new("client.timeout").messages(7).syncs(4),
             Timer::new("deadline").with("client.timeout"),
         ]
+    }
+
+    fn words(&self) -> Vec<(&'static str, &'static str)> {
+        vec![crate::ABORT_WORDS]
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

@@ -168,6 +168,7 @@ impl Model for Saga {
     type Message = Message;
     type Parameters = Parameters;
     const NAME: &'static str = "saga";
+    const TITLE: &'static str = "sagas";
     const ABOUT: &'static str = "money transfers between services: an event bus, compensation and an outbox";
 
     fn simulation(
@@ -195,6 +196,10 @@ impl Model for Saga {
 
     fn timers(&self, _: &Parameters) -> Vec<Timer> {
         vec![Timer::new("client.timeout").messages(6).syncs(7), Timer::new("resend_interval")]
+    }
+
+    fn words(&self) -> Vec<(&'static str, &'static str)> {
+        vec![("refusal_percent", "refused transfers (%)")]
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

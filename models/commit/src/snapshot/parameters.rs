@@ -90,6 +90,7 @@ impl Model for SnapshotStore {
     type Message = Message;
     type Parameters = Parameters;
     const NAME: &'static str = "snapshot";
+    const TITLE: &'static str = "multi-version store";
     const ABOUT: &'static str = "transactions on a multi-version store: snapshot isolation, or serializable";
 
     fn simulation(

@@ -127,6 +127,7 @@ impl Model for ThreePhaseCommit {
     type Message = Message;
     type Parameters = Parameters;
     const NAME: &'static str = "three-phase-commit";
+    const TITLE: &'static str = "three-phase commit";
     const ABOUT: &'static str = "three-phase commit: no crash blocks it, and a partition breaks it";
     const BLOCKING: Option<&'static str> = Some(crate::two_phase_commit::TIME_IN_DOUBT);
     const MORE_PARAMETERS: Option<NewParameters<Self>> = Some(|| Box::new(Transactions::default()));
@@ -147,6 +148,10 @@ impl Model for ThreePhaseCommit {
             Timer::new("client.timeout").messages(8).syncs(syncs.saturating_mul(3)),
             Timer::new("deadline").with("client.timeout"),
         ]
+    }
+
+    fn words(&self) -> Vec<(&'static str, &'static str)> {
+        vec![("start_at", "first recipient"), crate::ABORT_WORDS]
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

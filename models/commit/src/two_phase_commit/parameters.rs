@@ -189,6 +189,7 @@ impl Model for TwoPhaseCommit {
     type Message = Message;
     type Parameters = Parameters;
     const NAME: &'static str = "two-phase-commit";
+    const TITLE: &'static str = "two-phase commit";
     const ABOUT: &'static str = "two-phase commit with logs, timeouts, recovery and cooperative termination";
     const BLOCKING: Option<&'static str> = Some(super::TIME_IN_DOUBT);
     const MORE_PARAMETERS: Option<NewParameters<Self>> = Some(|| Box::new(Tuning::default()));
@@ -219,6 +220,14 @@ impl Model for TwoPhaseCommit {
             // A participant that is asked before it has voted refuses.
             Timer::new("inquiry_interval").messages(2).syncs(syncs),
             Timer::new("deadline").with("client_timeout"),
+        ]
+    }
+
+    fn words(&self) -> Vec<(&'static str, &'static str)> {
+        vec![
+            ("refusal_percent", "refusals of a participant (%)"),
+            ("start_at", "first recipient"),
+            crate::ABORT_WORDS,
         ]
     }
 

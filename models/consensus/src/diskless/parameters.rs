@@ -28,6 +28,7 @@ impl Model for Diskless {
     type Message = Message;
     type Parameters = Parameters;
     const NAME: &'static str = "diskless";
+    const TITLE: &'static str = "diskless recovery";
     const ABOUT: &'static str = "diskless replicas, which recover their state from each other";
 
     fn simulation(

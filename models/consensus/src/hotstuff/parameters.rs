@@ -69,6 +69,7 @@ impl Model for HotStuff {
     type Message = Message;
     type Parameters = Parameters;
     const NAME: &'static str = "hotstuff";
+    const TITLE: &'static str = "Fast-HotStuff";
     const ABOUT: &'static str = "Fast-HotStuff: a chain of blocks with rotating leaders";
 
     fn simulation(

@@ -115,6 +115,7 @@ impl Model for MultiPaxos {
     type Message = Message;
     type Parameters = Parameters;
     const NAME: &'static str = "multi-paxos";
+    const TITLE: &'static str = "Multi-Paxos";
     const ABOUT: &'static str = "Multi-Paxos: a replicated log under a stable leader";
     const MORE_PARAMETERS: Option<NewParameters<Self>> = Some(|| Box::new(Tuning::default()));
 
@@ -146,7 +147,9 @@ impl Model for MultiPaxos {
             return None;
         }
 
-        Some(parameters.election_timeout.saturating_mul(4))
+        // A request that meets the first election costs its client a timeout.
+        let first_timeout = parameters.election_timeout.saturating_add(parameters.client.timeout);
+        Some(parameters.election_timeout.saturating_mul(4).max(first_timeout))
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

@@ -81,6 +81,7 @@ impl Model for Paxos {
     type Message = Message;
     type Parameters = Parameters;
     const NAME: &'static str = "paxos";
+    const TITLE: &'static str = "Paxos";
     const ABOUT: &'static str = "single-decree Paxos: proposers and acceptors choose one value";
     const MORE_PARAMETERS: Option<NewParameters<Self>> = Some(|| Box::new(QuorumParameters::default()));
 
@@ -112,6 +113,14 @@ impl Model for Paxos {
 
     fn warm_up(&self, _: &Parameters) -> Option<Duration> {
         None
+    }
+
+    fn words(&self) -> Vec<(&'static str, &'static str)> {
+        vec![
+            ("backoff_low", "shortest backoff"),
+            ("backoff_high", "longest backoff"),
+            ("stagger", "delay between proposers"),
+        ]
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

@@ -115,6 +115,7 @@ impl Model for Raft {
     type Message = Message;
     type Parameters = Parameters;
     const NAME: &'static str = "raft";
+    const TITLE: &'static str = "Raft";
     const ABOUT: &'static str = "Raft: a replicated log under an elected leader";
     const MORE_PARAMETERS: Option<NewParameters<Self>> = Some(|| Box::new(Tuning::default()));
 
@@ -149,8 +150,18 @@ impl Model for Raft {
             return None;
         }
 
-        // A vote can be split twice.
-        Some((parameters.election_timeout + parameters.election_timeout_range).saturating_mul(3))
+        // A vote can be split twice, and a request that meets the election costs its client a timeout.
+        let election = parameters.election_timeout + parameters.election_timeout_range;
+        Some(election.saturating_mul(3).max(election.saturating_add(parameters.client.timeout)))
+    }
+
+    fn words(&self) -> Vec<(&'static str, &'static str)> {
+        vec![
+            ("pre_vote", "PreVote"),
+            ("check_quorum", "CheckQuorum"),
+            ("no_op", "no-op entry"),
+            ("election_timeout_range", "random part of the election timeout"),
+        ]
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

@@ -45,6 +45,7 @@ impl Model for Viewstamped {
     type Message = Message;
     type Parameters = Parameters;
     const NAME: &'static str = "viewstamped";
+    const TITLE: &'static str = "Viewstamped Replication";
     const ABOUT: &'static str =
         "Viewstamped Replication: an in-memory replicated log with rotating primaries";
 

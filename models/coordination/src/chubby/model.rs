@@ -15,6 +15,7 @@ impl Model for Chubby {
     type Message = Message<Locks>;
     type Parameters = Parameters;
     const NAME: &'static str = "chubby";
+    const TITLE: &'static str = "Chubby";
     const ABOUT: &'static str = "a consensus-based lock service with sessions and sequencers";
 
     fn simulation(

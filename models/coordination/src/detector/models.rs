@@ -60,6 +60,7 @@ impl Model for Heartbeats {
     type Message = Heartbeat;
     type Parameters = HeartbeatParameters;
     const NAME: &'static str = "heartbeat";
+    const TITLE: &'static str = "heartbeats";
     const ABOUT: &'static str =
         "a monitor suspects members whose heartbeats are late: fixed timeouts, or φ accrual";
 
@@ -110,6 +111,7 @@ impl Model for Membership {
     type Message = swim::Message;
     type Parameters = SwimParameters;
     const NAME: &'static str = "swim";
+    const TITLE: &'static str = "SWIM";
     const ABOUT: &'static str = "SWIM: membership by probing and gossip";
 
     fn simulation(
@@ -132,6 +134,10 @@ impl Model for Membership {
 
     fn timers(&self, _: &SwimParameters) -> Vec<Timer> {
         vec![Timer::new("period").messages(2), Timer::new("ping_timeout").messages(2).within("period")]
+    }
+
+    fn words(&self) -> Vec<(&'static str, &'static str)> {
+        vec![("news", "updates per message"), ("in_turn", "round-robin probes")]
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

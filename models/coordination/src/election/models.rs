@@ -54,6 +54,7 @@ impl Model for BullyElection {
     type Message = bully::Message;
     type Parameters = BullyParameters;
     const NAME: &'static str = "bully";
+    const TITLE: &'static str = "bully election";
     const ABOUT: &'static str = "the bully algorithm: the highest node that is up leads";
 
     fn simulation(
@@ -98,6 +99,7 @@ impl Model for RingElection {
     type Message = ring::Message;
     type Parameters = RingParameters;
     const NAME: &'static str = "ring";
+    const TITLE: &'static str = "ring election";
     const ABOUT: &'static str = "election on a ring: the highest id wins (Chang and Roberts)";
 
     fn simulation(
@@ -137,6 +139,7 @@ impl Model for LeaseElection {
     type Message = lease::Message;
     type Parameters = LeaseParameters;
     const NAME: &'static str = "lease";
+    const TITLE: &'static str = "election by lease";
     const ABOUT: &'static str = "election by lease: a leader renews its record in a shared store";
 
     fn simulation(

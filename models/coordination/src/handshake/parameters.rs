@@ -33,6 +33,7 @@ impl Model for Handshake {
     type Message = Message;
     type Parameters = Parameters;
     const NAME: &'static str = "handshake";
+    const TITLE: &'static str = "Needham–Schroeder handshake";
     const ABOUT: &'static str = "the Needham-Schroeder public-key handshake, with a man in the middle";
 
     fn simulation(

@@ -85,6 +85,7 @@ impl Model for LockService {
     type Message = Message;
     type Parameters = Parameters;
     const NAME: &'static str = "lock";
+    const TITLE: &'static str = "lock with leases";
     const ABOUT: &'static str =
         "a lock with leases and fencing tokens, and a store that its holder writes to";
 

@@ -142,6 +142,7 @@ impl Model for Redlock {
     type Message = Message;
     type Parameters = Parameters;
     const NAME: &'static str = "redlock";
+    const TITLE: &'static str = "Redis locks";
     const ABOUT: &'static str = "Redis locks: one store with expiring keys, or Redlock over several";
 
     fn simulation(

@@ -44,6 +44,7 @@ impl Model for Kafka {
     type Message = Message;
     type Parameters = Parameters;
     const NAME: &'static str = "kafka";
+    const TITLE: &'static str = "Kafka";
     const ABOUT: &'static str =
         "a partitioned log: producers, brokers with in-sync replicas, and a consumer group";
 
@@ -72,6 +73,15 @@ impl Model for Kafka {
             Producer::new(&brokers, parameters.producer())
         });
         Ok(sim)
+    }
+
+    fn words(&self) -> Vec<(&'static str, &'static str)> {
+        vec![
+            ("min_insync_replicas", "min in-sync replicas"),
+            ("replica_lag_time_max", "max replica lag"),
+            ("enable_idempotence", "idempotence"),
+            ("processing", "processing time"),
+        ]
     }
 
     /// The first property holds for `acks = "all"` without unclean elections.

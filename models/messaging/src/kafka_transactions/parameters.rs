@@ -152,6 +152,7 @@ impl Model for KafkaTransactions {
     type Message = Message;
     type Parameters = Parameters;
     const NAME: &'static str = "kafka-transactions";
+    const TITLE: &'static str = "Kafka transactions";
     const ABOUT: &'static str =
         "exactly once: processors read records and write results in Kafka's transactions";
 
@@ -202,6 +203,10 @@ impl Model for KafkaTransactions {
 
         // The processors join their group.
         Some(seconds(1))
+    }
+
+    fn words(&self) -> Vec<(&'static str, &'static str)> {
+        vec![("enable_idempotence", "idempotence"), ("processing", "processing time")]
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

@@ -67,6 +67,7 @@ impl Model for Mqtt {
     type Message = Frame;
     type Parameters = Parameters;
     const NAME: &'static str = "mqtt";
+    const TITLE: &'static str = "MQTT";
     const ABOUT: &'static str =
         "MQTT: sessions with three qualities of service, retained messages and last wills";
 
@@ -100,6 +101,10 @@ impl Model for Mqtt {
 
     fn prices(&self) -> Vec<&'static str> {
         vec![super::LOST, super::REPEATED]
+    }
+
+    fn words(&self) -> Vec<(&'static str, &'static str)> {
+        vec![("qos", "QoS"), ("keep_alive", "keep-alive")]
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

@@ -237,6 +237,7 @@ impl Model for ZeroMq {
     type Message = Frame;
     type Parameters = ZeroMqParameters;
     const NAME: &'static str = "zeromq";
+    const TITLE: &'static str = "ZeroMQ";
     const ABOUT: &'static str = "messages without a broker: the PUB, SUB, PUSH and PULL sockets of ZeroMQ";
 
     fn simulation(
@@ -296,6 +297,7 @@ impl Model for Nats {
     type Message = Frame;
     type Parameters = NatsParameters;
     const NAME: &'static str = "nats";
+    const TITLE: &'static str = "NATS";
     const ABOUT: &'static str = "core NATS: messages through a server that stores nothing";
 
     fn simulation(
@@ -360,6 +362,7 @@ impl Model for JetStream {
     type Message = Frame;
     type Parameters = JetStreamParameters;
     const NAME: &'static str = "jetstream";
+    const TITLE: &'static str = "JetStream";
     const ABOUT: &'static str =
         "NATS JetStream: messages that are stored, and sent again until they are acknowledged";
 

@@ -14,6 +14,7 @@ impl Model for Queue {
     type Message = Message;
     type Parameters = Parameters;
     const NAME: &'static str = "queue";
+    const TITLE: &'static str = "message queue";
     const ABOUT: &'static str =
         "a message queue as in Amazon SQS: producers, a broker, consumers; an operation is a publish";
 
@@ -69,6 +70,15 @@ impl Model for Queue {
             publish,
             Timer::new("heartbeat_interval"),
             Timer::new("deadline").with("publish_timeout"),
+        ]
+    }
+
+    fn words(&self) -> Vec<(&'static str, &'static str)> {
+        vec![
+            ("on", "length of a burst"),
+            ("off", "pause between bursts"),
+            ("confirm", "time of confirmation"),
+            ("y=errors", "refused messages"),
         ]
     }
 

@@ -269,6 +269,7 @@ impl Model for RabbitMq {
     type Message = Message<VirtualHost>;
     type Parameters = Parameters;
     const NAME: &'static str = "rabbitmq";
+    const TITLE: &'static str = "RabbitMQ";
     const ABOUT: &'static str = "a routing broker (AMQP 0-9-1): exchanges, quorum queues, confirms, acknowledgements and dead letters";
 
     fn simulation(
@@ -307,6 +308,17 @@ impl Model for RabbitMq {
 
         // The first election does not wait for `election_timeout`.
         Some(seconds(1))
+    }
+
+    fn words(&self) -> Vec<(&'static str, &'static str)> {
+        vec![
+            ("interval", "time between messages"),
+            ("auto_ack", "automatic acknowledgement"),
+            ("nack_percent", "refused deliveries (%)"),
+            ("message_ttl", "message TTL"),
+            ("net_ticktime", "net tick time"),
+            ("processing", "processing time"),
+        ]
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

@@ -147,6 +147,7 @@ impl Model for Streams {
     type Message = Message;
     type Parameters = Parameters;
     const NAME: &'static str = "streams";
+    const TITLE: &'static str = "stream processor";
     const ABOUT: &'static str =
         "a stream processor: windows of event time, watermarks, checkpoints with barriers";
 

@@ -88,6 +88,7 @@ impl Model for Balancing {
     type Message = Message;
     type Parameters = Parameters;
     const NAME: &'static str = "balancing";
+    const TITLE: &'static str = "load balancing";
     const ABOUT: &'static str = "load balancing: random, round-robin, least loaded, two choices, or hashing";
 
     fn simulation(
@@ -139,6 +140,10 @@ impl Model for Balancing {
     fn timers(&self, parameters: &Parameters) -> Vec<Timer> {
         // A request often waits for another one.
         vec![Timer::new("timeout").messages(2).work(2, parameters.work.clone())]
+    }
+
+    fn words(&self) -> Vec<(&'static str, &'static str)> {
+        vec![("work", "service time"), ("points", "virtual nodes"), ("bound", "load bound")]
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

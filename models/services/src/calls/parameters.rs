@@ -205,6 +205,7 @@ impl Model for Calls {
     type Message = Message;
     type Parameters = Parameters;
     const NAME: &'static str = "calls";
+    const TITLE: &'static str = "service calls";
     const ABOUT: &'static str =
         "services that call one another: timeouts, retries, hedging, circuit breakers";
     const MORE_PARAMETERS: Option<NewParameters<Self>> = Some(|| Box::new(Discipline::default()));
@@ -233,6 +234,13 @@ impl Model for Calls {
             Timer::new("max_backoff").with("timeout"),
             Timer::new("initial_backoff").with("max_backoff"),
         ]
+    }
+
+    fn words(&self) -> Vec<(&'static str, &'static str)> {
+        [("fan_out", "fan-out"), ("chain", "length of the chain"), ("work", "service time")]
+            .into_iter()
+            .chain(crate::ORDER_WORDS)
+            .collect()
     }
 
     /// An overload that outlives the faults violates both.

@@ -214,6 +214,7 @@ impl Model for Mm1 {
     type Message = Message;
     type Parameters = Parameters;
     const NAME: &'static str = "mm1";
+    const TITLE: &'static str = "queue";
     const ABOUT: &'static str =
         "the textbook queue: M/M/1, M/M/c, M/G/1 and orders of service, beside their theory";
     const HAS_DELAY: bool = false;
@@ -272,6 +273,18 @@ impl Model for Mm1 {
 
     fn prices(&self) -> Vec<&'static str> {
         vec![QUEUE_LENGTH]
+    }
+
+    fn words(&self) -> Vec<(&'static str, &'static str)> {
+        [
+            ("variability", "variability of service (C²)"),
+            ("arrival_variability", "variability of arrivals (C²)"),
+            ("y=errors", "refused jobs"),
+            ("y=unanswered", "abandoned or late jobs"),
+        ]
+        .into_iter()
+        .chain(crate::ORDER_WORDS)
+        .collect()
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

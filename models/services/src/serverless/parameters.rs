@@ -78,6 +78,7 @@ impl Model for Serverless {
     type Message = Message;
     type Parameters = Parameters;
     const NAME: &'static str = "serverless";
+    const TITLE: &'static str = "serverless functions";
     const ABOUT: &'static str = "functions on demand: cold starts, keep-alive, scaling to zero, and the edge";
 
     fn simulation(
@@ -122,6 +123,10 @@ impl Model for Serverless {
     fn warm_up(&self, parameters: &Parameters) -> Option<Duration> {
         // All instances are cold at first.
         Some(parameters.start.mean().saturating_mul(4))
+    }
+
+    fn words(&self) -> Vec<(&'static str, &'static str)> {
+        vec![("start", "start-up time"), ("work", "service time"), ("keep_alive", "keep-alive")]
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

@@ -42,6 +42,7 @@ impl Model for Cache {
     type Message = Message;
     type Parameters = Parameters;
     const NAME: &'static str = "cache";
+    const TITLE: &'static str = "caches";
     const ABOUT: &'static str = "caches beside a database: hits, misses, invalidation and stale reads";
 
     fn simulation(

@@ -93,6 +93,7 @@ impl Model for Chord {
     type Message = Message;
     type Parameters = Parameters;
     const NAME: &'static str = "chord";
+    const TITLE: &'static str = "Chord";
     const ABOUT: &'static str = "Chord: the ring of a distributed hash table under churn";
 
     fn simulation(

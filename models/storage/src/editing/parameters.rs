@@ -65,6 +65,7 @@ impl Model for Editing {
     type Message = Vec<(Letter, Place)>;
     type Parameters = Parameters;
     const NAME: &'static str = "editing";
+    const TITLE: &'static str = "collaborative editing";
     const ABOUT: &'static str = "collaborative text editing without a server";
 
     fn simulation(

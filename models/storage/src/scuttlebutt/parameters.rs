@@ -75,6 +75,7 @@ impl Model for Scuttlebutt {
     type Message = Message;
     type Parameters = Parameters;
     const NAME: &'static str = "scuttlebutt";
+    const TITLE: &'static str = "Scuttlebutt";
     const ABOUT: &'static str = "Scuttlebutt: anti-entropy gossip, as in Cassandra";
 
     fn simulation(

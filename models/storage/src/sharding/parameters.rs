@@ -103,6 +103,7 @@ impl Model for Sharding {
     type Message = Message;
     type Parameters = Parameters;
     const NAME: &'static str = "sharding";
+    const TITLE: &'static str = "sharded store";
     const ABOUT: &'static str = "a sharded store, whose shards move when servers leave and join";
 
     fn simulation(

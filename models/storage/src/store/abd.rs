@@ -66,6 +66,7 @@ impl Model for Abd {
     type Message = Message;
     type Parameters = AbdParameters;
     const NAME: &'static str = "abd";
+    const TITLE: &'static str = "ABD";
     const ABOUT: &'static str = "a consistent store: a register per key, read and written at majorities";
 
     fn simulation(
@@ -95,6 +96,10 @@ impl Model for Abd {
             client.syncs(parameters.clients.saturating_add(1)),
             Timer::new("resend_interval"),
         ]
+    }
+
+    fn words(&self) -> Vec<(&'static str, &'static str)> {
+        vec![("write_back", "write-back"), ("numbers", "source of version numbers")]
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

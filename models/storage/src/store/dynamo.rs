@@ -120,6 +120,7 @@ impl Model for Dynamo {
     type Message = Message;
     type Parameters = DynamoParameters;
     const NAME: &'static str = "dynamo";
+    const TITLE: &'static str = "Dynamo";
     const ABOUT: &'static str = "an available store: N/R/W quorums, the last writer wins, read repair";
     const MORE_PARAMETERS: Option<NewParameters<Self>> = Some(|| Box::new(Probing::default()));
 
@@ -151,6 +152,10 @@ impl Model for Dynamo {
         // The operations of all clients can wait for the same disk.
         let client = Timer::new("client.timeout").messages(messages).syncs(parameters.clients);
         vec![client, Timer::new("resend_interval")]
+    }
+
+    fn words(&self) -> Vec<(&'static str, &'static str)> {
+        vec![("contact", "replicas asked"), ("reads_back", "reading back")]
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

@@ -65,6 +65,7 @@ impl Model for Arq {
     type Message = Message;
     type Parameters = Parameters;
     const NAME: &'static str = "arq";
+    const TITLE: &'static str = "ARQ";
     const ABOUT: &'static str = "stop-and-wait, go-back-N and selective repeat on a lossy link";
 
     fn simulation(

@@ -100,6 +100,7 @@ impl Model for Http {
     type Message = Message;
     type Parameters = Parameters;
     const NAME: &'static str = "http";
+    const TITLE: &'static str = "HTTP";
     const ABOUT: &'static str =
         "HTTP connections of a proxy: keep-alive, pipelining and the streams of HTTP/2";
 
@@ -126,6 +127,10 @@ impl Model for Http {
     fn timers(&self, parameters: &Parameters) -> Vec<Timer> {
         // The first request of a connection also waits for its handshake.
         vec![Timer::new("timeout").messages(4).work(1, parameters.work.clone())]
+    }
+
+    fn words(&self) -> Vec<(&'static str, &'static str)> {
+        vec![("mode=http2", "HTTP/2"), ("mode=keep_alive", "keep-alive"), ("work", "service time")]
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

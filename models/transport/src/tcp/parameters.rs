@@ -164,6 +164,7 @@ impl Model for Tcp {
     type Message = Segment;
     type Parameters = Parameters;
     const NAME: &'static str = "tcp";
+    const TITLE: &'static str = "TCP";
     const ABOUT: &'static str = "TCP connections: handshake, retransmission, congestion control and close";
 
     fn simulation(
@@ -183,6 +184,15 @@ impl Model for Tcp {
             sim.add("router", Router { segment_time, buffer, senders, line: VecDeque::new() });
         }
         Ok(sim)
+    }
+
+    fn words(&self) -> Vec<(&'static str, &'static str)> {
+        vec![
+            ("minimum_rto", "minimum RTO"),
+            ("msl", "MSL"),
+            ("y=gauge:cwnd", "congestion window"),
+            ("y=gauge:ssthresh", "slow-start threshold"),
+        ]
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

@@ -18,7 +18,8 @@ fn is_built_in(scenario: &Scenario) -> bool {
 /// Returns whether the description is that of a built-in scenario, and was written for other figures.
 pub(super) fn has_foreign_description(plan: &Plan, scenario: &Scenario) -> bool {
     let is_set = Setting::all(&plan.input.set.0).iter().any(|setting| setting.key() == "description");
-    plan.only_measures && is_built_in(scenario) && !is_set && scenario.plots.listed.is_empty()
+    let has_other_figures = scenario.plots.is_chosen || scenario.plots.listed.is_empty();
+    plan.only_measures && is_built_in(scenario) && !is_set && has_other_figures
 }
 
 /// Removes the figures of a built-in scenario that need another `--vary`, and those that `netsplit plot` has no room for.
@@ -85,8 +86,7 @@ pub(super) fn blocking(plan: &Plan, runners: &[&Runner]) -> Option<(String, Plot
     let plot = against_key.unwrap_or_else(|| Plot::default().x(Measure::Time));
     let name = duration.replace(' ', "-");
 
-    // No number of runs gives a maximum an upper bound.
-    let longest = plot.name(&name).y(Measure::Percentile(100.0)).of(duration).bands(false);
+    let longest = plot.name(&name).y(Measure::Percentile(100.0)).of(duration);
     Some((name, longest.or(&scenario.plots.style)))
 }
 

@@ -2,7 +2,7 @@
 
 use super::choice;
 use super::plan::Plan;
-use super::row::Row;
+use super::row::{Row, words_of};
 use crate::arguments::PlotOptions;
 use crate::system::output::Directory;
 use crate::system::terminal::{program, quoted, report};
@@ -56,14 +56,12 @@ pub(crate) fn draw(plan: &Plan, rows: &mut [Row]) -> Figures {
     let scenario = &rows[0].runner.scenario;
     let has_title =
         plan.others.is_empty() || rows.iter().all(|row| row.runner.scenario.title() == scenario.title());
-    let settings =
-        rows.iter().map(|Row { measured, .. }| measured.selected.as_ref().unwrap_or(&measured.runs));
 
     // A model that stands for a scenario gives it its name.
     let is_named_after = |row: &Row| row.runner.model.name() == scenario.title();
     let is_partial = rows.iter().any(is_named_after) && !rows.iter().all(is_named_after);
     let title = if has_title && !is_partial { scenario.title() } else { "" };
-    let sweep = SweepData { title, keys: &keys, settings: settings.collect() };
+    let sweep = SweepData { title, keys: &keys, settings: rows.iter().map(Row::shown_runs).collect() };
 
     let mut chosen = choice::added(plan, scenario, &keys);
     if !plan.only_measures && sweep.settings.iter().all(|runs| runs.operations() == 0) {
@@ -84,13 +82,14 @@ pub(crate) fn draw(plan: &Plan, rows: &mut [Row]) -> Figures {
 
     let is_described = !title.is_empty() && !scenario.content.description.is_empty();
     let is_foreign = choice::has_foreign_description(plan, scenario);
+    let systems = systems(rows);
+    let system = if let [only] = &systems[..] { only } else { "" };
     let draw = |plot: &Plot| {
         let plot = &marked_if_partial(plot, plan, rows);
         if is_described && !is_foreign {
             return sweep.draw(plot);
         }
-        let title =
-            sweep.title_of(plot, if title.is_empty() { "" } else { &scenario.name }).unwrap_or_default();
+        let title = sweep.title_of(plot, system).unwrap_or_default();
         SweepData { title: &title, ..sweep.clone() }.draw(plot)
     };
 
@@ -125,7 +124,7 @@ fn blocking(plan: &Plan, rows: &[Row]) -> Option<(String, Plot)> {
     choice::blocking(plan, &Vec::from_iter(rows.iter().map(|row| row.runner)))
 }
 
-/// Says below a figure if runs are missing, in place of any other note.
+/// Says below a figure if runs are missing.
 fn marked_if_partial(plot: &Plot, plan: &Plan, rows: &[Row]) -> Plot {
     let finished: u64 = rows.iter().map(|row| row.tally.seeds).sum();
     let planned = (plan.seeds.end - plan.seeds.start).saturating_mul(rows.len() as u64);
@@ -134,7 +133,20 @@ fn marked_if_partial(plot: &Plot, plan: &Plan, rows: &[Row]) -> Plot {
     }
 
     let of_all = if plan.is_endless() { String::new() } else { format!(" of {planned}") };
-    plot.clone().note(format!("Partial results: only {finished}{of_all} runs have finished."))
+    plot.clone().before_note(&format!("Partial results: only {finished}{of_all} runs have finished."))
+}
+
+/// Returns the titles of the models of these rows, each once.
+pub(super) fn systems(rows: &[Row]) -> Vec<String> {
+    let words = words_of(rows);
+    let mut titles = Vec::new();
+    for row in rows {
+        let title = words.get(&format!("model={}", row.runner.model.name())).unwrap_or_default().to_string();
+        if !titles.contains(&title) {
+            titles.push(title);
+        }
+    }
+    titles
 }
 
 /// Returns whether a row has no faults, loses no message, and is always available.

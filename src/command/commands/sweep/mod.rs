@@ -6,13 +6,16 @@
 mod cases;
 mod choice;
 mod comparison;
+mod drawable;
 mod failures;
 pub(crate) mod figures;
+mod meanings;
 mod measured;
 mod page;
 pub(crate) mod part;
 pub(crate) mod plan;
 pub(crate) mod plot;
+mod plotted;
 pub(crate) mod results;
 pub(crate) mod row;
 mod row_input;
@@ -83,8 +86,14 @@ pub(crate) fn sweep(models: &Models, options: &Options) -> Result<Exit> {
         (Some(_), None) => Figures::Now,
         (Some(_), Some(_)) => Figures::Later,
     };
-    let rows = || preparing(|| plan.rows(models, figures, &report.plots));
-    let mut rows = interrupt::prepare_within(time, rows)?;
+    let rows = || -> Result<_> {
+        let rows = plan.rows(models, figures, &report.plots)?;
+        if figures == Figures::Now {
+            drawable::check(plan, &rows)?;
+        }
+        Ok(rows)
+    };
+    let mut rows = interrupt::prepare_within(time, || preparing(rows))?;
     let directory = match part {
         Some(_) if !report.plots.plot.is_empty() => {
             anyhow::bail!("a part draws no figures; give --plot to `netsplit merge`")

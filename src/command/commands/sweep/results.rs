@@ -96,10 +96,13 @@ impl ReportOptions {
     /// Prints and writes the results, without any run.
     pub(crate) fn conclude(&self, results: &mut SweepResults, page: &OnceLock<SweepPage>) -> Exit {
         failures::rescue(results);
+        if results.directory.is_some() {
+            page.get_or_init(|| SweepPage::new(results));
+        }
         let summary = summary::json(results);
         match self.json {
             true => say(&summary.to_string()),
-            false => summary::print(results, self.verbose),
+            false => summary::print(results, page.get().map(|page| &page.plotted), self.verbose),
         }
 
         if interrupt::is_cancelled() && !interrupt::happened() {
@@ -117,8 +120,7 @@ impl ReportOptions {
         }
 
         report(self.junit.as_deref().map(|path| junit::write(path, &cases::suites(results))).transpose());
-        if let Some(directory) = results.directory.take() {
-            let page = page.get_or_init(|| SweepPage::new(results));
+        if let Some((directory, page)) = results.directory.take().zip(page.get()) {
             report(self.write(directory, results, page, &summary));
         }
         results.status().into()

@@ -14,6 +14,7 @@ use netsplit::check::opening::Found;
 use netsplit::check::shrink::Case;
 use netsplit::check::tally::Tally;
 use netsplit::judge::Checked;
+use netsplit::metrics::Words;
 use netsplit::page;
 use netsplit::plot::sweep::{Examples, Key, Runs, Theory, Wanted};
 use netsplit::property::When;
@@ -152,6 +153,10 @@ impl Plan {
             order.into_iter().map(|(index, input)| Ok((index, row(index, all[index].clone(), input)?)));
         let mut rows = Vec::from_iter(rows.collect::<Result<BTreeMap<_, _>>>()?.into_values());
 
+        let words = words_of(&rows);
+        for Row { measured, .. } in &mut rows {
+            measured.selected.iter_mut().chain([&mut measured.runs]).for_each(|runs| runs.set_words(&words));
+        }
         for row in rows.iter_mut().filter(|_| has_figures) {
             row.theory = theory::of(self, models, row.runner, &row.values, all.len());
         }
@@ -162,6 +167,11 @@ impl Plan {
 impl Row {
     pub(super) fn has_checks(&self) -> bool {
         !self.tally.checks.is_empty()
+    }
+
+    /// Returns the runs of the operations that figures show.
+    pub(super) fn shown_runs(&self) -> &Runs {
+        self.measured.selected.as_ref().unwrap_or(&self.measured.runs)
     }
 
     /// Returns what it needs of each further run.
@@ -324,6 +334,15 @@ pub(super) fn models<'r>(rows: impl IntoIterator<Item = &'r Row>) -> Vec<&'r str
     models
 }
 
+/// Returns the words that the models of the rows declare. Those for a measure hold only if all models have them.
+pub(super) fn words_of(rows: &[Row]) -> Words {
+    let models = BTreeMap::from_iter(rows.iter().map(|row| (row.runner.model.name(), &row.runner.model)));
+    let declared = Vec::from_iter(models.values().map(|model| model.words()));
+    let holds =
+        |pair: &&(String, String)| !pair.0.starts_with("y=") || declared.iter().all(|own| own.contains(pair));
+    declared.iter().flatten().filter(holds).cloned().collect()
+}
+
 /// Returns the varied parameters whose help says that zero stands for infinity, with the words for that.
 fn unlimited<'k>(runner: &Runner, keys: &'k [Key]) -> Vec<(&'k str, &'static str)> {
     let parameters = runner.model.parameters(None).unwrap_or_default();
@@ -336,7 +355,9 @@ fn unlimited<'k>(runner: &Runner, keys: &'k [Key]) -> Vec<(&'k str, &'static str
         };
         Some((
             key.name.as_str(),
-            ["no limit", "no locks", "never"].into_iter().find(|words| meaning.starts_with(words))?,
+            ["no limit", "no bound", "no hedging", "no locks", "no throttling", "never"]
+                .into_iter()
+                .find(|words| meaning.starts_with(words))?,
         ))
     };
     keys.iter().filter_map(of_key).collect()

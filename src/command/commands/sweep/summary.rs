@@ -1,5 +1,6 @@
 //! The output of `netsplit sweep`: summary, JSON and CSV.
 
+use super::plotted;
 use super::row::{Failure, Row, models};
 use super::state::SweepResults;
 use super::table;
@@ -17,7 +18,7 @@ use netsplit::check::tally::{CheckTally, Extent, Gap, Verdict};
 use netsplit::metrics::gauge_label;
 use netsplit::plot::Measure;
 use netsplit::plot::sweep::OverSeeds;
-use netsplit::plot::sweep::{Runs, Warning, csv_cell, estimate_cells};
+use netsplit::plot::sweep::{Runs, Table, Warning, csv_cell, estimate_cells};
 use serde_json::{Map, Value as Json, json};
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -303,8 +304,8 @@ pub(super) fn has_measures(sweep: &SweepResults, is_verbose: bool) -> bool {
     is_verbose || sweep.rows.iter().all(|row| !row.values.is_empty() || !row.told(false).any(is_shrunk))
 }
 
-/// Prints the summary.
-pub(crate) fn print(sweep: &SweepResults, is_verbose: bool) {
+/// Prints the summary. `plotted` has the values of its figures, if there are any.
+pub(crate) fn print(sweep: &SweepResults, plotted: Option<&Table>, is_verbose: bool) {
     let rows = &sweep.rows;
     let (from, to) = (sweep.plan.seeds.start, sweep.plan.seeds.end);
     let seeds =
@@ -337,9 +338,12 @@ pub(crate) fn print(sweep: &SweepResults, is_verbose: bool) {
     }
 
     let has_measures = has_measures(sweep, is_verbose);
-    match &rows[..] {
+    let plotted =
+        plotted.filter(|table| sweep.plan.only_measures && !is_verbose && !table.columns.is_empty());
+    match (&rows[..], plotted) {
         _ if !has_measures => {}
-        [row] if row.values.is_empty() => print_metrics(sweep, row, is_verbose),
+        (_, Some(table)) => plotted::print(&sweep.plan, rows, table),
+        ([row], _) if row.values.is_empty() => print_metrics(sweep, row, is_verbose),
         _ if is_verbose => table::print(rows),
         _ => table::print_brief(rows),
     }

@@ -71,8 +71,8 @@ pub(crate) fn print_brief(rows: &[Row]) {
     columns.sort_by_key(|column| {
         (
             column.figure != VERDICT,
-            column.figure != PROCESSING,
             !has_outage(column),
+            column.figure != PROCESSING,
             place(column).unwrap_or(usize::MAX),
         )
     });

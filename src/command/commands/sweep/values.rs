@@ -1,10 +1,9 @@
 //! The measures that a sweep states, and how it prints them.
 
-use super::row::Row;
+use super::row::{Row, words_of};
 use crate::results::operations::{QUEUED, percent, rounded, three_digits};
-use netsplit::metrics::gauge_label;
 use netsplit::plot::Measure;
-use netsplit::plot::sweep::{Basis, OverSeeds, Runs, Warning, share_text};
+use netsplit::plot::sweep::{Basis, Datum, OverSeeds, Runs, Warning, share_text};
 use netsplit::units::TimeUnit;
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -49,50 +48,56 @@ impl Stated {
 
     /// Returns the measures of these rows, in the order of the columns of `sweep.csv`.
     pub(super) fn all(rows: &[Row]) -> Vec<Stated> {
-        let new = Stated::new;
-        let unless_zero = |label, measure: Measure, figure| {
+        let words = words_of(rows);
+        let new = |measure: Measure, figure| {
+            let label = Datum::new(0, measure.clone(), 0).label_in(&words);
+            Stated::new(&label, measure, figure)
+        };
+        let unless_zero = |measure: Measure, figure| {
             let occurs = |row: &Row| row.measured.runs.value(&measure).is_some_and(|value| value.median > 0);
             let figure = if rows.iter().any(occurs) { figure } else { DETAIL };
-            Stated::new(label, measure, figure)
+            new(measure, figure)
         };
 
         let estimate = if is_estimated(rows) { " (estimate)" } else { "" };
+        let served = |measure: Measure, figure| Stated::new(&(measure.label() + estimate), measure, figure);
         let of_time = if basis(rows).has_closed_loops { SERVED } else { DETAIL };
         // Most closed forms are about the mean.
         let has_theory = !rows[0].runner.model.theory(&rows[0].runner.scenario).is_empty();
         let mut all = vec![
-            new("ok", Measure::Throughput, "throughput").per_unit(rows),
-            new("invoked", Measure::Load, DETAIL).per_unit(rows),
-            new("mean", Measure::Mean, if has_theory { "latency" } else { DETAIL }),
-            new("p50", Measure::P50, "latency"),
-            new("p90", Measure::P90, DETAIL),
-            new("p99", Measure::P99, "latency"),
-            new("available", Measure::Availability, "availability"),
-            new("on smaller side", Measure::SmallerSide, "availability"),
-            new("on larger side", Measure::LargerSide, "availability"),
-            new("stale reads", Measure::StaleReads, "availability"),
-            new("longest outage", Measure::LongestOutage, "availability"),
-            new(&format!("time served{estimate}"), Measure::TimeServed, of_time),
-            new(&format!("requests served{estimate}"), Measure::OperationsServed, SERVED),
-            unless_zero("refused", Measure::Refused, "availability"),
-            unless_zero("errors", Measure::Errors, "errors"),
-            unless_zero("late or unanswered", Measure::Unanswered, "unanswered"),
-            new("time to recover", Measure::Recovery, DETAIL),
-            new("messages per operation", Measure::Messages, DETAIL),
-            new("syncs per operation", Measure::Syncs, DETAIL),
+            new(Measure::Throughput, "throughput").per_unit(rows),
+            new(Measure::Load, DETAIL).per_unit(rows),
+            new(Measure::Mean, if has_theory { "latency" } else { DETAIL }),
+            new(Measure::P50, "latency"),
+            new(Measure::P90, DETAIL),
+            new(Measure::P99, "latency"),
+            new(Measure::Availability, "availability"),
+            new(Measure::SmallerSide, "availability"),
+            new(Measure::LargerSide, "availability"),
+            new(Measure::StaleReads, "availability"),
+            new(Measure::LongestOutage, "availability"),
+            served(Measure::TimeServed, of_time),
+            served(Measure::OperationsServed, SERVED),
+            unless_zero(Measure::Refused, "availability"),
+            unless_zero(Measure::Errors, "errors"),
+            unless_zero(Measure::Unanswered, "unanswered"),
+            new(Measure::Recovery, DETAIL),
+            new(Measure::Messages, DETAIL),
+            new(Measure::Syncs, DETAIL),
         ];
         let durations = BTreeSet::from_iter(rows.iter().flat_map(|row| row.measured.runs.durations()));
         all.extend(durations.get(QUEUED).into_iter().flat_map(|name| Stated::of_duration(name)));
         for name in BTreeSet::from_iter(rows.iter().flat_map(|row| row.measured.runs.gauges()).map(|it| it.0))
         {
-            let label = format!("{} (mean)", gauge_label(name));
-            all.push(new(&label, Measure::Gauge(name.to_string()), "gauge"));
+            let gauge = Measure::Gauge(name.to_string());
+            let label = format!("{} (mean)", gauge.label_in(&words));
+            all.push(Stated::new(&label, gauge, "gauge"));
         }
         all.extend(
             durations.iter().filter(|name| **name != QUEUED).flat_map(|name| Stated::of_duration(name)),
         );
         all.extend(
-            Some(unless_zero("conflicts", Measure::Conflicts, "conflicts").per_unit(rows))
+            Some(unless_zero(Measure::Conflicts, "conflicts").per_unit(rows))
                 .filter(|it| it.figure != DETAIL),
         );
         all
@@ -230,9 +235,9 @@ pub(super) fn method(rows: &[Row]) -> Vec<String> {
     }
     if all().any(|runs| runs.value(&Measure::SmallerSide).is_some()) {
         served += match (basis.has_closed_loops, basis.has_open_loops) {
-            (true, true) => "; sides: time served in closed loops, else requests",
-            (true, false) => "; sides: time served",
-            (false, _) => "; sides: requests served",
+            (true, true) => "; sides: time with answers in closed loops, else requests",
+            (true, false) => "; sides: time with answers",
+            (false, _) => "; sides: requests answered",
         };
     }
     let other = if all().any(|runs| runs.value_of_processing(&Measure::P50).is_some()) {
@@ -241,7 +246,8 @@ pub(super) fn method(rows: &[Row]) -> Vec<String> {
         "latency"
     };
 
-    let mut lines = vec![format!("served: {served}; {other}: {}", latencies.join(", or "))];
+    let mut lines = vec![format!("availability: {served}; {other}: {}", latencies.join(", or "))];
+    lines.extend(basis.giving_up());
     lines.extend(basis.notes());
     if all().any(Runs::is_lower_bound) {
         lines.push(

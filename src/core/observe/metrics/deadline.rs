@@ -1,11 +1,11 @@
 //! The deadline of each operation, and the words for it. It comes from settings, and never from results.
 
-use super::{Details, Metrics};
+use super::{Attempts, Details, Metrics};
 use crate::base::node::NodeId;
 use crate::base::time::{Duration, LONGEST};
 use crate::base::units::in_words;
 use crate::protocol::client::RequestId;
-use crate::protocol::effect::{AttemptTimeout, DEFAULT_DEADLINE};
+use crate::protocol::effect::{AttemptLimit, AttemptTimeout, DEFAULT_DEADLINE};
 use std::fmt;
 
 /// The range of the deadlines of some operations. `Duration::MAX` stands for none.
@@ -90,10 +90,23 @@ impl Metrics {
         self.deadline.unwrap_or(details.timeout.max(DEFAULT_DEADLINE))
     }
 
+    /// Returns the deadline of named durations, which have no client and so no timeout.
+    #[inline]
+    pub(crate) fn deadline_of_durations(&self) -> Duration {
+        self.deadline.unwrap_or(DEFAULT_DEADLINE)
+    }
+
     /// Returns whether a timeout has extended the default deadline of any operation.
     #[cfg(feature = "plot")]
     pub(crate) fn has_extended_deadlines(&self) -> bool {
         self.deadline.is_none() && !self.longest_timeout.is_zero()
+    }
+
+    pub(super) fn add_attempt_limit(&mut self, client: NodeId, limit: &AttemptLimit) {
+        let is_recorded = self.indices.for_change(RequestId { client, operation: limit.operation }).is_some();
+        if is_recorded && or_unlimited(limit.timeout) < Duration::MAX {
+            self.attempts = Attempts::join(self.attempts, Some(Attempts::only(limit)));
+        }
     }
 
     pub(crate) fn add_timeout(&mut self, client: NodeId, reported: &AttemptTimeout) {

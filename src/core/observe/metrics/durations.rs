@@ -141,7 +141,7 @@ impl Metrics {
         reported.chain([self.visibility.lapses()]).filter(|(_, lapses)| !lapses.is_empty())
     }
 
-    /// Returns the durations that have started by `end`, as operations that succeed.
+    /// Returns the durations that have started by `end`, as operations that succeed, in time or late.
     pub(crate) fn probes_of(&self, lapses: &[Lapse], end: Time) -> impl Iterator<Item = Probe> {
         lapses.iter().filter(move |lapse| lapse.start <= end).map(|lapse| self.probe_of(lapse))
     }
@@ -174,13 +174,20 @@ impl Metrics {
     fn probe_of(&self, &Lapse { node, start, end }: &Lapse) -> Probe {
         let start = if end.is_none() { start.max(self.start()) } else { start };
         let ended = end.unwrap_or(self.observed_until()).max(start);
+        let answer = if ended - start > self.deadline_of_durations() {
+            Answer::Late
+        } else if end.is_none() {
+            Answer::Pending
+        } else {
+            Answer::Ok
+        };
         Probe {
             client: node,
             invoked: start,
             ended,
             outcome: Some(Outcome::Ok),
             details: Details { is_unfinished: end.is_none(), ..Details::default() },
-            answer: Answer::Ok,
+            answer,
         }
     }
 }

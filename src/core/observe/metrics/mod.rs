@@ -3,6 +3,7 @@
 //! Metrics keep every operation instead of a histogram. So percentiles are exact, and plots can use any window.
 //! An operation takes about 100 bytes.
 
+mod attempts;
 mod deadline;
 mod durations;
 mod gauge;
@@ -23,7 +24,9 @@ mod table;
 mod timeline;
 mod visibility;
 mod windows;
+mod words;
 
+pub(crate) use attempts::Attempts;
 pub use deadline::Deadlines;
 pub(crate) use gauge::GAUGE_LABELS;
 pub use gauge::{Gauge, Level, gauge_label};
@@ -35,6 +38,8 @@ pub use selection::Limit;
 pub use sides::Side;
 pub(crate) use timeline::{Cover, Timeline};
 pub(crate) use windows::Windows;
+#[doc(hidden)]
+pub use words::Words;
 #[cfg(feature = "plot")]
 pub(crate) use {
     durations::PROCESSING, durations::settled_lapses, gauge::Area, visibility::TIME_UNTIL_VISIBLE,
@@ -134,6 +139,8 @@ pub struct Metrics {
     has_late_outcomes: bool,
     /// The longest finite timeout that a client has reported.
     longest_timeout: Duration,
+    /// The limits that clients have reported.
+    pub(crate) attempts: Option<Attempts>,
     /// The end of the warm-up.
     start: Time,
     /// The part of a run of programs between its start-up and the wait for its checks.
@@ -179,6 +186,9 @@ pub struct Metrics {
     pub(crate) prices: Vec<&'static str>,
     #[cfg_attr(not(feature = "plot"), allow(dead_code))]
     pub(crate) shows_overload: bool,
+    /// The words of the model, for figures.
+    #[doc(hidden)]
+    pub words: Words,
 }
 
 impl Metrics {
@@ -591,6 +601,8 @@ impl Observer for Metrics {
     fn observe_fact(&mut self, time: Time, node: NodeId, fact: &dyn AnyValue) {
         if let Some(timeout) = fact.downcast_ref() {
             self.add_timeout(node, timeout);
+        } else if let Some(limit) = fact.downcast_ref() {
+            self.add_attempt_limit(node, limit);
         } else if let Some(report) = fact.downcast_ref() {
             let invoked = |write| Some(self.operations[self.indices.for_change(write)?].invoked);
             for write in self.visibility.report(time, node, report, invoked) {

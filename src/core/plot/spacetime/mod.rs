@@ -154,6 +154,7 @@ impl<'r> SpaceTime<'r> {
 
 fn drawing(mut canvas: Canvas) -> Drawing {
     Drawing {
+        table: Default::default(),
         name: "space-time".to_string(),
         csv: String::new(),
         why_empty: None,

@@ -1,6 +1,7 @@
 //! Finds what availability means in the settings of a sweep.
 
 use super::runs::Runs;
+use crate::observe::metrics::Attempts;
 use crate::plot::basis::Basis;
 
 impl Basis {
@@ -19,6 +20,8 @@ impl Basis {
             basis.late_answers.whole += answers;
             basis.has_many_late |= 100 * late > answers;
             basis.tolerated += runs.pooled.tolerated;
+            basis.given_up_after = basis.given_up_after.max(runs.pooled.given_up_after);
+            basis.attempts = Attempts::join(basis.attempts, runs.pooled.attempts);
         }
         basis
     }

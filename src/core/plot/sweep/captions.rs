@@ -6,7 +6,7 @@ use super::runs::Runs;
 use super::warning::Warning;
 use crate::base::units::in_words;
 use crate::plot::basis::Basis;
-use crate::plot::chart::Caption;
+use crate::plot::chart::{Caption, capitalized};
 use crate::plot::measure::Measure;
 use crate::plot::presets::Complete;
 use crate::plot::values::Kind;
@@ -82,18 +82,33 @@ impl SweepData<'_> {
             && self.settings.iter().any(|runs| lacks_latencies(runs));
 
         let mut parts = Vec::new();
-        if !shown.is_empty() {
+        if let Some(noun) = it.duration() {
+            if !measures().any(|it| it.quantity() == "fraction" || *it == Measure::LongestOutage) {
+                return None;
+            }
+            if !is_on_axis {
+                parts.push(format!("Served: {}.", basis.with_deadline(noun)));
+            }
+        } else if !shown.is_empty() {
             if !is_on_axis {
                 parts.push(format!("Availability: {}.", basis.label(&shown)));
             }
         } else if has_hollow_points {
-            parts.push(format!("Available: {}.", basis.label(&[Measure::Availability])));
+            if basis.giving_up().is_none() {
+                parts.push(format!("Available: {}.", basis.label(&[Measure::Availability])));
+            }
         } else if measures().any(|it| matches!(it, Measure::Unanswered | Measure::LongestOutage)) {
-            parts.push(format!("Served: {}.", basis.with_deadline("answered")));
+            if basis.giving_up().is_none() {
+                parts.push(format!("Served: {}.", basis.with_deadline("answered")));
+            }
         } else {
             return None;
         }
 
+        parts.extend(basis.giving_up().map(|limits| capitalized(&limits) + "."));
+        if !shown.is_empty() && it.duration().is_none() {
+            parts.extend(self.negative_answers());
+        }
         if basis.has_closed_loops && basis.has_open_loops && shown.contains(&Measure::Availability) {
             parts.push("Closed loops show time, and open loops requests.".to_string());
         }
@@ -107,6 +122,18 @@ impl SweepData<'_> {
             );
         }
         (!parts.is_empty()).then(|| Caption::Definition(parts.join(" ")))
+    }
+
+    /// Says how availability counts the replies that are no success, if there are any.
+    fn negative_answers(&self) -> Vec<String> {
+        let mut sentences = Vec::new();
+        for (measure, verdict) in [(Measure::Errors, "do not count"), (Measure::Refused, "count")] {
+            if self.has_any(&measure) {
+                sentences
+                    .push(format!("{} {verdict} as answered.", capitalized(&measure.label_in(self.words()))));
+            }
+        }
+        sentences
     }
 
     /// Names the settings in which a fault had no recovery.

@@ -2,19 +2,18 @@
 
 use super::counts::estimate_cells;
 use super::data::{Key, SweepData};
-use super::groups::STAGES;
 use super::runs::Runs;
 use super::theory;
 use crate::base::csv::csv_cell;
 use crate::base::sort::ColdSort;
 use crate::base::sorted::Map;
 use crate::base::time::Duration;
+use crate::base::units::significant;
 use crate::plot::axis::{Keys, number, spans_decades};
-use crate::plot::chart::{
-    Caption, Chart, Form, Mark, Point, Quantity, Series, Value, latency_text, significant,
-};
+use crate::plot::chart::{Caption, Chart, Form, Mark, Point, Quantity, Series, Value, latency_text};
 use crate::plot::colour::{BLACK, GREY, PALE, line_colour, scale_colour};
 use crate::plot::drawing::PlotError;
+use crate::plot::grouping::STAGES;
 use crate::plot::lines::{cdf, cumulative, thinned};
 use crate::plot::measure::Measure;
 use crate::plot::presets::Complete;
@@ -86,17 +85,23 @@ fn table_of_counts(sweep: &SweepData) -> String {
 }
 
 /// Returns the measure at `place` of those that one stands for, with its axis. Without one, it has no values.
-fn single(sweep: &SweepData, measure: &Measure, place: usize) -> Result<(Measure, Quantity), PlotError> {
-    let (all, axis) = sweep.axis(std::slice::from_ref(measure))?;
+fn single(
+    sweep: &SweepData,
+    it: &Complete,
+    measure: &Measure,
+    place: usize,
+) -> Result<(Measure, Quantity), PlotError> {
+    let (all, axis) = sweep.axis(it, std::slice::from_ref(measure))?;
     let Some(one) = all.get(place) else {
         return Ok((measure.clone(), axis));
     };
-    Ok((one.clone(), sweep.axis(std::slice::from_ref(one))?.1))
+    Ok((one.clone(), sweep.axis(it, std::slice::from_ref(one))?.1))
 }
 
 pub(super) fn lacks_latencies(runs: &Runs) -> bool {
     let availability = runs.value(&Measure::Availability).or(runs.availability.over_seeds());
-    availability.is_some_and(|it| it.median < RELIABLE_FROM)
+    // A named duration has its length even if it is late.
+    !runs.is_duration && availability.is_some_and(|it| it.median < RELIABLE_FROM)
 }
 
 /// Returns the settings in the order of the key `along`, in the direction in which `x` rises. If `x` is a measure, a line can turn back.
@@ -119,8 +124,8 @@ fn ordered<'a>(sweep: &SweepData<'a>, it: &Complete, x: &dyn Fn(&Runs) -> Option
 
 /// Returns lines or bars along one key, for each measure and each combination of the other keys.
 pub(super) fn lines(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotError> {
-    let ((y, mut y_axis), key) = (sweep.axis(&it.y)?, it.along.map(|key| &sweep.keys[key]));
-    let measured = (!it.x.quantity().is_empty()).then(|| single(sweep, &it.x, 0)).transpose()?;
+    let ((y, mut y_axis), key) = (sweep.axis(it, &it.y)?, it.along.map(|key| &sweep.keys[key]));
+    let measured = (!it.x.quantity().is_empty()).then(|| single(sweep, it, &it.x, 0)).transpose()?;
     let (mut x_axis, places) = match (&measured, key) {
         (Some((_, axis)), _) => (axis.clone(), Vec::new()),
         (None, Some(key)) => key_axis(sweep, key, it),
@@ -154,7 +159,8 @@ pub(super) fn lines(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotError
         let own = || settings.iter().filter(|runs| sweep.label(runs, it.along) == names[line]);
         let links =
             own().filter_map(|runs| sweep.link(runs, &y[place], extent(point(runs)?, it.kind))).collect();
-        let parts = [names[line].clone(), if y.len() > 1 { y[place].label() } else { String::new() }];
+        let parts =
+            [names[line].clone(), if y.len() > 1 { y[place].label_in(sweep.words()) } else { String::new() }];
         let name = Vec::from_iter(parts.into_iter().filter(|part| !part.is_empty())).join(", ");
         let (mark, colour) = match it.kind {
             Kind::Bars => (Mark::Bar, line_colour(index, count)),
@@ -284,10 +290,11 @@ pub(super) fn points(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotErro
     let ((x, x_axis), (y, mut y_axis)) = (
         single(
             sweep,
+            it,
             &it.x,
             usize::from(it.x == it.y[0] && matches!(it.x, Measure::Gauges | Measure::Counts)),
         )?,
-        single(sweep, &it.y[0], 0)?,
+        single(sweep, it, &it.y[0], 0)?,
     );
     let (mut series, mut notes) = (Vec::new(), Vec::new());
     for (index, runs) in sweep.settings.iter().enumerate() {
@@ -328,7 +335,7 @@ pub(super) fn points(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotErro
 
 /// Returns a cell for each combination of two keys, with its value as a number and as a colour. Better values are lighter.
 pub(super) fn heat_map(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotError> {
-    let ((measure, mut axis), across) = (single(sweep, &it.y[0], 0)?, it.along.unwrap_or(0));
+    let ((measure, mut axis), across) = (single(sweep, it, &it.y[0], 0)?, it.along.unwrap_or(0));
     axis.fit(sweep.settings.iter().filter_map(|runs| Some(Value::from(runs.value(&measure)?).middle)));
     let keys = Keys('y', None, None, None, None);
     let ((unit, _), label) =
@@ -430,7 +437,7 @@ pub(super) fn distributions(sweep: &SweepData, it: &Complete) -> Chart {
     let chart = cdf(series, csv, |rank| at_rank(sweep.settings[0], rank));
     match is_recovery {
         true => Chart {
-            x: Quantity::of(&[Measure::Recovery], sweep.basis()),
+            x: Quantity::of(&[Measure::Recovery], sweep.basis(), sweep.words()),
             y: Quantity::share("recovered"),
             ..chart
         },

@@ -1,6 +1,7 @@
 //! The settings of a sweep, and their names in figures.
 
-use super::groups::{MAX_GROUPS, STAGES};
+use super::groups::MAX_GROUPS;
+use super::node_lists;
 use super::runs::Runs;
 use super::words::{self, is_quantity, plain};
 use crate::base::csv::csv_cell;
@@ -8,16 +9,19 @@ use crate::base::formula::evaluate;
 use crate::base::number::percentage;
 use crate::base::sorted::Set;
 use crate::base::time::parse_span;
+use crate::base::units::significant;
 use crate::base::variables::Variables;
-use crate::observe::metrics::TIME_UNTIL_VISIBLE;
+use crate::observe::metrics::{TIME_UNTIL_VISIBLE, Words};
 use crate::plot::axis::spans_decades;
-use crate::plot::chart::{Form, Quantity};
+use crate::plot::chart::{Form, Quantity, capitalized};
 use crate::plot::description::Plot;
 use crate::plot::drawing::PlotError;
-use crate::plot::grouping::Grouping;
+use crate::plot::grouping::{Grouping, STAGES};
 use crate::plot::lines::each_named;
 use crate::plot::measure::Measure;
+use crate::plot::presets::Complete;
 use crate::plot::values::{Names, Unit};
+use std::sync::LazyLock;
 
 /// The number of straight pieces of a curve from theory between two values of a key.
 const STEPS: u32 = 10;
@@ -79,10 +83,22 @@ impl Key {
         between.into_iter().map(|number| (number, format!("{number}{unit}"))).collect()
     }
 
-    /// Returns an axis of numbers and the number of each value, if the values differ in nothing else.
+    /// Returns its first value if that names the keys that vary in step with it: `a=1, b=2`.
+    fn shared_value(&self) -> Option<&String> {
+        self.values.first().filter(|value| value.starts_with(&format!("{}=", self.name)))
+    }
+
+    /// Returns whether its values are fractions, which figures show in percent.
+    fn is_share(&self) -> bool {
+        self.name.ends_with("probability")
+            || self.name.ends_with("share")
+            || self.name.rsplit('.').next() == Some("loss")
+    }
+
+    /// Returns an axis of numbers without a label, and the number of each value, if the values differ in nothing else.
     pub(super) fn numbers(&self) -> Option<(Quantity, Vec<f64>)> {
         if let Some(rates) = self.rates() {
-            let axis = Quantity::rate(&words::of_key(&self.name), "1", Form::Wide);
+            let axis = Quantity::rate("", "1", Form::Wide);
             return Some((Quantity { key: self.variable().to_string(), is_rate: true, ..axis }, rates));
         }
 
@@ -98,18 +114,14 @@ impl Key {
             forms.insert((form.to_string(), span.is_some()));
         }
         let (_, is_duration) = forms.pop_first().filter(|_| forms.is_empty())?;
-        let is_share = self.name.ends_with("probability")
-            || self.name.ends_with("share")
-            || self.name.rsplit('.').next() == Some("loss");
         let most = numbers.iter().copied().fold(0.0, f64::max);
         let unit = match is_duration {
             true => Quantity::time("", most).unit,
-            false => [Unit::Fraction, Unit::Percent][usize::from(is_share)],
+            false => [Unit::Fraction, Unit::Percent][usize::from(self.is_share())],
         };
         let is_whole =
             !is_duration && !spans_decades(None, 1.0, &numbers) && numbers.iter().all(|it| it.fract() == 0.0);
-        let axis =
-            Quantity::new(&words::of_key(&self.name), unit, if is_whole { Form::Whole } else { Form::Wide });
+        let axis = Quantity::new("", unit, if is_whole { Form::Whole } else { Form::Wide });
         Some((Quantity { key: self.variable().to_string(), ..axis }, numbers))
     }
 }
@@ -126,6 +138,27 @@ pub struct SweepData<'a> {
 }
 
 impl SweepData<'_> {
+    /// Returns the words that its models declare.
+    pub(super) fn words(&self) -> &Words {
+        static NONE: LazyLock<Words> = LazyLock::new(Words::default);
+        self.settings.first().map_or(&NONE, |runs| &runs.words)
+    }
+
+    /// Returns whether a measure is above zero in any setting.
+    pub(super) fn has_any(&self, measure: &Measure) -> bool {
+        self.settings.iter().any(|runs| runs.value(measure).is_some_and(|it| it.median > 0))
+    }
+
+    /// Returns the words for the key with this name, and for those that share its values because they vary in step with it.
+    pub(super) fn key_words(&self, name: &str) -> String {
+        let Some(shared) = self.keys.iter().find(|key| key.name == name).and_then(Key::shared_value) else {
+            return words::of_key(name, self.words());
+        };
+
+        let names = shared.split(", ").filter_map(|setting| setting.split_once('='));
+        Vec::from_iter(names.map(|(name, _)| words::of_key(name, self.words()))).join(" and ")
+    }
+
     /// Returns the words for the values of a setting, but that of the key at `without`.
     pub(super) fn label(&self, runs: &Runs, without: Option<usize>) -> String {
         let values =
@@ -136,9 +169,9 @@ impl SweepData<'_> {
     /// Returns the words for a key with its value.
     pub(super) fn setting(&self, key: &Key, value: &str) -> String {
         match self.unlimited(key, value) {
-            Some(unlimited) => words::of_unlimited(&key.name, unlimited),
+            Some(unlimited) => format!("{} ({unlimited})", self.key_words(&key.name)),
             None if self.stands_alone(key, value) => self.value(key, value),
-            None => words::of_setting(&key.name, value, self.value(key, value)),
+            None => words::of_setting(&key.name, value, self.value(key, value), self.words()),
         }
     }
 
@@ -150,10 +183,24 @@ impl SweepData<'_> {
     }
 
     /// Returns the words for a value without its key.
-    fn value(&self, key: &Key, value: &str) -> String {
-        match self.unlimited(key, value) {
-            Some(unlimited) => unlimited.clone(),
-            None => self.given_name(key, value).unwrap_or_else(|| words::of_value(value)),
+    pub(super) fn value(&self, key: &Key, value: &str) -> String {
+        if let Some(unlimited) = self.unlimited(key, value) {
+            return unlimited.clone();
+        }
+        if let Some(declared) = self.words().get(&format!("{}={}", key.name, value.trim_matches('"'))) {
+            return declared.to_string();
+        }
+        if let Some(counted) = node_lists::counted(&key.name, &key.values, value) {
+            return counted;
+        }
+        if let Some(name) = self.given_name(key, value) {
+            return name;
+        }
+
+        let fraction = if key.is_share() { value.parse().ok() } else { None };
+        match percentage(value).or(fraction) {
+            Some(fraction) => format!("{} %", significant(100.0 * fraction, 9)),
+            None => words::of_value(value),
         }
     }
 
@@ -175,7 +222,10 @@ impl SweepData<'_> {
             .values
             .iter()
             .all(|value| words::needs_key(&key.name, value) && !self.stands_alone(key, value));
-        if is_clear || is_named { String::new() } else { words::of_key(&key.name) }
+        if is_clear || is_named || key.shared_value().is_some() {
+            return String::new();
+        }
+        self.key_words(&key.name)
     }
 
     /// Returns the variables and varied keys that have the same formula in all these settings.
@@ -258,12 +308,13 @@ impl SweepData<'_> {
     pub(super) fn aliases(&self, key: &Key, value: &str) -> Vec<(String, String)> {
         let drawn = [self.setting(key, value), self.value(key, value)];
         let versions = words::earlier_names(&key.name, value);
-        versions.into_iter().flat_map(|earlier| earlier.into_iter().zip(drawn.clone())).collect()
+        let versions = versions.into_iter().chain([[value.to_string(), value.to_string()]]);
+        versions.flat_map(|earlier| earlier.into_iter().zip(drawn.clone())).collect()
     }
 
     /// Returns an axis with the names of a key's values, and their positions.
     pub(super) fn categories(&self, key: &Key) -> (Quantity, Vec<f64>) {
-        let label = if key.name == "scenario" { String::new() } else { words::of_key(&key.name) };
+        let label = if key.name == "scenario" { String::new() } else { self.key_words(&key.name) };
         let axis = Quantity::names(&label, key.values.iter().map(|value| self.value(key, value)).collect());
         let positions = (1..=key.values.len()).map(|place| place as f64).collect();
         (Quantity { key: key.variable().to_string(), ..axis }, positions)
@@ -281,6 +332,7 @@ impl SweepData<'_> {
     /// Returns the axis of a key along a line, and the position of each value.
     pub(super) fn positions(&self, key: &Key, plot: &Plot) -> (Quantity, Vec<f64>) {
         let Some((axis, numbers)) = key.numbers() else { return self.categories(key) };
+        let axis = Quantity { label: capitalized(&self.key_words(&key.name)), ..axis };
         // These keys are written for an axis of numbers.
         if plot.x_scale.is_some()
             || plot.x_range.is_some()
@@ -313,23 +365,29 @@ impl SweepData<'_> {
         self.keys[key].values.iter().position(|value| Some(value) == runs.values.get(key)).unwrap_or(0)
     }
 
-    /// Returns the sorted names of all of a quantity: `gauge` or `count`.
-    pub(super) fn names(&self, quantity: &str) -> Vec<&str> {
+    /// Returns the sorted names of all of a kind: `gauge`, `count` or `message`.
+    pub(super) fn names(&self, kind: &str) -> Vec<&str> {
         let gauges = self.settings.iter().flat_map(|runs| runs.gauges()).map(|(name, _)| name);
         let counts = self.settings.iter().flat_map(|runs| &runs.counted).map(|(name, _)| &**name);
-        Vec::from_iter(if quantity == "gauge" { Set::from_iter(gauges) } else { counts.collect() })
+        let messages = self.settings.iter().flat_map(|runs| runs.pooled.kinds.keys()).map(String::as_str);
+        Vec::from_iter(match kind {
+            "gauge" => Set::from_iter(gauges),
+            "message" => Set::from_iter(messages),
+            _ => Set::from_iter(counts),
+        })
     }
 
     /// Returns the single measures that `measures` stand for, and their axis.
-    pub(super) fn axis(&self, measures: &[Measure]) -> Result<(Vec<Measure>, Quantity), PlotError> {
+    pub(super) fn axis(
+        &self,
+        it: &Complete,
+        measures: &[Measure],
+    ) -> Result<(Vec<Measure>, Quantity), PlotError> {
         let quantity = measures[0].quantity();
-        let kinds = Set::from_iter(
-            self.settings.iter().flat_map(|runs| runs.pooled.kinds.keys().map(String::as_str)),
-        );
+        let known = self.names("message");
         if let Some(unsent) =
-            measures.iter().find(|it| matches!(it, Measure::MessagesOf(kind) if !kinds.contains(&**kind)))
+            measures.iter().find(|it| matches!(it, Measure::MessagesOf(kind) if !known.contains(&&**kind)))
         {
-            let known = Vec::from_iter(kinds);
             return Err(PlotError::Invalid(format!(
                 "the figure asks for {unsent}, but servers send each other only {known:?}"
             )));
@@ -346,7 +404,15 @@ impl SweepData<'_> {
 
         let single = |it: Measure| if it == Measure::Latency { Measure::P50 } else { it };
         let measures = Vec::from_iter(each_named(measures, &self.names(quantity))?.into_iter().map(single));
-        let mut axis = Quantity::of(&measures, self.basis());
+        let mut axis = Quantity::of(&measures, self.basis(), self.words());
+        if let Some(noun) = &it.noun {
+            let is_in_time = |it: &Measure| it.is_availability() || *it == Measure::Unanswered;
+            if quantity == "latency" {
+                axis = Quantity::latency(&measures, noun);
+            } else if it.plot.of.is_some() && measures.iter().all(is_in_time) {
+                axis.label = capitalized(&self.basis().label_of(noun, &measures));
+            }
+        }
         if let Some(seeds) =
             self.settings.iter().map(|runs| runs.count()).max().filter(|it| *it > 1 && quantity == "count")
         {

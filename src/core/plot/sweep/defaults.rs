@@ -1,11 +1,11 @@
 //! The figures that a sweep draws if none are asked for.
 
 use super::data::{Key, SweepData};
-use super::groups::STAGES;
-use super::{completed, names, words};
+use super::{completed, names};
+use crate::plot::chart::capitalized;
 use crate::plot::colour::COLOURS;
 use crate::plot::description::Plot;
-use crate::plot::grouping::Grouping;
+use crate::plot::grouping::{Grouping, STAGES};
 use crate::plot::measure::Measure;
 use crate::plot::presets::{Complete, NAMES};
 use crate::plot::values::Kind;
@@ -84,22 +84,21 @@ pub fn suitable_with_load(sweep: &SweepData, varies_load: bool) -> Vec<&'static 
 }
 
 impl SweepData<'_> {
-    /// Returns a title that says what a figure shows of a system: `Latency of raft against loss`.
+    /// Returns a title that says what a figure shows of a system: `Raft: latency against loss`.
     #[doc(hidden)]
     pub fn title_of(&self, plot: &Plot, system: &str) -> Option<String> {
         let it = completed(plot, self.keys).ok()?;
         let name = |measure: &Measure| match measure {
-            Measure::Parameter(key) => words::of_key(key),
-            Measure::SmallerSide | Measure::LargerSide => Measure::Availability.label(),
+            Measure::Parameter(key) => self.key_words(key),
             _ if measure.quantity() == "latency" => self.noun(&it).unwrap_or(Measure::Latency.label()),
-            _ => measure.label(),
+            _ if it.duration().is_some() => self.noun(&it).unwrap_or_default(),
+            _ if measure.is_availability() => Measure::Availability.label(),
+            _ if measure.quantity() == "cost" => format!("{} per operation", measure.label()),
+            _ => measure.label_in(self.words()),
         };
         let mut names = Vec::from_iter(it.y.iter().map(name));
         names.dedup();
-        let mut subject = names.join(" and ");
-        if !system.is_empty() {
-            subject += &format!(" of {system}");
-        }
+        let subject = names.join(" and ");
 
         let mut title = match it.kind {
             Kind::Cdf => format!("distribution of the {subject}"),
@@ -111,10 +110,10 @@ impl SweepData<'_> {
         if it.grouping == Some(Grouping::Side) && !it.is_over_time() {
             title += ", during the partition";
         }
-        if let Some(initial) = title.get_mut(..1) {
-            initial.make_ascii_uppercase();
+        if !system.is_empty() {
+            title = format!("{system}: {title}");
         }
-        Some(title)
+        Some(capitalized(&title))
     }
 
     /// Returns whether every setting is a queue whose messages get processed.

@@ -2,13 +2,13 @@
 
 use super::counts::rounded;
 use super::examples::{Ending, Event, Examples, Facts, Subject, magnitude};
-use super::groups::{LATENCY, SIDES, STAGES};
+use super::groups::SIDES;
 use crate::base::node::NodeId;
 use crate::base::time::{Duration, Time, format_span};
+use crate::base::units::significant;
 use crate::observe::metrics::gauge_label;
 use crate::page::{Explanation, Recording, Symptom};
-use crate::plot::chart::significant;
-use crate::plot::grouping::Grouping;
+use crate::plot::grouping::{Grouping, LATENCY, STAGES};
 use crate::plot::measure::Measure;
 use crate::plot::spot::Datum;
 use std::fmt;

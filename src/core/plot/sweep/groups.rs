@@ -1,7 +1,6 @@
 //! Divides the operations of runs into groups, which figures show like the values of a varied key.
 
 use super::pool::Pool;
-use crate::observe::metrics::PROCESSING;
 #[cfg(doc)]
 use crate::{observe::metrics::Metrics, plot::grouping::Grouping};
 use std::collections::BTreeMap;
@@ -11,10 +10,6 @@ pub(super) const MAX_GROUPS: usize = 32;
 
 /// The groups of [`Grouping::Side`], in the order of [`Metrics::sides`].
 pub(super) const SIDES: [&str; 2] = ["smaller side", "larger side"];
-/// The groups of [`Grouping::Stage`] in a queue. Each other named duration is such a group, too.
-pub(super) const STAGES: [&str; 2] = ["confirmation", PROCESSING];
-/// The name of the first stage outside of queues.
-pub(super) const LATENCY: &str = "latency";
 
 /// The groups of one [`Grouping`].
 #[derive(Clone, Debug, PartialEq)]

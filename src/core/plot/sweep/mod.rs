@@ -18,12 +18,14 @@ mod groups;
 mod levels;
 mod links;
 pub(super) mod model;
+mod node_lists;
 mod over_time;
 mod pool;
 mod pooled;
 mod ratio;
 mod runs;
 mod shift;
+mod table;
 mod theory;
 mod trend;
 mod warning;
@@ -38,21 +40,21 @@ pub use runs::Runs;
 pub use warning::Warning;
 #[doc(hidden)]
 pub use {
-    super::basis::Basis, super::spot::Datum, super::spot::Spot, super::windows::default_window,
-    example::Example, examples::Examples, fold::Folded, fold::Folding, fold::Wanted, theory::Theory,
+    super::basis::Basis, super::spot::Datum, super::spot::Spot, super::table::Cell, super::table::Column,
+    super::table::Table, super::windows::default_window, example::Example, examples::Examples, fold::Folded,
+    fold::Folding, fold::Wanted, theory::Theory,
 };
 
 use super::chart::{Caption, Chart, Quantity, Scope, Series};
 use super::description::Plot;
 use super::drawing::{Drawing, PlotError};
 use super::empty::Missing;
-use super::frame::draw;
-use super::grouping::Grouping;
+use super::frame::{draw, fit_axes};
+use super::grouping::{Grouping, LATENCY, STAGES};
 use super::measure::Measure;
 use super::presets::{Complete, PRESETS, complete};
 use super::released::Figure;
 use super::values::{Kind, Names};
-use groups::{LATENCY, STAGES};
 
 #[doc(hidden)]
 #[deprecated(note = "use `SweepData`")]
@@ -65,6 +67,12 @@ impl Plot {
     /// If the description is invalid, or needs other parameters.
     pub fn check(&self, keys: &[Key]) -> Result<String, PlotError> {
         Ok(completed(self, keys)?.name)
+    }
+
+    /// Returns the name of the groups that it divides operations into, in a sweep over `keys`.
+    #[doc(hidden)]
+    pub fn divided_by(&self, keys: &[Key]) -> Option<&'static str> {
+        Some(completed(self, keys).ok()?.grouping?.name())
     }
 
     /// Returns whether its horizontal axis is time in a sweep over `keys`.
@@ -90,38 +98,76 @@ impl SweepData<'_> {
     /// # Errors
     /// If the description is invalid, or does not fit the sweep.
     pub fn draw(&self, plot: &Plot) -> Result<Drawing, PlotError> {
-        let it = completed(plot, self.keys)?;
-        if let Some(of) =
-            it.plot.of.as_deref().filter(|of| !STAGES.contains(of) && it.y[0].quantity() != "latency")
+        let mut it = completed(plot, self.keys)?;
+        it.noun = self.noun(&it);
+        if let Some(of) = it.duration()
+            && it.y[0].quantity() != "latency"
+            && self
+                .settings
+                .iter()
+                .any(|runs| runs.count() > 0 && runs.pooled.method.deadline_of_durations.is_none())
         {
-            return Err(PlotError::Invalid(format!(
-                "`{of}` has no {}: expected mean or a percentile as y",
-                it.y[0]
-            )));
+            let why = format!("{} of `{of}` needs a new sweep: an earlier version saved these runs", it.y[0]);
+            return Err(PlotError::Invalid(why));
         }
 
-        let mut chart = match (it.grouping, &it.plot.of) {
-            (Some(grouping), _) => self.chart_of_groups(&it, grouping, it.plot.only.as_ref())?,
-            (None, Some(stage)) => {
-                let chart = self.chart_of_groups(&it, Grouping::Stage, Some(&Names(vec![stage.clone()])))?;
-                Chart { csv: with_column(&chart.csv, "stage", &csv_cell(stage)), ..chart }
-            }
-            (None, None) => self.chart(&it)?,
+        let mut chart = match it.groups() {
+            Some((grouping, only)) => self.chart_of_groups(&it, grouping, only.as_ref())?,
+            None => self.chart(&it)?,
         };
+        if let Some(stage) = &it.plot.of {
+            chart.csv = with_column(&chart.csv, "stage", &csv_cell(stage));
+        }
 
-        if let Some(noun) = self.noun(&it).filter(|_| it.y[0].quantity() == "latency") {
-            if it.kind == Kind::Cdf {
-                chart.x.label = Quantity::latency(&it.y, &noun).label;
-            } else {
-                chart.y.label = Quantity::latency(&self.axis(&it.y)?.0, &noun).label;
-            }
-            if it.kind == Kind::Cdf && !self.is_queue() {
+        if let Some(noun) = &it.noun
+            && it.kind == Kind::Cdf
+            && it.y[0].quantity() == "latency"
+        {
+            chart.x.label = Quantity::latency(&it.y, noun).label;
+            if !self.is_queue() {
                 chart.y.label = "Fraction up to this time".to_string();
             }
         }
         chart.captions.extend(self.cautions(&it));
         chart.captions.extend(self.windows(&it));
-        draw(chart, &it.plot, &it.name, self.title)
+
+        fit_axes(&mut chart, &it.plot);
+        let table = self.table_of(&it, &chart);
+        let drawing = draw(chart, &it.plot, &it.name, self.title)?;
+        Ok(Drawing { table: table?, ..drawing })
+    }
+
+    /// Fails if no runs of these settings could make a figure drawable, as with a size or a unit that is impossible.
+    #[doc(hidden)]
+    pub fn check(&self, plot: &Plot) -> Result<(), PlotError> {
+        // The names of groups, gauges, durations and messages come from the runs, and so do the entries of the legend.
+        let mut it = completed(plot, self.keys)?;
+        it.plot.legend = None;
+        it.plot.reference = None;
+        if it.grouping.is_some() {
+            return Ok(());
+        }
+        let Ok(chart) = self.chart(&it) else { return Ok(()) };
+        draw(chart, &it.plot, &it.name, self.title).map(drop)
+    }
+
+    /// Returns the names that a figure asks for and these runs lack, each with its kind and the names that they have.
+    #[doc(hidden)]
+    pub fn missing_names(&self, plot: &Plot) -> Vec<(&'static str, String, Vec<&str>)> {
+        let Ok(it) = completed(plot, self.keys) else { return Vec::new() };
+        let durations = self.settings.iter().flat_map(|runs| runs.durations()).collect();
+        let mut asked = Vec::from_iter(it.duration().map(|name| ("duration", name.to_string(), durations)));
+        for measure in it.y.iter().chain([&it.x]) {
+            let kind = match measure {
+                Measure::MessagesOf(_) => "message",
+                _ => measure.quantity(),
+            };
+            if let Measure::Gauge(name) | Measure::Count(name) | Measure::MessagesOf(name) = measure {
+                asked.push((kind, name.clone(), self.names(kind)));
+            }
+        }
+        asked.retain(|(_, name, known)| !known.contains(&name.as_str()));
+        asked
     }
 
     /// Returns the words for the durations of a figure, unless these are "latency".
@@ -187,13 +233,14 @@ impl SweepData<'_> {
         };
         let measures = Vec::from_iter(it.y.iter().chain([&it.x]).cloned());
         let mut chart = chart.or_empty(&measures, self.settings.iter().any(|runs| runs.has_outcomes()));
-        if it.plot.of.as_deref().is_some_and(|of| !STAGES.contains(&of)) {
+        if it.duration().is_some() {
             chart.why_empty = chart.why_empty.and(Some(Missing::Durations));
         }
         if chart.panels.len() == 1 && it.y.len() == 1 {
             chart.heading = self.heading(it.along.filter(|_| it.kind != Kind::Cdf));
         }
         chart.scopes = self.scopes(&chart.series);
+        chart.add_aliases(&it.y, self.words());
         for key in self.keys {
             chart.aliases.extend(key.values.iter().flat_map(|value| self.aliases(key, value)));
             chart.given_names.extend(key.values.iter().filter_map(|value| self.given_name(key, value)));

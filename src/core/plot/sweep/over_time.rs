@@ -22,7 +22,8 @@ const MAX_SHARING: usize = 3;
 
 /// Returns a line for each setting, group and measure. If lines would hide each other, each setting has a panel.
 pub(super) fn chart(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotError> {
-    let ((y, axis), (column, unit), quantity) = (sweep.axis(&it.y)?, time_column(&it.y), it.y[0].quantity());
+    let ((y, axis), (column, unit), quantity) =
+        (sweep.axis(it, &it.y)?, time_column(&it.y), it.y[0].quantity());
     let first = match quantity {
         "gauge" => "gauge,",
         _ if y.len() > 1 => "measure,",
@@ -43,8 +44,8 @@ pub(super) fn chart(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotError
     };
     let name = |group: &str, measure: &Measure| match (group, y.len()) {
         (_, 1) => group.to_string(),
-        ("", _) => measure.label(),
-        _ => format!("{group}, {}", measure.label()),
+        ("", _) => measure.label_in(sweep.words()),
+        _ => format!("{group}, {}", measure.label_in(sweep.words())),
     };
     let names = Vec::from_iter(groups.iter().flat_map(|group| y.iter().map(|measure| name(group, measure))));
 

@@ -1,15 +1,15 @@
 //! Everything that is added up over the runs of a setting to estimate its measures.
 
 use super::counts::OverSeeds;
-use super::groups::{Groups, LATENCY, SIDES, STAGES};
+use super::groups::{Groups, SIDES};
 use super::pool::Pool;
 use super::ratio::Ratio;
 use super::trend::Trend;
 use crate::base::sorted::Map;
 use crate::base::time::{Duration, Time};
-use crate::observe::metrics::Metrics;
+use crate::observe::metrics::{Attempts, Metrics};
 use crate::plot::bands::kind;
-use crate::plot::grouping::Grouping;
+use crate::plot::grouping::{Grouping, LATENCY, STAGES};
 use crate::plot::measure::Measure;
 
 /// How the runs of a setting are measured.
@@ -26,6 +26,9 @@ pub(super) struct Method {
     /// Whether the runs are meant to have no steady state.
     #[cfg_attr(feature = "data", serde(default, skip_serializing_if = "std::ops::Not::not"))]
     pub shows_overload: bool,
+    /// `None` if an earlier version saved the runs, which counted all named durations as in time.
+    #[cfg_attr(feature = "data", serde(default))]
+    pub deadline_of_durations: Option<Duration>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -50,6 +53,11 @@ pub(super) struct Pooled {
     /// The measured operations that are served only because a timeout has extended their default deadline.
     #[cfg_attr(feature = "data", serde(default))]
     pub tolerated: u64,
+    /// The longest wait that a client has ended before the deadline.
+    #[cfg_attr(feature = "data", serde(default, skip_serializing_if = "Option::is_none"))]
+    pub given_up_after: Option<Duration>,
+    #[cfg_attr(feature = "data", serde(default, skip_serializing_if = "Option::is_none"))]
+    pub attempts: Option<Attempts>,
     #[cfg_attr(feature = "data", serde(default, skip_serializing_if = "std::ops::Not::not"))]
     pub is_estimated: bool,
     /// Whether no client has a second operation, as in Paxos.
@@ -78,7 +86,9 @@ impl Pooled {
                 types,
                 prices,
                 shows_overload: metrics.shows_overload,
+                deadline_of_durations: Some(metrics.deadline_of_durations()),
             },
+            attempts: metrics.attempts,
             all,
             faults: metrics.bands().len() as u64,
             ignored_calls: metrics.ignored_calls,
@@ -118,6 +128,8 @@ impl Pooled {
         self.trends.iter_mut().zip(&others.trends).for_each(|(trend, others)| trend.merge(others));
         self.ignored_calls += others.ignored_calls;
         self.tolerated += others.tolerated;
+        self.given_up_after = self.given_up_after.max(others.given_up_after);
+        self.attempts = Attempts::join(self.attempts, others.attempts);
         self.is_estimated |= others.is_estimated;
         self.has_single_operations &= others.has_single_operations;
         self.panic = self.panic.take().into_iter().chain(others.panic.clone()).min();

@@ -2,7 +2,6 @@
 
 use super::counts::{BAND_FROM, Counts, OverSeeds, billionths, rounded};
 use super::durations::Spread;
-use super::groups::{LATENCY, STAGES};
 use super::levels::{Total, time_windows};
 use super::pool::Pool;
 use super::pooled::Pooled;
@@ -13,9 +12,9 @@ use crate::base::sort::ColdSort;
 use crate::base::sorted::Map;
 use crate::base::time::{Duration, Time, nanoseconds_of};
 use crate::base::variables::Variables;
-use crate::observe::metrics::{Band, Deadlines, Outcomes, Side};
+use crate::observe::metrics::{Band, Deadlines, Outcomes, Side, Words};
 use crate::plot::bands::kind;
-use crate::plot::grouping::Grouping;
+use crate::plot::grouping::{Grouping, LATENCY, STAGES};
 use crate::plot::measure::Measure;
 use crate::plot::windows::widened;
 
@@ -74,6 +73,11 @@ pub struct Runs {
     pub(super) unlimited: Map<String, String>,
     #[cfg_attr(feature = "data", serde(skip))]
     pub(super) given_names: Vec<String>,
+    #[cfg_attr(feature = "data", serde(skip))]
+    pub(in crate::plot) words: Words,
+    /// Whether it has a named duration in place of operations.
+    #[cfg_attr(feature = "data", serde(skip))]
+    pub(super) is_duration: bool,
 }
 
 /// One gauge, summed over all nodes, with one value for each run.
@@ -144,6 +148,12 @@ impl Runs {
     #[doc(hidden)]
     pub fn add_given_names(&mut self, names: &[String]) {
         self.given_names.extend_from_slice(names);
+    }
+
+    /// Sets the words that the models of the sweep declare. They are neither merged nor serialized.
+    #[doc(hidden)]
+    pub fn set_words(&mut self, words: &Words) {
+        self.words = words.clone();
     }
 
     /// Sets what theory predicts. It is neither merged nor serialized.
@@ -427,6 +437,13 @@ impl Runs {
             if grouping != Grouping::Side {
                 pool.spread_over(all);
             }
+            let is_duration = grouping == Grouping::Stage && name != LATENCY && !STAGES.contains(&name);
+            let has_clients = !is_duration && (grouping, name) != (Grouping::Stage, STAGES[1]);
+            let deadlines = if is_duration {
+                method.deadline_of_durations.map(Deadlines::only)
+            } else {
+                self.deadlines()
+            };
             if grouping == Grouping::Stage && name != LATENCY {
                 method.latency =
                     if STAGES.contains(&name) { format!("publish to {name}") } else { String::new() };
@@ -444,12 +461,16 @@ impl Runs {
                     method,
                     all: pool,
                     faults: *faults,
+                    given_up_after: if has_clients { self.pooled.given_up_after } else { None },
+                    attempts: self.pooled.attempts,
                     ..Pooled::default()
                 },
                 count: self.count,
                 longest: self.longest,
                 bands: self.bands.clone(),
-                deadlines: self.deadlines(),
+                deadlines,
+                is_duration,
+                words: self.words.clone(),
                 victims: self.victims.clone(),
                 unlimited: self.unlimited.clone(),
                 variables: self.variables.clone(),

@@ -98,5 +98,9 @@ impl Pool {
 /// Returns whether `other` is outside the band of a value, and beyond the tolerance.
 fn is_far(value: OverSeeds, other: u64) -> bool {
     let (low, high) = value.range();
+    // The band of one or two events ends just above zero, and chance often puts them into the first quarter.
+    let is_rare = high != OverSeeds::OPEN && (low as f64) < TOLERANCE * high as f64;
+    let low = if is_rare { 0 } else { low };
+
     !(low..=high).contains(&other) && other.abs_diff(value.median) as f64 > TOLERANCE * value.median as f64
 }

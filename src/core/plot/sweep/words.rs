@@ -1,14 +1,20 @@
 //! The words with which figures name the keys of a sweep and their values.
 
 use crate::base::time::parse_span;
+use crate::observe::metrics::Words;
 
 /// Returns the words for a key: `added delay` for `faults.0.slow.by`.
-pub(super) fn of_key(key: &str) -> String {
+pub(super) fn of_key(key: &str, declared: &Words) -> String {
     let path = Vec::from_iter(key.split('.').filter(|part| part.parse::<usize>().is_err()));
-    of_path(&path)
+    of_path(&path, declared)
 }
 
-fn of_path(path: &[&str]) -> String {
+fn of_path(path: &[&str], declared: &Words) -> String {
+    if let Some(words) = declared.get(&path.join(".")) {
+        return words.to_string();
+    }
+
+    let of_path = |path| of_path(path, declared);
     match path {
         ["network" | "parameters" | "storage" | "workload" | "variables", rest @ ..] if !rest.is_empty() => {
             of_path(rest)
@@ -22,6 +28,7 @@ fn of_path(path: &[&str]) -> String {
         ["processing", role] => format!("processing time of a {}", plain(role)),
         ["links", rest @ ..] if !rest.is_empty() => format!("link {}", of_path(rest)),
         ["faults", "for"] => "fault duration".to_string(),
+        ["faults", "partition"] => "nodes cut off".to_string(),
         ["faults", "at"] => "fault time".to_string(),
         ["faults", "slow", "by"] => "added delay".to_string(),
         ["faults", device, "slow"] => format!("added {device} delay"),
@@ -108,16 +115,14 @@ fn with_space_before_unit(word: &str) -> String {
 }
 
 /// Returns the words for a setting whose value has these `words`. A value that says little alone follows its key: `replicas 5`, `crash leader`.
-pub(super) fn of_setting(key: &str, value: &str, words: String) -> String {
+pub(super) fn of_setting(key: &str, value: &str, words: String, declared: &Words) -> String {
+    if key.starts_with("faults.") && key.ends_with(".partition") {
+        return format!("partition {words}");
+    }
     match needs_key(key, value) || key.starts_with("faults.") {
-        true => format!("{} {words}", of_key(key)),
+        true => format!("{} {words}", of_key(key, declared)),
         false => words,
     }
-}
-
-/// Returns the words for a setting whose zero stands for infinity: `capacity (no limit)`.
-pub(super) fn of_unlimited(key: &str, meaning: &str) -> String {
-    format!("{} ({meaning})", of_key(key))
 }
 
 pub(super) fn needs_key(key: &str, value: &str) -> bool {
@@ -126,8 +131,9 @@ pub(super) fn needs_key(key: &str, value: &str) -> bool {
 
 /// Returns the names of a setting and of its value up to version 0.1.2, and those of 0.1.3. `rename` accepts all.
 pub(super) fn earlier_names(key: &str, value: &str) -> [[String; 2]; 2] {
+    let none = &Words::default();
     let words = match Vec::from_iter(key.split('.'))[..] {
-        ["faults", _, "for" | "at"] => of_key(key),
+        ["faults", _, "for" | "at"] => of_key(key, none),
         ["failures", _, key] => plain(key),
         ["network" | "parameters" | "storage" | "workload", ref rest @ ..] if !rest.is_empty() => {
             plain(&rest.join(" "))
@@ -135,7 +141,7 @@ pub(super) fn earlier_names(key: &str, value: &str) -> [[String; 2]; 2] {
         ref all => plain(&all.join(" ")),
     };
     let setting = if needs_key(key, value) { format!("{words} {}", plain(value)) } else { plain(value) };
-    [[setting, plain(value)], [of_setting(key, value, of_value(value)), of_value(value)]]
+    [[setting, plain(value)], [of_setting(key, value, of_value(value), none), of_value(value)]]
 }
 
 /// Returns whether a value is a number, a duration or a distribution. A name can begin with a digit, too: `3 retries`.
@@ -167,7 +173,7 @@ mod tests {
             ("policy", "3 retries", "3 retries"),
             ("model", "two-phase-commit", "two-phase-commit"),
         ] {
-            assert_eq!(of_setting(key, value, of_value(value)), expected);
+            assert_eq!(of_setting(key, value, of_value(value), &Words::default()), expected);
         }
     }
 }

@@ -27,6 +27,7 @@ mod activity;
 mod options;
 mod workload;
 
+use super::effect::AttemptLimit;
 use crate::base::sorted::{LargeMap, LargeSet};
 pub use crate::protocol::request::{Backoff, NoReply, Reply, RequestId};
 pub use activity::Activity;
@@ -250,6 +251,11 @@ impl<P: Protocol, W: Workload<Operation = P::Operation>> Client<P, W> {
             self.operation,
             if P::HAS_DEADLINE { self.options.timeout } else { Duration::MAX },
         );
+        // The limit is the same for all operations.
+        if self.operation == 1 {
+            let ClientOptions { attempts, timeout, .. } = self.options;
+            ctx.core.report_attempt_limit(AttemptLimit { operation: 1, attempts, timeout });
+        }
         let open = Open { operation, attempt: 1, server: self.server, redirects: 0, is_manual };
         self.open.insert(self.operation, open);
         self.ask(self.operation, ctx);

@@ -4,6 +4,7 @@ mod excerpts;
 mod points;
 
 use super::figures::{self, Figures};
+use super::plotted;
 use super::row::Row;
 use super::state::{Shared, SweepResults};
 use super::values::method;
@@ -17,7 +18,7 @@ use excerpts::Excerpt;
 use netsplit::check::seeds::in_parallel;
 use netsplit::check::tally::Status;
 use netsplit::page::{Page, sweep_page};
-use netsplit::plot::sweep::Examples;
+use netsplit::plot::sweep::{Examples, Table};
 use netsplit_scenario::page::page;
 use points::{Point, Points};
 use serde_json::{Value, json};
@@ -35,6 +36,8 @@ const LONGEST_FIRST: usize = 20_000_000;
 /// The parts of the page that take time. They can be written at any moment, with the excerpts so far.
 pub(crate) struct SweepPage {
     pub(super) figures: Figures,
+    /// The values of the figures.
+    pub(super) plotted: Table,
     /// The JSON of the figures with their points.
     linked: Vec<Value>,
     table: Vec<Value>,
@@ -47,8 +50,10 @@ impl SweepPage {
     pub(super) fn new(results: &mut SweepResults) -> SweepPage {
         let figures = figures::draw(&results.plan, &mut results.rows);
         let (rows, first_seed) = (&results.rows, results.plan.seeds.start);
-        let mut points = Points { rows, first_seed, all: Vec::new(), notes: Vec::new() };
-        let (table, linked) = (points.table(), points.figures(&figures.drawn));
+        let plotted = Table::of(&figures.drawn);
+        let mut points = Points { rows, first_seed, plotted: &plotted, all: Vec::new(), notes: Vec::new() };
+        let table = points.table(&results.plan);
+        let linked = points.figures(&figures.drawn);
         let Points { all: points, mut notes, .. } = points;
 
         let known: u64 = rows.iter().flat_map(|row| &row.examples).map(Examples::runs).sum();
@@ -56,7 +61,15 @@ impl SweepPage {
             let earlier = results.runs() - known;
             notes.push(format!("{earlier} runs were saved by another version, and give no examples."));
         }
-        SweepPage { figures, linked, table, excerpts: Mutex::new(excerpts::plan(&points)), points, notes }
+        SweepPage {
+            figures,
+            plotted,
+            linked,
+            table,
+            excerpts: Mutex::new(excerpts::plan(&points)),
+            points,
+            notes,
+        }
     }
 
     fn excerpts(&self) -> MutexGuard<'_, Vec<Excerpt>> {
@@ -87,12 +100,13 @@ impl SweepPage {
         let (failures, mut files) = failures(results);
         let (points, runs) = self.described(results);
         let mut data = json!({
-            "title": results.rows[0].runner.scenario.title(),
+            "title": title(&results.rows),
             "about": about(results),
             "hasPassed": results.status() == Status::Passed,
             "failures": failures,
             "figures": self.linked,
             "table": self.table,
+            "tableNotes": self.plotted.notes,
             "method": method(&results.rows).join("; "),
             "notes": self.notes,
             "points": points,
@@ -124,11 +138,13 @@ impl SweepPage {
             explanations.extend(points.iter().copied().zip(own));
         }
 
+        let keys = plotted::keys(&results.plan, &results.rows, &self.plotted);
         for (index, point @ Point { example, .. }) in self.points.iter().enumerate() {
             let row = &results.rows[point.row];
             let run = *indices.entry((point.row, example.seed)).or_insert_with(|| {
                 let replay = row.input.run_line(&program_name(), example.seed);
-                runs.push(json!({"setting": row.settings(), "replay": replay}));
+                let setting = keys.iter().map(|(key, values)| format!("{key}: {}", values[point.row]));
+                runs.push(json!({"setting": Vec::from_iter(setting).join(", "), "replay": replay}));
                 runs.len() - 1
             });
 
@@ -182,13 +198,24 @@ fn failures(results: &SweepResults) -> (Vec<Value>, Vec<(String, String)>) {
     (failures, files)
 }
 
+/// Returns the description of the scenario, or else the title of its model.
+fn title(rows: &[Row]) -> String {
+    let scenario = &rows[0].runner.scenario;
+    let systems = figures::systems(rows).join(", ");
+    if scenario.content.description.is_empty() && !systems.is_empty() {
+        systems
+    } else {
+        scenario.title().to_string()
+    }
+}
+
 /// Returns the result of a sweep in a few sentences.
 fn about(results: &SweepResults) -> String {
     let (rows, runs) = (&results.rows, results.runs());
     let unjudged: u64 = rows.iter().map(|row| row.tally.unjudged()).sum();
     let mut about = match results.status() {
         Status::Passed if results.plan.only_measures => {
-            format!("{runs} runs were measured, and not checked.")
+            format!("The figures and the table summarize {runs} simulated runs.")
         }
         Status::Passed if !rows.iter().any(Row::has_checks) => {
             format!("{runs} runs without checks.")

@@ -1,10 +1,13 @@
 //! The points of a sweep's figures and the cells of its table, each with its example.
 
+use crate::commands::sweep::meanings::meaning;
+use crate::commands::sweep::plan::Plan;
+use crate::commands::sweep::plotted;
 use crate::commands::sweep::row::Row;
-use crate::commands::sweep::values::{DETAIL, Stated, text_of, with_band};
+use crate::commands::sweep::values::{Stated, text_of, with_band};
 use crate::results::operations::rate;
 use netsplit::page::Explanation;
-use netsplit::plot::sweep::{Datum, Example, Examples, OverSeeds};
+use netsplit::plot::sweep::{Cell, Column, Datum, Example, Examples, OverSeeds, Table};
 use netsplit::plot::{Drawing, Measure};
 use netsplit::time::Time;
 use serde_json::{Value, json};
@@ -71,20 +74,22 @@ pub(super) enum Priority {
 pub(super) struct Points<'r> {
     pub(super) rows: &'r [Row],
     pub(super) first_seed: u64,
+    /// The values of the figures.
+    pub(super) plotted: &'r Table,
     pub(super) all: Vec<Point>,
     /// A sentence for each thing that is left out.
     pub(super) notes: Vec<String>,
 }
 
 /// Returns a value in words: `p99 from 3s to 4s: 71ms`.
-fn label(datum: &Datum) -> String {
+fn label(datum: &Datum, name: &str) -> String {
     let period = datum.period.as_ref().map(|period| format!(" from {} to {}", period.start, period.end));
     let worst = if datum.is_worst { ", at worst" } else { "" };
     let value = match datum.measure.quantity() {
         "rate" | "conflicts" => rate(datum.value as f64 / 1e9),
         _ => text_of(&datum.measure)(datum.value),
     };
-    format!("{}{}{worst}: {value}", datum.label(), period.unwrap_or_default())
+    format!("{name}{}{worst}: {value}", period.unwrap_or_default())
 }
 
 impl Points<'_> {
@@ -102,17 +107,17 @@ impl Points<'_> {
 
     fn add_value(&mut self, datum: &Datum) -> usize {
         let priority = if datum.is_on_line { Priority::OnLine } else { Priority::Total };
+        let label = label(datum, &self.plotted.label(datum, self.rows[datum.setting].shown_runs()));
         let point =
-            Point { label: label(datum), priority, role: Role::Example, ..self.first_run(datum.setting) };
+            Point { label: label.clone(), priority, role: Role::Example, ..self.first_run(datum.setting) };
         let Some(example) = self.rows[point.row].examples.as_ref().and_then(|all| all.find(datum)) else {
             return self.add(Point { role: Role::Substitute, ..point });
         };
 
         // The write has an excerpt of its own, because it can be minutes before the read.
         let write = example.missed().filter(|_| datum.measure == Measure::StaleReads);
-        let missed = write.map(|example| {
-            self.add(Point { example, label: label(datum), role: Role::MissedWrite, ..point })
-        });
+        let missed =
+            write.map(|example| self.add(Point { example, label, role: Role::MissedWrite, ..point }));
         self.add(Point { example, missed, ..point })
     }
 
@@ -135,8 +140,9 @@ impl Points<'_> {
         shown
     }
 
-    /// Returns the columns of the table.
-    pub(super) fn table(&mut self) -> Vec<Value> {
+    /// Returns the columns of the table: the varied keys, the plotted measures, and the further ones with their meanings.
+    pub(super) fn table(&mut self, plan: &Plan) -> Vec<Value> {
+        let plotted = self.plotted;
         let rows = &self.rows[..self.rows.len().min(MAX_ROWS)];
         if rows.len() < self.rows.len() {
             self.notes.push(format!(
@@ -145,24 +151,52 @@ impl Points<'_> {
             ));
         }
 
-        let names = Vec::from_iter(rows.iter().enumerate().map(|(index, row)| {
-            let text = if row.values.is_empty() { row.runner.scenario.name.clone() } else { row.settings() };
-            json!({"text": text, "point": self.add(self.first_run(index))})
-        }));
-        let mut columns = vec![json!({"name": "setting", "cells": names})];
+        let mut columns = self.keys(plotted::keys(plan, rows, plotted));
         let failing = rows
             .iter()
             .map(|Row { tally, .. }| json!({"text": format!("{} of {}", tally.failing, tally.seeds)}));
         if rows.iter().any(Row::has_checks) {
-            columns.push(json!({"name": "failing seeds", "cells": Vec::from_iter(failing)}));
+            columns.push(json!({"name": "Failing seeds", "cells": Vec::from_iter(failing)}));
+        }
+
+        for Column { heading, cells, .. } in &plotted.columns {
+            let cell = |cell: &Option<Cell>| {
+                let Cell { text, with_band, datum, .. } = cell.as_ref()?;
+                Some(json!({"text": text, "withBand": with_band, "point": self.add_value(datum)}))
+            };
+            columns.push(
+                json!({"name": heading, "cells": Vec::from_iter(cells[..rows.len()].iter().map(cell))}),
+            );
         }
 
         for stated in Stated::for_readers(rows).into_iter().chain(Stated::counts(rows)) {
+            if plotted.columns.iter().any(|column| column.has(&datum(0, &stated, 0))) {
+                continue;
+            }
             let cells = Vec::from_iter((0..rows.len()).map(|row| self.cell(row, &stated)));
             if cells.iter().any(Option::is_some) {
-                columns
-                    .push(json!({"name": stated.label, "isDetail": stated.figure == DETAIL, "cells": cells}));
+                let meaning = meaning(&stated.measure, stated.of.as_deref());
+                columns.push(json!({"name": stated.label, "meaning": meaning, "cells": cells}));
             }
+        }
+        columns
+    }
+
+    /// Returns the columns that name the rows. Those of the first lead to the first runs.
+    fn keys(&mut self, mut keys: Vec<(String, Vec<String>)>) -> Vec<Value> {
+        if keys.is_empty() {
+            keys.push((String::new(), vec!["All runs".to_string()]));
+        }
+
+        let mut columns = Vec::new();
+        for (name, values) in keys {
+            let mut cells = Vec::from_iter(values.iter().map(|text| json!({"text": text})));
+            if columns.is_empty() {
+                for (row, cell) in cells.iter_mut().enumerate() {
+                    cell["point"] = json!(self.add(self.first_run(row)));
+                }
+            }
+            columns.push(json!({"name": name, "isKey": true, "cells": cells}));
         }
         columns
     }
@@ -176,10 +210,14 @@ impl Points<'_> {
             _ => stated.value(&measured.runs)?,
         };
 
-        let datum = Datum::new(row, stated.measure.clone(), value.median);
-        let point = self.add_value(&stated.of.iter().fold(datum, |datum, duration| datum.of(duration)));
+        let point = self.add_value(&datum(row, stated, value.median));
         Some(
             json!({"text": stated.text(value.median), "withBand": with_band(Some(value), |value| stated.text(value)), "point": point}),
         )
     }
+}
+
+fn datum(row: usize, stated: &Stated, value: u64) -> Datum {
+    let datum = Datum::new(row, stated.measure.clone(), value);
+    stated.of.iter().fold(datum, |datum, duration| datum.of(duration))
 }

@@ -39,7 +39,8 @@ import { byId } from "../view/dom.js";
  * @property {boolean} hasPassed
  * @property {Failures[]} failures
  * @property {{name: string, svg: string, spots: Spot[]}[]} figures
- * @property {{name: string, isDetail?: boolean, cells: (Cell | null)[]}[]} table its columns
+ * @property {{name: string, isKey?: boolean, meaning?: string, cells: (Cell | null)[]}[]} table its columns; those that no figure shows have a meaning
+ * @property {string[]} tableNotes
  * @property {string | null} method
  * @property {string[]} notes
  * @property {SweepPoint[]} points

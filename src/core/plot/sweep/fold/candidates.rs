@@ -5,10 +5,10 @@ use crate::base::index::Index;
 use crate::base::node::NodeId;
 use crate::base::time::Time;
 use crate::observe::metrics::{Answer, Cover, Metrics, Probe};
-use crate::plot::grouping::Grouping;
+use crate::plot::grouping::{Grouping, STAGES};
 use crate::plot::sweep::counts::coarse;
 use crate::plot::sweep::examples::{Ending, Event, Examples, Facts, Sample, Slot, Subject};
-use crate::plot::sweep::groups::{MAX_GROUPS, SIDES, STAGES};
+use crate::plot::sweep::groups::{MAX_GROUPS, SIDES};
 use std::collections::BTreeMap;
 
 /// A run that follows `n` others offers this number of its plain successes, divided by `n`. It offers all other operations.

@@ -1,9 +1,10 @@
 //! Accumulates one group of a run's operations, and divides them into further groups.
 
+use super::overdue::Overdue;
 use super::recovery::Recoveries;
 use crate::base::sorted::Map;
 use crate::base::time::{Duration, Time};
-use crate::observe::metrics::{Cover, Metrics, Probe, Timeline, Windows};
+use crate::observe::metrics::{Answer, Cover, Metrics, Probe, Timeline, Windows};
 use crate::plot::sweep::groups::{Groups, MAX_GROUPS};
 use crate::plot::sweep::pool::{Pool, Start};
 use crate::plot::sweep::shift::first_quarter;
@@ -13,6 +14,8 @@ use std::ops::Range;
 #[derive(Clone)]
 pub(super) struct Group {
     pub timeline: Timeline,
+    /// Takes the place of the timeline for named durations.
+    overdue: Option<Overdue>,
     pub recoveries: Recoveries,
     whole: Windows,
     first_quarter: Windows,
@@ -26,6 +29,7 @@ impl Group {
     pub fn new(interval: Range<Time>, window: Option<Duration>, end: Time) -> Group {
         Group {
             timeline: Timeline::default(),
+            overdue: None,
             recoveries: Recoveries::new(end),
             first_quarter: Windows::single(first_quarter(&interval), end),
             whole: Windows::single(interval, end),
@@ -37,20 +41,35 @@ impl Group {
     /// Adds an operation, and returns its client's previous one.
     #[inline]
     pub fn add(&mut self, probe: &Probe, metrics: &Metrics) -> Option<Cover> {
-        self.add_duration(probe, metrics);
+        self.count(probe, metrics);
 
         let cover = self.timeline.add(probe, metrics)?;
-        self.whole.add_time(&cover);
-        self.first_quarter.add_time(&cover);
-        if let Some(windows) = &mut self.over_time {
-            windows.add_time(&cover);
-        }
+        self.add_time(&cover);
         Some(cover)
     }
 
     /// Adds a named duration, which stands for no client's time.
     #[inline]
     pub fn add_duration(&mut self, probe: &Probe, metrics: &Metrics) {
+        self.count(probe, metrics);
+
+        let overdue = self.overdue.get_or_insert_default();
+        if probe.answer == Answer::Late {
+            overdue.add(probe).iter().for_each(|cover| self.add_time(cover));
+        }
+    }
+
+    #[inline]
+    fn add_time(&mut self, cover: &Cover) {
+        self.whole.add_time(cover);
+        self.first_quarter.add_time(cover);
+        if let Some(windows) = &mut self.over_time {
+            windows.add_time(cover);
+        }
+    }
+
+    #[inline]
+    fn count(&mut self, probe: &Probe, metrics: &Metrics) {
         self.recoveries.add(probe, metrics.bands());
         self.whole.add(probe);
         self.first_quarter.add(probe);
@@ -71,6 +90,10 @@ impl Group {
     }
 
     pub fn finish(mut self, metrics: &Metrics) -> Pool {
+        if let Some(overdue) = self.overdue.take() {
+            self.add_time(&overdue.rest());
+        }
+
         self.sort_latencies();
         let recoveries = self.recoveries.of_faults(metrics.bands(), &self.whole.interval);
         let start = self.whole.interval.start;

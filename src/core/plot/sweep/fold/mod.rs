@@ -8,6 +8,7 @@ mod candidates;
 mod frame;
 mod group;
 mod observer;
+mod overdue;
 mod recovery;
 
 pub use frame::Wanted;
@@ -15,7 +16,7 @@ pub use observer::Folding;
 
 use super::counts::billionths;
 use super::examples::Examples;
-use super::groups::{Groups, SIDES, STAGES};
+use super::groups::{Groups, SIDES};
 use super::levels::Levels;
 use super::pool::Pool;
 use super::pooled::Pooled;
@@ -24,7 +25,7 @@ use super::trend::Trend;
 use crate::base::sorted::Map;
 use crate::base::time::{Duration, Time};
 use crate::observe::metrics::{Deadlines, Metrics, Outcomes, Probe, percentile, settled_lapses};
-use crate::plot::grouping::Grouping;
+use crate::plot::grouping::{Grouping, STAGES};
 use crate::protocol::effect::DEFAULT_DEADLINE;
 use crate::protocol::process::Outcome;
 use backlog::Backlog;
@@ -83,6 +84,8 @@ struct Fold {
     is_estimated: bool,
     /// The measured operations that were served after the default deadline.
     slow: u64,
+    /// See [`Pooled::given_up_after`].
+    given_up_after: Option<Duration>,
     outcomes: Outcomes,
     /// See [`Metrics::overall`].
     overall: Outcomes,
@@ -101,6 +104,7 @@ impl Fold {
             deadlines: None,
             is_estimated: false,
             slow: 0,
+            given_up_after: None,
             outcomes: Outcomes::default(),
             overall: Outcomes::default(),
             frame,
@@ -136,6 +140,9 @@ impl Fold {
             return;
         }
 
+        if probe.outcome == Some(Outcome::Unknown) && probe.ended - probe.invoked < deadline.shortest {
+            self.given_up_after = self.given_up_after.max(Some(probe.ended - probe.invoked));
+        }
         self.slow += u64::from(probe.is_served() && probe.ended > probe.invoked + DEFAULT_DEADLINE);
         *match probe.outcome {
             Some(Outcome::Ok) => &mut self.outcomes.ok,
@@ -194,6 +201,7 @@ impl Fold {
             trends,
             tolerated: if metrics.has_extended_deadlines() { self.slow } else { 0 },
             is_estimated: self.is_estimated,
+            given_up_after: self.given_up_after,
             has_single_operations: !all.group.timeline.has_repeats,
             ..Pooled::of_run(all.finish(STAGES[0], &mut examples, &frame, metrics), metrics)
         };
