@@ -99,11 +99,13 @@ fn check_outputs(names: [&str; 2], seed: u64) {
 
         let setting = format!("design={name} service_time=5ms");
         assert!(unescaped(&read("junit.xml")).contains(&setting), "{name}");
+        let on_page =
+            format!("Design: {}, Service time: 5 ms", if name == names[0] { renamed } else { name });
         for (file, expected) in [
             ("out/lines.csv", name.replace('"', "\"\"")),
             ("out/sweep.csv", name.replace('"', "\"\"")),
             ("out/summary.json", json!(name).to_string()),
-            ("out/index.html", json!(setting).to_string().replace('<', "\\u003c")),
+            ("out/index.html", json!(on_page).to_string().replace('<', "\\u003c")),
         ] {
             assert!(read(file).contains(&expected), "{file} lacks {expected}");
         }

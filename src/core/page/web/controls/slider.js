@@ -32,7 +32,8 @@ export function createSlider(parent, stops, open, player) {
 
   let drawn = -1;
   return (/** @type {View} */ { run: { json, station } }, /** @type {number} */ place) => {
-    clock.textContent = json.sketch ? "" : `The point measures all ${duration(json.outcomeAt ?? 0)} of the run.`;
+    const warmUp = json.excerpt ? " but its warm-up" : "";
+    clock.textContent = json.sketch ? "" : `The point measures all ${duration(json.outcomeAt ?? 0)} of the run${warmUp}.`;
     // The figure of a station has its own clock.
     if (station && !parent.hidden) player.toggle(false);
     play.textContent = player.isPlaying ? "Pause" : "Play";
