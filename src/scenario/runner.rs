@@ -284,8 +284,8 @@ impl Runner {
             .with_warm_up(content.warm_up)
             .with_overload(content.overload)
             .with_prices(model.prices())
+            .with_words(model.words().into_iter().collect())
             .with_latency_label(model.latency(scenario));
-        metrics.words = model.words().into_iter().collect();
         if let Some(deadline) = content.deadline {
             metrics = metrics.with_deadline(deadline);
         }

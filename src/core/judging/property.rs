@@ -364,6 +364,7 @@ impl<'a> Property<'a> {
     }
 
     /// Returns whether the property remembers anything that is not in the state.
+    #[cfg(feature = "explorer")]
     pub(crate) fn remembers(&self) -> bool {
         self.start.0.is_some() && !self.is_cache
     }

@@ -182,7 +182,7 @@ impl Scenario {
     pub fn figures(&self, metrics: &Metrics) -> Vec<Result<Drawing>> {
         let shown = self.shown(metrics);
         // A model that stands for a scenario gives it its name.
-        let title = metrics.words.get(&format!("model={}", self.title())).unwrap_or(self.title());
+        let title = metrics.words().get(&format!("model={}", self.title())).unwrap_or(self.title());
         let draw = |(place, plot): &(String, Plot)| {
             noted(plot, [self])
                 .draw_with(

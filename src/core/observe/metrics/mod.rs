@@ -186,9 +186,7 @@ pub struct Metrics {
     pub(crate) prices: Vec<&'static str>,
     #[cfg_attr(not(feature = "plot"), allow(dead_code))]
     pub(crate) shows_overload: bool,
-    /// The words of the model, for figures.
-    #[doc(hidden)]
-    pub words: Words,
+    pub(crate) words: Words,
 }
 
 impl Metrics {
@@ -218,6 +216,19 @@ impl Metrics {
     #[must_use]
     pub fn with_prices(self, prices: Vec<&'static str>) -> Self {
         Metrics { prices, ..self }
+    }
+
+    /// Gives figures the words of the model.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_words(self, words: Words) -> Self {
+        Metrics { words, ..self }
+    }
+
+    /// Returns the words of the model.
+    #[doc(hidden)]
+    pub fn words(&self) -> &Words {
+        &self.words
     }
 
     /// Says whether the run is meant to be overloaded.
