@@ -82,7 +82,7 @@ fn the_table_follows_groups_distributions_and_new_names() {
             "--vary delay=1ms,9ms --plot 'x=p50,y=messages,y_label=Cost'",
             &["delay", "Median latency (ms)", "Cost"],
         ),
-        ("--fault 'pause replica-0 at 0s' --vary faults.0.for=1ms,9ms --plot y=p50", &["Fault duration"]),
+        ("--fault 'pause replica-0 at 0s' --vary faults.0.for=1ms,9ms --plot y=p50", &["Pause duration"]),
     ] {
         assert_eq!(plot("headings", &format!("dynamo --seeds 1 --duration 1s {flags}")).table()[0], headings);
     }
@@ -102,6 +102,17 @@ fn models_nodes_and_outcomes_have_their_words() {
         ("abd --vary model=abd,multi-paxos --plot y=p50", "ABD Multi-Paxos"),
         ("abd --vary model=abd,multi-paxos --plot 'y=p50,rename=multi-paxos: leader'", "ABD leader"),
         ("2pc --vary participants=2,3 --plot 'y=max,of=time in doubt'", "Longest time in doubt (ms)"),
+        ("raft --vary pre_vote=true,false --plot kind=cdf", "PreVote on"),
+        (
+            "abd --fault 'crash replica-0 at 0s for 1s' --vary faults.0.at=0s,1ms --plot y=p50",
+            "Time of the crash",
+        ),
+        (
+            "abd --fault 'crash replica-0 replica-1 at 0s' --vary replicas=3,5 --plot y=p50",
+            "No value for replicas 3",
+        ),
+        ("multi-paxos --fault 'pause @follower at 800ms' --plot x=time,y=throughput", "pause follower"),
+        ("raft --plot x=time,y=throughput", "warm-up"),
         ("calls_tail --vary hedging_delay=0s,50ms --plot y=p50", "no hedging"),
         ("calls_tail --set fan_out=1 --plot kind=cdf", "Service calls: distribution of the latency"),
         ("2pc --vary model=2pc,3pc,paxos-commit --plot y=errors", "Aborts by faults or conflicts (%)"),

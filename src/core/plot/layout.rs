@@ -229,8 +229,10 @@ impl Layout<'_> {
 
         let band = chart.series.iter().find(|series| series.mark == Mark::Band && !series.name.is_empty());
         method.extend(band.filter(|_| self.has_names).map(|band| format!("Bands: {}.", band.name)));
-        if chart.series.iter().flat_map(|series| &series.points).any(|it| it.x.is_open() || it.y.is_open()) {
-            method.push("Open ends: the data gives no upper bound.".to_string());
+        let is_open = |point: &Point| point.x.is_open() || point.y.is_open();
+        if let Some(open) = chart.series.iter().find(|series| series.points.iter().any(is_open)) {
+            let sign = if matches!(open.mark, Mark::Line(_)) { "No band" } else { "Arrows" };
+            method.push(format!("{sign}: the data gives no upper bound."));
         }
 
         let (width, mut height) = canvas.size;

@@ -131,9 +131,8 @@ impl Area<'_> {
     /// Draws the confidence bands, then the series, and then the names of single points where they cover nothing.
     pub fn draw(&self, canvas: &mut Canvas, all: &[&Series]) {
         for series in all.iter().filter(|series| series.mark.is_line()) {
-            // The arrow of a point shows an open end. Its band would cover the plot.
-            let has_arrow = |point: &Point| point.y.is_open() && matches!(series.mark, Mark::Joined(..));
-            let parts = series.points.split(|point| self.height(point).is_nan() || has_arrow(point));
+            // A band with an open end would cover the plot.
+            let parts = series.points.split(|point| self.height(point).is_nan() || point.y.is_open());
             for part in parts.filter(|part| part.iter().any(|point| point.y.ends[0] != point.y.ends[1])) {
                 let [low, high] = [0, 1].map(|end| self.reduced(&self.path(part, |point| point.y.ends[end])));
                 canvas.shapes.push((

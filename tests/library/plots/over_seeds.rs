@@ -227,8 +227,8 @@ fn latencies_are_hollow_where_many_operations_did_not_take_place() {
     let (flattered, all) = (load(false), load(true));
     // One ring for each percentile and one in the legend.
     assert_eq!(flattered.svg().matches(r#"r="4""#).count(), 4);
-    assert!(flattered.svg().contains("under 99 % available"));
-    assert!(!all.svg().contains(r#"r="4""#) && !all.svg().contains("99 %"));
+    assert!(flattered.svg().contains("% available"));
+    assert!(!all.svg().contains(r#"r="4""#) && !all.svg().contains("% available"));
     let rows: Vec<&str> = flattered.csv.lines().collect();
     assert!(rows[0].ends_with(",p99_high_ms,availability,availability_low,availability_high"));
     let rows = values(&flattered.csv);

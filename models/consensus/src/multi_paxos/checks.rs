@@ -56,6 +56,13 @@ pub fn latest_leader(world: &World) -> Option<NodeId> {
     world.nodes_of::<Replica>().filter_map(leads).max().map(|(_, node)| node)
 }
 
+/// Returns the first running replica that follows the [latest leader](latest_leader).
+pub(super) fn follower(world: &World) -> Option<NodeId> {
+    let leader = latest_leader(world)?;
+    let follows = |node: &NodeId| world.get::<Replica>(*node).is_some_and(|it| it.follows() == Some(leader));
+    world.nodes_of::<Replica>().map(NodeId::from).filter(|node| *node != leader).find(follows)
+}
+
 /// Returns true if all replicas follow one leader and know all that it has announced, and clients are served.
 pub fn works(world: &World) -> bool {
     let Some(leader) = leader(world).and_then(|id| world.get::<Replica>(id)) else { return false };

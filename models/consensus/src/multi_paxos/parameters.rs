@@ -173,7 +173,7 @@ impl Model for MultiPaxos {
     }
 
     fn targets(&self) -> Vec<(&'static str, Target)> {
-        vec![("leader", latest_leader)]
+        vec![("leader", latest_leader), ("follower", super::checks::follower)]
     }
 
     fn label(message: &Message) -> Option<String> {

@@ -13,6 +13,7 @@ use netsplit::check::finding::Memo;
 use netsplit::check::opening::Found;
 use netsplit::check::shrink::Case;
 use netsplit::check::tally::Tally;
+use netsplit::fault::FaultKind;
 use netsplit::judge::Checked;
 use netsplit::metrics::Words;
 use netsplit::page;
@@ -334,13 +335,32 @@ pub(super) fn models<'r>(rows: impl IntoIterator<Item = &'r Row>) -> Vec<&'r str
     models
 }
 
-/// Returns the words that the models of the rows declare. Those for a measure hold only if all models have them.
+/// Returns the words for the keys, values and measures of the rows. Those for a measure hold only if all models have them, and those
+/// for a fault only if all scenarios do.
 pub(super) fn words_of(rows: &[Row]) -> Words {
     let models = BTreeMap::from_iter(rows.iter().map(|row| (row.runner.model.name(), &row.runner.model)));
     let declared = Vec::from_iter(models.values().map(|model| model.words()));
     let holds =
         |pair: &&(String, String)| !pair.0.starts_with("y=") || declared.iter().all(|own| own.contains(pair));
-    declared.iter().flatten().filter(holds).cloned().collect()
+
+    let of_rows = Vec::from_iter(rows.iter().map(|row| words_of_faults(&row.runner.scenario.content)));
+    let is_shared = |pair: &&(String, String)| of_rows.iter().all(|own| own.contains(pair));
+    let of_faults = of_rows.iter().take(1).flatten().filter(is_shared);
+    declared.iter().flatten().filter(holds).chain(of_faults).cloned().collect()
+}
+
+/// Names the time and the duration of a fault by its kind, if that is a noun: `crash duration`.
+fn words_of_faults(content: &Content) -> Vec<(String, String)> {
+    let mut words = Vec::new();
+    for (index, fault) in content.faults.iter().enumerate() {
+        if let Some(kind @ (FaultKind::Crash | FaultKind::Pause | FaultKind::Partition)) =
+            fault.get_ref().kind()
+        {
+            words.push((format!("faults.{index}.at"), format!("time of the {kind}")));
+            words.push((format!("faults.{index}.for"), format!("{kind} duration")));
+        }
+    }
+    words
 }
 
 /// Returns the varied parameters whose help says that zero stands for infinity, with the words for that.

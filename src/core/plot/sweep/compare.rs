@@ -99,9 +99,24 @@ fn single(
 }
 
 pub(super) fn lacks_latencies(runs: &Runs) -> bool {
-    let availability = runs.value(&Measure::Availability).or(runs.availability.over_seeds());
     // A named duration has its length even if it is late.
-    !runs.is_duration && availability.is_some_and(|it| it.median < RELIABLE_FROM)
+    !runs.is_duration && availability(runs).is_some_and(|it| it < RELIABLE_FROM)
+}
+
+/// Returns the availability of a setting, in billionths.
+fn availability(runs: &Runs) -> Option<u64> {
+    Some(runs.value(&Measure::Availability).or(runs.availability.over_seeds())?.median)
+}
+
+/// Returns the meaning of the hollow points among those of these settings, if there are any: `only 62 to 97 % available`.
+fn meaning_of_hollow(settings: &[&Runs]) -> Option<String> {
+    let hollow = settings.iter().filter(|runs| lacks_latencies(runs));
+    let percents = Vec::from_iter(hollow.filter_map(|runs| Some(availability(runs)? / 10_000_000)));
+    let lowest = percents.iter().min()?;
+    let highest = percents.iter().max()?;
+
+    let range = if lowest == highest { lowest.to_string() } else { format!("{lowest} to {highest}") };
+    Some(format!("only {range} % available"))
 }
 
 /// Returns the settings in the order of the key `along`, in the direction in which `x` rises. If `x` is a measure, a line can turn back.
@@ -187,14 +202,14 @@ pub(super) fn lines(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotError
     }
     let (with, without): (Vec<&Runs>, _) =
         settings.iter().partition(|runs| y.iter().any(|y| runs.value(y).is_some()));
-    let has_hollow = with.iter().any(|runs| is_unreliable(runs));
+    let hollow = if is_latency { meaning_of_hollow(&with) } else { None };
     if it.kind == Kind::Bars {
         y_axis.form = if y_axis.form == Form::Wide { Form::Linear } else { y_axis.form };
-        series.extend(has_hollow.then(|| Series::note("hollow: under 99 % available")));
+        series.extend(hollow.map(|meaning| Series::note(format!("hollow: {meaning}"))));
     } else if it.y[0].is_good() && it.y[0].quantity() == "fraction" {
         fit_availability(&mut y_axis, series.iter().flat_map(|series| &series.points));
-    } else if has_hollow {
-        series.push(Series::new("under 99 % available", Mark::Ring, GREY, Vec::new()));
+    } else if let Some(meaning) = hollow {
+        series.push(Series::new(meaning, Mark::Ring, GREY, Vec::new()));
     }
     if measured.is_none() && !with.is_empty() {
         x_axis.without_points = without.iter().filter_map(|runs| x(runs)).collect();
@@ -240,13 +255,14 @@ fn without_values(sweep: &SweepData, it: &Complete, with: &[&Runs], without: &[&
             Some(key) => sweep.setting(&sweep.keys[key], &runs.values[key]),
             None => sweep.label(runs, None),
         };
-        let why = if it.y[0].quantity() == "latency" { runs.why_no_latency() } else { "no value" };
+        let why =
+            if it.y[0].quantity() == "latency" { runs.why_no_latency() } else { "nothing was measured" };
         let labels = by_reason.entry(why).or_default();
         labels.extend((!labels.contains(&label)).then_some(label));
     }
     by_reason
         .iter()
-        .map(|(why, labels)| Caption::Note(format!("With {}: {why}.", labels.join("; "))))
+        .map(|(why, labels)| Caption::Note(format!("No value for {}: {why}.", labels.join("; "))))
         .collect()
 }
 

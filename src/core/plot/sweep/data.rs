@@ -197,6 +197,12 @@ impl SweepData<'_> {
             return name;
         }
 
+        if let Ok(is_on) = value.parse::<bool>()
+            && !key.is_text_of_program()
+        {
+            return if is_on { "on" } else { "off" }.to_string();
+        }
+
         let fraction = if key.is_share() { value.parse().ok() } else { None };
         match percentage(value).or(fraction) {
             Some(fraction) => format!("{} %", significant(100.0 * fraction, 9)),

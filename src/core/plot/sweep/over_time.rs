@@ -83,7 +83,7 @@ pub(super) fn chart(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotError
     let hide_each_other = |(place, line): (usize, &Series)| {
         series[..place].iter().rev().skip(y.len() - 1).step_by(y.len()).any(|other| hides(line, other))
     };
-    let (lanes, common) = faults(&undivided);
+    let (mut lanes, common) = faults(&undivided);
     let needs_panels = match quantity {
         "gauge" => series.iter().enumerate().any(hide_each_other),
         "latency" => groups.len() > 1,
@@ -99,6 +99,7 @@ pub(super) fn chart(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotError
     }
     series.extend(has_gap.then(|| Series::note(gap(&it.y[0]))));
 
+    lanes.extend(warm_up(&undivided));
     let panels = if has_panels { panels } else { vec![Panel { shaded: common, ..Panel::default() }] };
     let end = sweep.settings.iter().map(|runs| runs.length()).max().unwrap_or_default();
     Ok(Chart { panels, lanes, ..Chart::new(Quantity::time("time", end.as_secs_f64()), axis, series, csv) })
@@ -137,6 +138,17 @@ fn hides(one: &Series, other: &Series) -> bool {
     let near = pairs.clone().map(|(a, b)| a.max(b)).fold(0.0, f64::max) / 40.0;
     let above = pairs.filter(|(a, b)| a.max(*b) > near);
     2 * above.clone().filter(|(a, b)| (a - b).abs() <= near).count() > above.count()
+}
+
+/// Returns the longest warm-up. It explains a dip at the start, such as the first election.
+fn warm_up(sweep: &SweepData) -> Option<Band> {
+    let length = sweep.settings.iter().map(|runs| runs.pooled.method.warm_up).max()?;
+    // After a start-up, the warm-up begins at another time in each run.
+    let has_start_up = sweep.settings.iter().any(|runs| runs.length() != runs.duration);
+    if length.is_zero() || has_start_up {
+        return None;
+    }
+    Some(Band { from: Time::ZERO, to: Some(Time::ZERO + length), label: "warm-up".to_string() })
 }
 
 /// Returns the faults to name above the plot, and the time that they have in common in all settings. A fault whose time depends on

@@ -55,6 +55,9 @@ impl Table {
         let cells = || all.columns.iter().flat_map(|column| column.cells.iter().flatten());
         let signs = SIGNS.iter().filter(|(sign, _)| cells().any(|cell| cell.text.contains(*sign)));
         all.notes.extend(signs.map(|(_, meaning)| meaning.to_string()));
+        if all.columns.iter().any(|column| column.cells.contains(&None)) {
+            all.notes.push("No value: there is nothing to measure, as when no request succeeds.".to_string());
+        }
         all
     }
 

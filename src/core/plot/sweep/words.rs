@@ -5,6 +5,10 @@ use crate::observe::metrics::Words;
 
 /// Returns the words for a key: `added delay` for `faults.0.slow.by`.
 pub(super) fn of_key(key: &str, declared: &Words) -> String {
+    if let Some(words) = declared.get(key) {
+        return words.to_string();
+    }
+
     let path = Vec::from_iter(key.split('.').filter(|part| part.parse::<usize>().is_err()));
     of_path(&path, declared)
 }
