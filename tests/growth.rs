@@ -1,4 +1,4 @@
-//! The growth curve in `reports/`. The figure is drawn from measurements in a file next to it. To update it:
+//! The growth curve in `reports/figures`. The figure is drawn from measurements in a file next to it. To update it:
 //! `NETSPLIT_REGENERATE=1 cargo test --release --test growth`.
 
 use netsplit::plot::{self, Figure};
@@ -8,7 +8,7 @@ use std::fs;
 use std::path::PathBuf;
 
 fn beside(name: &str) -> PathBuf {
-    root().join("reports").join(name)
+    root().join("reports/figures").join(name)
 }
 
 /// Draws a figure from lines of `nodes,netsplit_ns,floor_ns`.
@@ -31,5 +31,5 @@ fn the_growth_curve_is_drawn_from_the_numbers_beside_it() {
         fs::write(beside("growth.svg"), &svg).expect("the figure can be written");
     }
     let kept = fs::read_to_string(beside("growth.svg")).unwrap_or_default();
-    assert!(kept == svg, "reports/growth.svg is out of date: NETSPLIT_REGENERATE=1 draws it anew");
+    assert!(kept == svg, "reports/figures/growth.svg is out of date: NETSPLIT_REGENERATE=1 draws it anew");
 }

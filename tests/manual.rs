@@ -125,7 +125,8 @@ fn references_to_pages_are_defined() {
 #[test]
 fn relative_links_resolve() {
     let mut files = vec!["README.md".to_string(), "CHANGELOG.md".to_string()];
-    let lessons = entries("reports").into_iter().map(|path| path.display().to_string());
+    let lessons =
+        ["reports", "reports/studies"].into_iter().flat_map(entries).map(|path| path.display().to_string());
     files.extend(lessons.filter(|file| file.ends_with(".md")));
     files.extend(pages().iter().map(|(name, _)| format!("docs/{name}.md")));
     files.extend(["benches", "examples", "models", "reports", "src", "tests"].into_iter().flat_map(readmes));

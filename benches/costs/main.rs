@@ -5,7 +5,7 @@
 //!
 //! | name | line |
 //! |---|---|
-//! | `growth` | `growth NODES netsplit_ns floor_ns ratio`, for one message in steady state; `--write` updates `reports/growth.csv` |
+//! | `growth` | `growth NODES netsplit_ns floor_ns ratio`, for one message in steady state; `--write` updates `reports/figures/growth.csv` |
 //! | `models` | `model NAME operations_per_second` |
 //! | `observers` | `OBSERVER WORKLOAD ratio`: the time with the observer to the time without |
 //! | `requests` | `requests ROWS seconds`: the command loads a request trace of three columns with dates |
@@ -78,7 +78,7 @@ fn growth(is_kept: bool) {
         csv += &format!("{nodes},{ours:.0},{floor:.0}\n");
     }
     if is_kept {
-        let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../reports/growth.csv");
+        let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../reports/figures/growth.csv");
         std::fs::write(path, csv).expect("the figures can be written");
     }
 }

@@ -1,6 +1,6 @@
 //! The zoo: known bugs of protocols. Each is a model with one injected bug, under the model's usual faults.
 //!
-//! `netsplit zoo` finds and shrinks all of them; `reports/zoo.md` shows the results. Each bug has bounds within which
+//! `netsplit zoo` finds and shrinks all of them; `reports/studies/zoo.md` shows the results. Each bug has bounds within which
 //! exhaustive search looks for it: the fewest timers, crashes, lost messages and nodes that it needs. Exhaustive search
 //! does not apply to models that read clocks (`store_clock_skew`, `store_repair_resurrects`, `tcp_reuses_numbers`,
 //! `heartbeat_compares_times`, `clocks_keeps_own_time`, all locks and streams), nor to what is not a property of a single state: a message that is

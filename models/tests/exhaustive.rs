@@ -9,9 +9,10 @@ fn is_beyond(error: &str) -> bool {
     error.contains("exhaustive search does not apply") || error.contains("left out: ")
 }
 
-/// Returns the bugs that exhaustive search finds, as `reports/zoo.md` lists them.
+/// Returns the bugs that exhaustive search finds, as `reports/studies/zoo.md` lists them.
 fn listed() -> Vec<&'static str> {
-    let rows = include_str!("../../reports/zoo/table.md").lines().map(|row| row.split('|').map(str::trim));
+    let rows =
+        include_str!("../../reports/figures/zoo/table.md").lines().map(|row| row.split('|').map(str::trim));
     rows.filter_map(|mut cells| {
         let (bug, steps) = (cells.nth(1)?, cells.nth(7)?);
         steps.parse::<u32>().ok().map(|_| bug)

@@ -1,9 +1,9 @@
 //! The pages under `reports/` are up to date: running the commands on a page gives the figures that it shows. A command writes its
-//! directory below `reports/`. Without `NETSPLIT_FULL`, only one command runs. To regenerate everything:
+//! directory in `reports/figures`. Without `NETSPLIT_FULL`, only one command runs. To regenerate everything:
 //! `NETSPLIT_REGENERATE=1 cargo test --release -p netsplit-models --test reports`. With another value, only the
 //! directories are regenerated whose names contain it.
 //!
-//! Git has only the files that a page links. `reports/hashes.txt` pins the others, and with `summary.json` the digest of a run.
+//! Git has only the files that a page links. `hashes.txt` pins the others, and with `summary.json` the digest of a run.
 
 mod support;
 
@@ -13,7 +13,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use support::{Capture, command, empty_directory};
 
-const HASHES: &str = "reports/hashes.txt";
+const HASHES: &str = "reports/figures/hashes.txt";
 const REGENERATE: &str = "NETSPLIT_REGENERATE=1 cargo test --release -p netsplit-models --test reports";
 
 /// File contents or hashes, by path from the root of the repository.
@@ -25,9 +25,10 @@ struct Written {
     directory: String,
 }
 
-/// Returns the pages, with their texts.
+/// Returns the lessons and the case studies, with their texts.
 fn pages() -> Vec<(PathBuf, String)> {
-    let entries = fs::read_dir(root().join("reports")).expect("the directory of reports");
+    let read = |directory: &str| fs::read_dir(root().join(directory)).expect("a directory of pages");
+    let entries = read("reports").chain(read("reports/studies"));
     let mut paths: Vec<PathBuf> = entries.map(|entry| entry.expect("a file").path()).collect();
     paths.retain(|path| path.extension().is_some_and(|extension| extension == "md"));
     paths.sort();
@@ -42,7 +43,7 @@ fn commands(page: &str) -> Vec<Written> {
             let words = words(line);
             let [arguments @ .., out, directory] = &words[..] else { panic!("{line}: too short") };
             assert_eq!(out, "--out", "{line}: writes nothing");
-            Written { arguments: arguments.to_vec(), directory: format!("reports/{directory}") }
+            Written { arguments: arguments.to_vec(), directory: format!("reports/figures/{directory}") }
         })
         .collect()
 }
@@ -57,10 +58,11 @@ fn words(line: &str) -> Vec<String> {
     words.collect()
 }
 
-/// Returns the local targets of a page's links.
+/// Returns the files in `reports/figures` that a page links. `tests/manual.rs` checks that links resolve.
 fn links(page: &str) -> impl Iterator<Item = String> {
     let targets = page.split("](").skip(1).filter_map(|rest| rest.split(')').next());
-    targets.filter(|target| !target.contains("://")).map(|target| format!("reports/{target}"))
+    let figures = targets.filter_map(|target| target.trim_start_matches("../").strip_prefix("figures/"));
+    figures.map(|figure| format!("reports/figures/{figure}"))
 }
 
 /// Reads `directory` below `base`, without the trace viewer, which the site has, and the list of all files.
@@ -157,7 +159,7 @@ fn the_reports_are_what_their_commands_write() {
     stale.extend(orphans.map(|file| format!("{file} in {HASHES}")));
     let stale = Vec::from_iter(stale).join("\n  ");
     assert!(stale.is_empty(), "out of date:\n  {stale}\nto regenerate: {REGENERATE}");
-    for entry in fs::read_dir(root().join("reports")).expect("the directory of reports") {
+    for entry in fs::read_dir(root().join("reports/figures")).expect("the directory of figures") {
         let path = entry.expect("a file").path();
         let is_named = named.iter().any(|name| root().join(name) == path);
         assert!(!path.is_dir() || is_named, "no page says what made {}", path.display());

@@ -25,7 +25,7 @@ fn folder(name: &str) -> String {
     empty_directory(name).display().to_string()
 }
 
-/// Bugs that are found within a few seeds and always shrink to their cause. `reports/zoo.md` has all of them.
+/// Bugs that are found within a few seeds and always shrink to their cause. `reports/studies/zoo.md` has all of them.
 const QUICK: [&str; 9] = [
     "paxos_accepts_below_promise",
     "paxos_ignores_accepted",
@@ -311,9 +311,9 @@ fn printed_tests_are_those_that_are_compiled_and_run() {
     );
 }
 
-/// Returns each bug with the seed that `reports/zoo/cases.md` shows.
+/// Returns each bug with the seed that `reports/figures/zoo/cases.md` shows.
 fn reported_seeds() -> Vec<(String, String)> {
-    let cases = fs::read_to_string(root().join("reports/zoo/cases.md")).expect("the report");
+    let cases = fs::read_to_string(root().join("reports/figures/zoo/cases.md")).expect("the report");
     let of_section = |section: &str| {
         let seed = section.lines().find_map(|line| line.strip_prefix("    seed "))?;
         Some((section.lines().next()?.to_string(), seed.to_string()))

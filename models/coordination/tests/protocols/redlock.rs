@@ -165,7 +165,7 @@ fn rate_and_longest_wait(fair: bool, stores: usize) -> (f64, Duration) {
 }
 
 /// With these parameters, Redis 8.8 grants an unfair lock 16.5 times a second, one at a majority of five stores 16 times, and a fair
-/// one, whose next worker is woken, 16.25 times: see `reports/real.md`.
+/// one, whose next worker is woken, 16.25 times: see `reports/studies/real.md`.
 #[test]
 fn locks_are_granted_as_often_as_by_real_servers() {
     for (fair, stores, measured) in [(false, 1, 16.5), (false, 5, 16.0), (true, 1, 16.25)] {
