@@ -351,10 +351,7 @@ impl<M: Model> AnyModel for M {
         M::ABOUT
     }
     fn path(&self) -> Option<String> {
-        let path = std::any::type_name::<M>();
-        // The families of `netsplit-models` are crates, and it exports their modules.
-        let family = path.strip_prefix("netsplit_models_").and_then(|rest| rest.split_once("::"));
-        Some(family.map_or(path.to_string(), |(_, module)| format!("netsplit_models::{module}")))
+        Some(std::any::type_name::<M>().to_string())
     }
     fn parameters(&self, scenario: Option<&Scenario>) -> Result<Vec<Parameter>> {
         Ok(Values::<M>::read(scenario)?.fields().into_iter().map(Field::describe).collect())

@@ -8,6 +8,9 @@ pub mod chandy_lamport;
 pub mod clocks;
 pub mod links;
 
+#[doc(no_inline)]
+pub use netsplit_scenario::test::Scenario;
+
 use netsplit_models_common::validate_count;
 use netsplit_scenario::Models;
 

@@ -10,6 +10,9 @@ pub mod three_phase_commit;
 pub mod two_phase;
 pub mod two_phase_commit;
 
+#[doc(no_inline)]
+pub use netsplit_scenario::test::Scenario;
+
 use netsplit_models_common::{
     MOST_MEMBERS, MOST_NODES, validate_count, validate_span, with_optional_liveness,
 };

@@ -27,6 +27,10 @@ pub mod steps;
 #[cfg(feature = "models")]
 pub mod viewstamped;
 
+#[cfg(feature = "stories")]
+#[doc(no_inline)]
+pub use netsplit_scenario::test::Scenario;
+
 use netsplit_models_common::{
     MOST_MEMBERS, key_value, lease, majority, validate_count, validate_span, with_optional_liveness,
 };

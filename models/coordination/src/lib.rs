@@ -18,6 +18,10 @@ pub mod lock;
 #[cfg(feature = "models")]
 pub mod redlock;
 
+#[cfg(feature = "models")]
+#[doc(no_inline)]
+pub use netsplit_scenario::test::Scenario;
+
 use netsplit_models_common::{MOST_MEMBERS, MOST_NODES, lease, validate_count, with_optional_liveness};
 use netsplit_models_consensus::raft;
 

@@ -24,6 +24,10 @@ pub mod rabbitmq;
 #[cfg(feature = "models")]
 pub mod streams;
 
+#[cfg(feature = "stories")]
+#[doc(no_inline)]
+pub use netsplit_scenario::test::Scenario;
+
 use netsplit_models_common::{
     MOST_MEMBERS, MOST_NODES, validate_count, validate_span, with_optional_liveness,
 };

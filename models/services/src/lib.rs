@@ -5,6 +5,9 @@ pub mod calls;
 pub mod mm1;
 pub mod serverless;
 
+#[doc(no_inline)]
+pub use netsplit_scenario::test::Scenario;
+
 use netsplit_models_common::{
     MOST_MEMBERS, MOST_NODES, hashing, validate_count, validate_span, with_optional_liveness,
 };

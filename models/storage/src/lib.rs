@@ -10,6 +10,9 @@ pub mod scuttlebutt;
 pub mod sharding;
 pub mod store;
 
+#[doc(no_inline)]
+pub use netsplit_scenario::test::Scenario;
+
 use netsplit_models_common::{
     MOST_MEMBERS, hashing, key_value, lease, majority, validate_count, validate_span, with_optional_liveness,
 };

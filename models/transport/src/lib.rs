@@ -5,6 +5,9 @@ mod delivery;
 pub mod http;
 pub mod tcp;
 
+#[doc(no_inline)]
+pub use netsplit_scenario::test::Scenario;
+
 use netsplit_models_common::{MOST_NODES, validate_count, validate_span, with_optional_liveness};
 use netsplit_scenario::Models;
 

@@ -16,18 +16,29 @@ pub fn test(runner: &Runner, case: &Case, failure: &Failure) -> Option<String> {
     let Failure { property, how, .. } = failure;
     let hashes = "#".repeat(1 + longest_run_of_hashes(&text));
     let seed = case.seed;
-    let owner = model.split("::").next().unwrap_or_default().replace('_', "-");
-    let mut lines = vec![
-        format!(
-            "// Needs the crates `netsplit-command` and `{owner}`. Add those that you lack from a clone of"
-        ),
-        "// netsplit, with `cargo add --dev --path DIR` for CLONE/src/command and CLONE/models.".to_string(),
-        format!("let scenario = r{hashes}\"{text}\"{hashes};"),
-        format!("netsplit_command::Scenario::of_toml({model}, scenario)"),
-    ];
+    let (mut lines, library) = dependencies(model.split("::").next().unwrap_or_default());
+    lines.push(format!("let scenario = r{hashes}\"{text}\"{hashes};"));
+    lines.push(format!("{library}::Scenario::of_toml({model}, scenario)"));
     lines.extend(call_of_case(case, property, None));
     lines.push(".run();".to_string());
     Some(shrink::test(&format!("{} seed {seed}", scenario.name), how, &lines))
+}
+
+/// Returns a comment with the dependencies of a test of a model of the crate `owner`, and the one of them that has `Scenario`.
+fn dependencies(owner: &str) -> (Vec<String>, &str) {
+    let (name, directory, library) = match owner.strip_prefix("netsplit_models_") {
+        Some(family) => (format!("netsplit-models-{family}"), format!("models/{family}"), owner),
+        // The model is in the user's own crate.
+        None => ("netsplit-command".to_string(), "src/command".to_string(), "netsplit_command"),
+    };
+    let comment = [
+        "// Needs these lines in Cargo.toml, where CLONE is a clone of netsplit:".to_string(),
+        "//   [dev-dependencies]".to_string(),
+        format!("//   {name} = {{ path = \"CLONE/{directory}\" }}"),
+        "//   [profile.dev.package.\"*\"]".to_string(),
+        "//   debug = false".to_string(),
+    ];
+    (comment.into(), library)
 }
 
 fn longest_run_of_hashes(text: &str) -> usize {

@@ -63,7 +63,7 @@ fn why_not_in_browser(runner: &Runner) -> Option<&'static str> {
     if runner.model.runs_programs() {
         return Some("browsers cannot run programs");
     }
-    let is_built_in = runner.model.path().is_some_and(|path| path.starts_with("netsplit_models::"));
+    let is_built_in = runner.model.path().is_some_and(|path| path.starts_with("netsplit_models_"));
     (!is_built_in).then_some("the simulator for browsers has only the built-in models")
 }
 
