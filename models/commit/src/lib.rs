@@ -32,8 +32,13 @@ pub fn models() -> Models {
         .with_scenarios(SCENARIOS)
 }
 
-/// The words of figures for the transactions that fail in a commit protocol.
-const ABORT_WORDS: (&str, &str) = ("y=errors", "aborts by faults or conflicts");
+/// The words of figures that all commit protocols share.
+const WORDS: [(&str, &str); 4] = [
+    ("keys", "keys to lock"),
+    ("refusal_percent", "chance of a no vote (%)"),
+    ("y=errors", "aborts by faults or conflicts"),
+    ("y=refused", "aborts by a no vote"),
+];
 
 /// The files of `scenarios/`.
 const SCENARIOS: &[(&str, &str)] = netsplit_scenario::scenarios![

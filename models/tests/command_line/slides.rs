@@ -113,6 +113,10 @@ fn models_nodes_and_outcomes_have_their_words() {
         ),
         ("multi-paxos --fault 'pause @follower at 800ms' --plot x=time,y=throughput", "pause follower"),
         ("raft --plot x=time,y=throughput", "warm-up"),
+        (
+            "raft --vary replicas=4,7 --vary model=raft,hotstuff --plot y=messages",
+            "No value for Fast-HotStuff:",
+        ),
         ("calls_tail --vary hedging_delay=0s,50ms --plot y=p50", "no hedging"),
         ("calls_tail --set fan_out=1 --plot kind=cdf", "Service calls: distribution of the latency"),
         ("2pc --vary model=2pc,3pc,paxos-commit --plot y=errors", "Aborts by faults or conflicts (%)"),
@@ -208,7 +212,7 @@ fn a_figure_of_availability_says_what_ended_the_waits() {
 #[test]
 fn a_figure_of_availability_says_how_failures_and_refusals_count() {
     for (settings, expected) in [
-        ("2pc --set refusal_percent=50", "Refused requests count as answered."),
+        ("2pc --set refusal_percent=50", "Aborts by a no vote count as answered."),
         ("mm1 --set warm_up=0s --set capacity=1", "Refused jobs do not count as answered."),
         ("2pc", ""),
     ] {

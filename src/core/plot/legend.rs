@@ -49,7 +49,9 @@ impl<'s> Legend<'s> {
 
     /// Returns the largest block that covers nothing in `plot`, with its upper left corner.
     pub fn inside(&self, plot: Rect, free: &FreeSpace) -> Option<(Block<'s>, Pixel)> {
-        let counts = (1..=MAX_COLUMNS.min(self.entries.len())).chain([self.entries.len()]);
+        // Three entries in two columns would be read in the wrong order.
+        let max_columns = if self.entries.len() > MAX_COLUMNS { MAX_COLUMNS } else { 1 };
+        let counts = (1..=max_columns).chain([self.entries.len()]);
         let mut blocks =
             INSIDE.iter().flat_map(|size| counts.clone().map(|columns| self.block(*size, columns, i32::MAX)));
         blocks.find_map(|block| {

@@ -182,7 +182,7 @@ impl Model for PaxosCommit {
     }
 
     fn words(&self) -> Vec<(&'static str, &'static str)> {
-        vec![crate::ABORT_WORDS]
+        crate::WORDS.into()
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

@@ -151,7 +151,7 @@ impl Model for ThreePhaseCommit {
     }
 
     fn words(&self) -> Vec<(&'static str, &'static str)> {
-        vec![("start_at", "first recipient"), crate::ABORT_WORDS]
+        [&crate::WORDS[..], &[("start_at", "first recipient")]].concat()
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

@@ -224,11 +224,7 @@ impl Model for TwoPhaseCommit {
     }
 
     fn words(&self) -> Vec<(&'static str, &'static str)> {
-        vec![
-            ("refusal_percent", "refusals of a participant (%)"),
-            ("start_at", "first recipient"),
-            crate::ABORT_WORDS,
-        ]
+        [&crate::WORDS[..], &[("start_at", "first recipient")]].concat()
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

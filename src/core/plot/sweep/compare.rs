@@ -246,13 +246,16 @@ fn predicted<'r>(
     )
 }
 
-/// Names the settings `without` a value, by their reason. Where no line has one, the value of the key along them is enough.
+/// Names the settings `without` a value, by their reason. Where no line has one, the value of the key along them is enough,
+/// and so is the name of a line that has none at all.
 fn without_values(sweep: &SweepData, it: &Complete, with: &[&Runs], without: &[&Runs]) -> Vec<Caption> {
     let mut by_reason: Map<&str, Vec<String>> = Map::new();
     for runs in without {
         let is_alone = |key: &usize| with.iter().all(|other| other.values[*key] != runs.values[*key]);
+        let line = sweep.label(runs, it.along);
         let label = match it.along.filter(is_alone) {
             Some(key) => sweep.setting(&sweep.keys[key], &runs.values[key]),
+            None if with.iter().all(|other| sweep.label(other, it.along) != line) => line,
             None => sweep.label(runs, None),
         };
         let why =

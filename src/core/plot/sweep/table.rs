@@ -56,7 +56,8 @@ impl Table {
         let signs = SIGNS.iter().filter(|(sign, _)| cells().any(|cell| cell.text.contains(*sign)));
         all.notes.extend(signs.map(|(_, meaning)| meaning.to_string()));
         if all.columns.iter().any(|column| column.cells.contains(&None)) {
-            all.notes.push("No value: there is nothing to measure, as when no request succeeds.".to_string());
+            all.notes
+                .push("No value: nothing to measure, such as no request, or none that succeeds.".to_string());
         }
         all
     }
