@@ -48,7 +48,7 @@ fn the_readme_shows_these_programs_and_what_they_print() {
     // The README's story saves no diagram.
     let lines = include_str!("scenarios/paxos.rs").split_inclusive('\n');
     let stories = String::from_iter(lines.filter(|line| !line.starts_with("    story.")));
-    let stories = stories.replace("let story = ", "");
+    let stories = stories.replace("let story = ", "").replace("netsplit_models", "netsplit_models_consensus");
     assert!(story.split("\n\n").all(|part| stories.contains(part)), "{story}");
     assert!(source.contains(program), "tests/readme.rs does not have this program:\n{program}");
     let panic = std::panic::catch_unwind(a_request_is_counted_once).expect_err("it fails");
