@@ -7,6 +7,8 @@ pub mod saga;
 pub mod snapshot;
 pub mod steps;
 pub mod three_phase_commit;
+// It lies with the other small models, so that nobody takes it for `two_phase_commit`.
+#[path = "counting/two_phase.rs"]
 pub mod two_phase;
 pub mod two_phase_commit;
 

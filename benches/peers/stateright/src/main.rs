@@ -16,7 +16,7 @@ mod register;
 #[path = "../../../../models/commit/src/counting/single_decree.rs"]
 mod single_decree;
 #[allow(dead_code)]
-#[path = "../../../../models/commit/src/two_phase.rs"]
+#[path = "../../../../models/commit/src/counting/two_phase.rs"]
 mod two_phase;
 
 use netsplit::explorer::Messages;
