@@ -64,8 +64,8 @@ impl MoreParameters<Paxos> for QuorumParameters {
             sim.add_group("acceptor", acceptors, |_, _| Acceptor { mistake, ..Acceptor::default() });
         let mut begin = Duration::ZERO;
         let proposers = sim.add_group("proposer", proposers, |_, _| {
-            let proposer =
-                Proposer { begin, quorums, mistake, ..Proposer::new(&acceptors, timeout, backoff.clone()) };
+            let mut proposer = Proposer::new(&acceptors, timeout, backoff.clone());
+            proposer.configure(begin, quorums, mistake);
             begin += stagger;
             proposer
         });

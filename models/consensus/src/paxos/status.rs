@@ -1,7 +1,8 @@
 //! The states of acceptors and proposers in words. Each ballot has a colour, which its messages take, too.
 
+use super::protocol::{Acceptor, Phase, Proposer};
 use super::text::shown;
-use super::{Acceptor, Ballot, Phase, Proposer, Vote};
+use super::{Ballot, Vote};
 use netsplit::prelude::*;
 use netsplit_models_common::words::counted;
 
@@ -21,16 +22,16 @@ pub(super) fn of_acceptor(acceptor: &Acceptor) -> Status {
 }
 
 pub(super) fn of_proposer(proposer: &Proposer) -> Status {
-    let (Proposer { round, phase, .. }, quorum) = (proposer, proposer.quorum());
+    let Proposer { round, phase, quorums, .. } = proposer;
     match phase {
         Phase::Waiting if *round == 0 => Status::routine("waits to begin a ballot"),
         Phase::Waiting => Status::routine("waits to try a higher ballot"),
         Phase::Preparing(ballot, promises) => {
-            let missing = counted(quorum - promises.len(), "more promise");
+            let missing = counted(quorums.phase_1 - promises.len(), "more promise");
             Status::new(format_args!("needs {missing}"), colour(*ballot))
         }
         Phase::Accepting(ballot, value, accepted) => {
-            let missing = counted(quorum - accepted.len(), "acceptor");
+            let missing = counted(quorums.phase_2 - accepted.len(), "acceptor");
             Status::new(format_args!("proposes {}, waits for {missing}", shown(*value)), colour(*ballot))
         }
         Phase::Decided(ballot, value) => {

@@ -1,6 +1,8 @@
-//! Prints ballots and values. Both contain the id of a proposer, but reports have a textbook's names: ballots 1, 2, 3, and values A, B.
+//! Prints ballots, values and states. Ballots and values contain the id of a proposer, but reports have a textbook's names: ballots 1, 2,
+//! 3, and values A, B.
 
-use super::{Ballot, Message, Phase, Value, Vote};
+use super::protocol::Phase;
+use super::{Acceptor, Ballot, Message, Proposer, Value, Vote, protocol};
 use netsplit::node::place_of;
 use netsplit_models_common::at;
 use std::fmt;
@@ -61,5 +63,35 @@ impl fmt::Debug for Phase {
             Phase::Accepting(_, value, voters) => write!(f, "Accepting({}, {voters:?})", shown(*value)),
             Phase::Decided(_, value) => write!(f, "Decided({})", shown(*value)),
         }
+    }
+}
+
+/// Reports name the fields that an event has changed, so those of the protocol are not nested.
+impl fmt::Debug for Acceptor {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let protocol::Acceptor { promised, vote } = &self.protocol;
+        f.debug_struct("Acceptor")
+            .field("promised", promised)
+            .field("vote", vote)
+            .field("mistake", &self.mistake)
+            .finish()
+    }
+}
+
+impl fmt::Debug for Proposer {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let protocol::Proposer { acceptors, quorums: _, timeout, backoff, round, phase } = &self.protocol;
+        f.debug_struct("Proposer")
+            .field("acceptors", acceptors)
+            .field("quorums", &self.quorums)
+            .field("begin", &self.begin)
+            .field("timeout", timeout)
+            .field("backoff", backoff)
+            .field("round", round)
+            .field("phase", phase)
+            .field("operation", &self.operation)
+            .field("has_restarted", &self.has_restarted)
+            .field("mistake", &self.mistake)
+            .finish()
     }
 }
