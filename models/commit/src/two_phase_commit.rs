@@ -63,33 +63,34 @@
 //! reordered, but not altered. With `keys`, a transaction locks a key at each participant that is in doubt about it. Another one
 //! waits for that key until `lock_timeout` aborts it, which also ends deadlocks. Left out: the redo and undo of data,
 //! read-only transactions, and the truncation of logs, since a client may ask for an outcome at any time.
+//!
+//! This file has the messages, and `two_phase_commit/protocol/` the rules. `two_phase_commit/node.rs` runs those in a simulation.
 
 mod checks;
 pub mod clients;
-mod coordinator;
-mod ledger;
 mod locks;
+mod measures;
 mod mistake;
+mod node;
 mod outcome;
 pub mod parameters;
-mod participant;
+mod protocol;
 pub(crate) mod status;
 mod steps;
-mod variant;
+mod text;
 
 pub(crate) use checks::nobody_is_in_doubt;
 pub use checks::{Outcomes, agree, atomic, justified, ledger, some_transaction_ended, somebody_is_in_doubt};
-pub use coordinator::{Coordinator, VotesDue};
-pub use ledger::Ledger;
 pub(crate) use locks::{Locks, Voter};
+pub use measures::{IN_DOUBT, TIME_IN_DOUBT};
 pub use mistake::Mistake;
+pub use node::{Coordinator, Participant};
 pub use parameters::{Cluster, Parameters, StartAt, TwoPhaseCommit, add_cluster};
-pub use participant::{IN_DOUBT, InquiryDue, Participant, TIME_IN_DOUBT};
+pub use protocol::{InquiryDue, Ledger, VotesDue};
 pub use steps::CommitSteps;
 
 use netsplit::client::RequestId;
 use serde::{Deserialize, Serialize};
-use variant::{Ack, Variant};
 
 /// Identifies a transaction by the client's request, so that a client that asks again, even at another node, asks
 /// for the same transaction.

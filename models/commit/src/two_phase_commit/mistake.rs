@@ -1,6 +1,7 @@
-//! Bugs that can be injected into two-phase commit, for `netsplit zoo`.
+//! Bugs that can be injected into two-phase commit, for `netsplit zoo`. Each replaces a rule of the protocol with a faulty one.
 
-use super::{Coordinator, Decision, Message};
+use super::protocol::{Coordinator, Node, VoteResult};
+use super::{Decision, Message};
 use netsplit::prelude::*;
 use serde::{Deserialize, Serialize};
 
@@ -20,20 +21,46 @@ pub enum Mistake {
 }
 
 impl Mistake {
-    /// Returns what the coordinator decides for a transaction that it has no record of.
-    pub(super) fn outcome_of_unknown(self) -> Decision {
-        if self == Mistake::PresumesCommit { Decision::Commit } else { Decision::Abort }
+    /// Lets a coordinator with this bug handle a message.
+    pub(super) fn deliver_to_coordinator(
+        self,
+        coordinator: &mut Coordinator,
+        from: NodeId,
+        message: Message,
+        ctx: &mut Context<impl Node>,
+    ) -> Option<VoteResult> {
+        let is_inquiry = matches!(message, Message::Inquire(_));
+        let mut result = coordinator.on_message(from, message, ctx)?;
+
+        // An inquiry has a result only if the transaction is unknown.
+        if self == Mistake::PresumesCommit && is_inquiry {
+            result.decision = Decision::Commit;
+        }
+        Some(result)
     }
 
-    /// With that bug, informs all participants before the decision is in the log.
-    pub(super) fn announce_first(
+    /// Lets a coordinator with this bug run phase 2.
+    pub(super) fn decide(
         self,
-        decided: Message,
-        uninformed: &mut Vec<NodeId>,
-        ctx: &mut Context<Coordinator>,
+        coordinator: &mut Coordinator,
+        result: VoteResult,
+        ctx: &mut Context<impl Node>,
     ) {
-        if self == Mistake::AnnouncesFirst {
-            ctx.broadcast(std::mem::take(uninformed), decided);
+        if self != Mistake::AnnouncesFirst {
+            return coordinator.decide(result, ctx);
+        }
+
+        coordinator.end_vote(result.transaction, ctx);
+        ctx.broadcast(coordinator.uninformed(result), Message::Decided(result.transaction, result.decision));
+        coordinator.log(result, ctx);
+        coordinator.reply(result, ctx);
+    }
+
+    /// Returns what a participant with this bug decides after a long doubt, where a correct one asks again.
+    pub(super) fn decision_in_doubt(self) -> Option<Decision> {
+        match self {
+            Mistake::AbortsAlone => Some(Decision::Abort),
+            _ => None,
         }
     }
 }

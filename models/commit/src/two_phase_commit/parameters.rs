@@ -1,8 +1,9 @@
 //! The two-phase commit model: its parameters, its nodes, its clients and its properties.
 
 use super::clients::{ClientMessage, add_clients};
+use super::protocol::Variant;
 use super::{
-    Coordinator, Decision, Locks, Message, Mistake, Outcomes, Participant, TransactionId, Variant, atomic,
+    Coordinator, Decision, Locks, Message, Mistake, Outcomes, Participant, TransactionId, atomic,
     nobody_is_in_doubt,
 };
 use netsplit::client::{Arrivals, ClientOptions};
@@ -105,13 +106,13 @@ fn add_nodes(
     let ids = (1..=parameters.participants).map(|index| NodeId::new(first + index)).collect();
     let &Parameters { vote_timeout, inquiry_interval, refusal_percent, mistake, .. } = parameters;
     let mut coordinator = Coordinator::new(ids, vote_timeout);
-    coordinator.variant = variant;
+    coordinator.protocol.variant = variant;
     coordinator.mistake = mistake;
     let coordinator = sim.add("coordinator", coordinator);
     let participants = sim.add_group("participant", parameters.participants, |id, all| {
         let others = all.iter().copied().filter(|&other| other != id).collect();
         let mut participant = Participant::new(coordinator.id(), others, inquiry_interval, refusal_percent);
-        participant.variant = variant;
+        participant.protocol.variant = variant;
         participant.locks = locks.clone();
         participant.mistake = mistake;
         participant

@@ -1,6 +1,7 @@
 //! The states of the coordinator, the participants and the clients in words.
 
-use super::{Coordinator, Decision, Ledger, TransactionId};
+use super::protocol::Coordinator;
+use super::{Decision, Ledger, TransactionId};
 use netsplit::client::{Activity, Protocol};
 use netsplit::prelude::*;
 
@@ -13,7 +14,7 @@ const DOUBT: u64 = 0;
 pub(super) fn of_coordinator(coordinator: &Coordinator) -> Status {
     let Coordinator { participants, votes, .. } = coordinator;
     let Some(open) = named(votes.keys().copied()) else {
-        return Status::routine(decisions(coordinator.ledger()).as_deref().unwrap_or("has decided nothing"));
+        return Status::routine(decisions(&coordinator.ledger).as_deref().unwrap_or("has decided nothing"));
     };
 
     let only = votes.values().next().filter(|_| votes.len() == 1);

@@ -2,7 +2,7 @@
 //!
 //! It then writes an *end record*, which is a second copy of the decision. That is not forced: a lost one only costs messages.
 
-use super::{Coordinator, VotesDue};
+use super::{Coordinator, Node, VotesDue};
 use crate::two_phase_commit::{Decision, LogEntry, Message, TransactionId};
 use netsplit::prelude::*;
 use netsplit::sorted::Set;
@@ -12,7 +12,7 @@ const MAX_BACKOFF: u32 = 64;
 
 /// A decision that some participants have yet to acknowledge.
 #[derive(Clone, Debug, Hash)]
-pub(super) struct Unacknowledged {
+pub struct Unacknowledged {
     decision: Decision,
     missing: Set<NodeId>,
     /// The number of vote timeouts between two repetitions.
@@ -26,7 +26,7 @@ impl Coordinator {
         transaction: TransactionId,
         decision: Decision,
         to: &[NodeId],
-        ctx: &mut Context<Self>,
+        ctx: &mut Context<impl Node>,
     ) {
         ctx.broadcast(to, Message::Decided(transaction, decision));
         if self.variant.acknowledges(decision) && !to.is_empty() {
@@ -36,7 +36,7 @@ impl Coordinator {
         }
     }
 
-    pub(super) fn on_ack(&mut self, from: NodeId, transaction: TransactionId, ctx: &mut Context<Self>) {
+    pub(super) fn on_ack(&mut self, from: NodeId, transaction: TransactionId, ctx: &mut Context<impl Node>) {
         let Some(Unacknowledged { decision, missing, .. }) = self.unacknowledged.get_mut(&transaction) else {
             return;
         };
@@ -48,7 +48,7 @@ impl Coordinator {
         }
     }
 
-    pub(super) fn repeat(&mut self, transaction: TransactionId, ctx: &mut Context<Self>) {
+    pub(super) fn repeat(&mut self, transaction: TransactionId, ctx: &mut Context<impl Node>) {
         let Some(Unacknowledged { decision, missing, backoff }) = self.unacknowledged.get_mut(&transaction)
         else {
             return;
@@ -61,7 +61,7 @@ impl Coordinator {
     }
 
     /// After a crash, repeats the decisions that need an end record, and have none.
-    pub(super) fn announce_unended(&mut self, ctx: &mut Context<Self>) {
+    pub(super) fn announce_unended(&mut self, ctx: &mut Context<impl Node>) {
         let mut unended = BTreeMap::new();
         for entry in ctx.log().flatten() {
             if let LogEntry::Decided(transaction, decision) = entry

@@ -1,12 +1,12 @@
 //! The variants of two-phase commit. They differ in which decisions are acknowledged, and which records are forced to disk.
 
-use super::{Decision, TransactionId};
+use crate::two_phase_commit::{Decision, TransactionId};
 use serde::{Deserialize, Serialize};
 
 /// A variant, named after the outcome that its coordinator presumes for a transaction that it no longer keeps track of.
 #[derive(Clone, Copy, Debug, Hash, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(super) enum Variant {
+pub enum Variant {
     /// It keeps track of all, and needs no acknowledgements.
     Basic,
     /// Abort, although it treats both decisions alike.

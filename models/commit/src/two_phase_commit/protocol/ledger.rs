@@ -1,6 +1,6 @@
 //! The log of a node, read into memory.
 
-use super::{Decision, IN_DOUBT, LogEntry, TIME_IN_DOUBT, TransactionId};
+use crate::two_phase_commit::{Decision, LogEntry, TransactionId};
 use netsplit::prelude::*;
 use netsplit::sorted::{LargeMap, Set};
 use netsplit::storage::StorageError;
@@ -36,21 +36,6 @@ impl Ledger {
     pub fn write<P: Process>(&mut self, entry: LogEntry, ctx: &mut Context<P>) {
         ctx.append(&entry);
         self.enter(entry);
-    }
-
-    /// Tells the measures whether a participant is in doubt about a transaction.
-    pub(crate) fn report<P: Process>(&self, transaction: TransactionId, ctx: &mut Context<P>) {
-        ctx.gauge(IN_DOUBT, self.in_doubt.len() as u64);
-        match self.is_in_doubt(transaction) {
-            true => ctx.start_duration(TIME_IN_DOUBT, transaction),
-            false => ctx.end_duration(TIME_IN_DOUBT, transaction),
-        }
-    }
-
-    /// The same for all transactions, after a restart.
-    pub(crate) fn report_all<P: Process>(&self, ctx: &mut Context<P>) {
-        ctx.gauge(IN_DOUBT, self.in_doubt.len() as u64);
-        self.in_doubt().for_each(|transaction| ctx.start_duration(TIME_IN_DOUBT, transaction));
     }
 
     fn enter(&mut self, entry: LogEntry) {
