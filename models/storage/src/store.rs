@@ -46,29 +46,32 @@
 //! once, as a write that is retried at another replica may take effect twice.
 //!
 //! Exhaustive search applies to [`Abd`], but not to [`Dynamo`], which reads clocks.
+//!
+//! This file has the messages, and `store/protocol.rs` the rules. `store/node.rs` runs those in a simulation.
 
 pub mod abd;
 mod checks;
+mod cluster;
 pub mod dynamo;
-mod labels;
 mod mistake;
+mod node;
 mod options;
 mod outcome;
-mod replica;
+mod protocol;
+mod status;
+mod text;
 
 pub use abd::{Abd, AbdParameters};
 pub use checks::converged;
+pub use cluster::{Requests, add_replicas};
 pub use dynamo::{Dynamo, DynamoParameters};
 pub use mistake::Mistake;
+pub use node::Replica;
 pub use options::{AfterRead, Contact, Numbers, Options};
-pub use replica::{Replica, Timer};
+pub use protocol::Timer;
 
-use netsplit::client::{ClientOptions, KeyValueOperation, KeyValueResponse, RequestId};
-use netsplit::prelude::*;
-use netsplit_models_common::at;
+use netsplit::client::{KeyValueOperation, KeyValueResponse, RequestId};
 use serde::{Deserialize, Serialize};
-use std::fmt;
-use std::time::Duration;
 
 /// A value with its number: the higher one is newer. Values are unique, so they break ties.
 #[derive(Clone, Copy, Hash, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -77,13 +80,6 @@ pub struct Numbered {
     pub number: u64,
     /// The write that stored it.
     pub value: RequestId,
-}
-
-/// Displayed as `n5/3@2`: written by n5 in its third operation, with number 2.
-impl fmt::Debug for Numbered {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{:?}{}{}", self.value, at(" with version "), self.number)
-    }
 }
 
 /// The messages between clients, coordinators and replicas.
@@ -102,33 +98,4 @@ pub enum Message {
     Put { id: RequestId, key: u64, value: Numbered },
     /// This value, or a newer one, is stored. After a restart, the coordinator may have begun again with a higher number.
     Stored { id: RequestId, value: Numbered },
-}
-
-/// The protocol between clients and the store.
-#[derive(Clone, Debug, Hash)]
-pub struct Requests;
-
-netsplit_models_common::key_value_requests!(
-    Requests,
-    Message,
-    |id, operation, response| Message::Request { id, operation },
-    Message::Done { id, response },
-);
-
-/// Adds `count` replicas of a store.
-pub fn add_replicas(sim: &mut Simulation<Message>, count: usize, options: &Options) -> Vec<NodeId> {
-    let replicas = sim.add_group("replica", count, |id, all| Replica::new(id, all, options.clone()));
-    replicas.into_iter().map(NodeId::from).collect()
-}
-
-/// Checks the parameters that both stores have.
-fn validate(replicas: usize, resend_interval: Duration, client: &ClientOptions) -> Result<(), String> {
-    crate::validate_count("replicas", replicas, crate::MOST_MEMBERS)?;
-    crate::validate_span("resend_interval", resend_interval)?;
-    match client.attempts {
-        1 => Ok(()),
-        tries => {
-            Err(format!("client.attempts is {tries}: expected 1, as a retried write may take effect twice"))
-        }
-    }
 }

@@ -42,7 +42,7 @@ netsplit_scenario::parameters! {
 
 impl AbdParameters {
     fn validate(&self) -> Result<(), String> {
-        super::validate(self.replicas, self.resend_interval, &self.client)?;
+        super::cluster::validate(self.replicas, self.resend_interval, &self.client)?;
         key_value::validate(self.clients, &self.client, &self.workload)
     }
 
@@ -119,7 +119,7 @@ impl Model for Abd {
     }
 
     fn label(message: &Message) -> Option<String> {
-        Some(super::labels::label(message))
+        Some(super::text::label(message))
     }
 
     fn outcome(&self, run: &Ended<'_>) -> Vec<String> {

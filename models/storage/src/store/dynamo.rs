@@ -52,7 +52,7 @@ netsplit_scenario::parameters! {
 impl DynamoParameters {
     fn validate(&self) -> Result<(), String> {
         let &DynamoParameters { replicas, read_quorum, write_quorum, coordinators, .. } = self;
-        super::validate(replicas, self.resend_interval, &self.client)?;
+        super::cluster::validate(replicas, self.resend_interval, &self.client)?;
         for (name, quorum) in [("read_quorum", read_quorum), ("write_quorum", write_quorum)] {
             if !(1..=replicas).contains(&quorum) {
                 return Err(format!("{name} is {quorum}: expected 1 to {replicas}, the number of replicas"));
@@ -174,7 +174,7 @@ impl Model for Dynamo {
     }
 
     fn label(message: &Message) -> Option<String> {
-        Some(super::labels::label(message))
+        Some(super::text::label(message))
     }
 
     fn outcome(&self, run: &Ended<'_>) -> Vec<String> {

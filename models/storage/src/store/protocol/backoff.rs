@@ -16,13 +16,13 @@ const PERIOD: u32 = 256;
 
 /// A phase of an operation.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Question {
+pub enum Question {
     Get(RequestId),
     Put(RequestId),
 }
 
 #[derive(Clone, Default)]
-pub(super) struct Backoff {
+pub struct Backoff {
     doublings: u32,
     operations: u32,
     /// The questions that were resent in this period, with the replicas that have answered since.

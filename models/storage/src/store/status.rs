@@ -1,11 +1,10 @@
 //! The state of a replica in words.
 
-use super::{Call, Phase, Replica};
-use netsplit::client::RequestId;
+use super::protocol::{Call, Phase, Replica};
 use netsplit::prelude::*;
 use netsplit_models_common::words::{counted, store};
 
-pub(super) fn of(replica: &Replica) -> Status {
+pub(super) fn of(replica: &Replica, is_member: bool) -> Status {
     // An operation that waits matters more than a read that has its answer, and only goes on for read repair.
     let is_answered = |call: &&Call| matches!(call.phase, Phase::Query { answered: true, .. });
     let call = replica.calls.values().min_by_key(is_answered);
@@ -17,7 +16,7 @@ pub(super) fn of(replica: &Replica) -> Status {
         }
         _ if call.is_some() => String::new(),
         Some(_) => format!("has values for {} keys", replica.stored.len()),
-        None if replica.is_member => "has no value".to_string(),
+        None if is_member => "has no value".to_string(),
         None => "only coordinates".to_string(),
     };
 
@@ -28,14 +27,8 @@ pub(super) fn of(replica: &Replica) -> Status {
     })
 }
 
-impl Replica {
-    pub(super) fn report_progress(&self, id: RequestId, ctx: &mut Context<Self>) {
-        ctx.report_progress(id, || progress(self, &self.calls[&id]));
-    }
-}
-
 /// Says how many replicas an operation has heard from, this one included.
-fn progress(replica: &Replica, call: &Call) -> String {
+pub(super) fn progress(replica: &Replica, call: &Call) -> String {
     let (heard, quorum) = match &call.phase {
         Phase::Query { answered: true, .. } => {
             let all = counted(call.asked.len(), "replica");
