@@ -1,7 +1,7 @@
 //! The model of the queue: its parameters, its nodes and its properties.
 
 use super::jobs::{Jobs, Requests};
-use super::{ArrivalRate, Message, QUEUE_LENGTH, Rate, Station, ThinkTime, theory};
+use super::{ArrivalRate, Message, QUEUE_LENGTH, Rate, Station, ThinkTime, protocol, theory};
 use netsplit::client::{Arrivals, Client, ClientOptions};
 use netsplit::distribution::{Decimal, Distribution, constant, exponential, mixture};
 use netsplit::metrics::{Operation, Prediction};
@@ -189,7 +189,7 @@ impl Parameters {
         let mut jobs = station::Station::new(self.servers);
         jobs.configure(self.order, self.batch_size)?;
         let capacity = if self.capacity == 0 { usize::MAX } else { self.capacity };
-        Ok(Station { jobs, capacity, patience: self.patience().cloned(), reported: [0; 2] })
+        Ok(Station::new(protocol::Station { jobs, capacity, patience: self.patience().cloned() }))
     }
 
     fn client_options(&self) -> ClientOptions {
