@@ -273,3 +273,25 @@ fn models_are_defined_in_public_modules() {
         }
     }
 }
+
+/// Students read these files beside the papers. `node.rs` next to each is the place for everything else.
+#[test]
+fn the_protocols_of_the_four_subjects_have_only_rules() {
+    const MODELS: [&str; 4] =
+        ["services/src/mm1", "commit/src/two_phase_commit", "consensus/src/paxos", "storage/src/store"];
+    const FOREIGN: [&str; 9] =
+        ["mistake", "status", "manual_", "report", ".gauge(", "_duration(", ".mark(", ".invoke(", ".show("];
+
+    for model in MODELS {
+        let modules = modules_of(&root().join("models").join(model));
+        assert!(modules.contains_key("protocol"), "models/{model} has no protocol.rs");
+
+        for (module, source) in modules.iter().filter(|(module, _)| module.starts_with("protocol")) {
+            let code = source.lines().filter(|line| !line.trim_start().starts_with("//"));
+            for line in code.map(str::to_lowercase) {
+                let is_foreign = FOREIGN.iter().any(|word| line.contains(word));
+                assert!(!is_foreign, "models/{model}, {module}: this is no rule of the protocol: {line}");
+            }
+        }
+    }
+}
