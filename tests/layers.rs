@@ -6,19 +6,24 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// The directories of `src/core`. Each imports only those before it.
-const LAYERS: [&str; 14] = [
+const LAYERS: [&str; 19] = [
     "base",
+    "tables",
+    "scheduler",
     "network",
     "faults",
-    "protocol",
+    "nodes",
     "observe",
     "consistency",
     "world",
-    "judging",
-    "page",
+    "properties",
+    "viewer",
     "simulation",
     "explorer",
-    "check",
+    "run",
+    "sweep",
+    "replay",
+    "testing",
     "plot",
     "guide",
 ];
@@ -59,7 +64,7 @@ fn files(folder: &Path) -> Vec<PathBuf> {
 }
 
 fn without_tests(text: &str) -> String {
-    let Some((before, rest)) = text.split_once("#[cfg(test)]\nmod tests {") else { return text.to_string() };
+    let Some((before, rest)) = text.split_once("\nmod tests {") else { return text.to_string() };
     let after = rest.split_once("\n}\n").map_or("", |(_, after)| after);
     before.to_string() + after
 }
@@ -241,7 +246,7 @@ fn crates_without_doctests_have_no_examples() {
 /// A page joins its modules to one script, which does not start if a name is there twice.
 #[test]
 fn no_two_modules_of_the_page_define_the_same_name() {
-    let page = root().join("src/core/page");
+    let page = root().join("src/core/viewer");
     let list = fs::read_to_string(page.join("mod.rs")).expect("a readable file");
     let modules = list.split("include_str!(\"").filter_map(|rest| rest.split('"').next());
     let mut names = BTreeMap::new();

@@ -80,59 +80,170 @@
 #![cfg_attr(docsrs, feature(doc_cfg))]
 
 mod base;
-pub mod check;
 #[cfg(feature = "checker")]
 mod consistency;
 #[cfg(feature = "explorer")]
 pub mod explorer;
 mod faults;
 pub mod guide;
-mod judging;
 pub mod network;
+mod nodes;
 pub mod observe;
 #[cfg(feature = "plot")]
 pub mod plot;
-mod protocol;
+mod properties;
+mod replay;
+mod run;
+mod scheduler;
 pub mod simulation;
+mod sweep;
+mod tables;
+mod testing;
+mod viewer;
 
-// `simulation` shows their items. Rustdoc's JSON would lose those, so `.ci/compatibility` needs the modules visible.
-#[cfg_attr(not(api_listing), doc(hidden))]
-pub mod page;
+// `simulation` shows its items. Rustdoc's JSON would lose those, so `.ci/compatibility` needs the module visible.
 #[cfg_attr(not(api_listing), doc(hidden))]
 pub mod world;
 
+// The rest of this file has the public paths that differ from the directories. The crate itself imports from the directories.
+
 pub use base::{ENGINE, InvalidValue, distribution};
-pub use check::check;
 #[cfg(feature = "checker")]
 pub use consistency::checker;
 #[cfg(feature = "explorer")]
 pub use explorer::{explore, explore_from};
 pub use faults::{fault, nemesis};
-pub use protocol::{client, service};
+pub use nodes::{client, service};
 pub use simulation::Simulation;
+pub use testing::check;
 
 // Released paths of modules that are internal, or are documented under another path.
 #[cfg(feature = "formulas")]
 #[doc(hidden)]
 pub use base::variables;
-#[cfg(feature = "proptest")]
-#[doc(hidden)]
-pub use check::strategies;
-#[cfg(feature = "explorer")]
-#[doc(hidden)]
-pub use check::timed;
 #[cfg(feature = "checker")]
 #[doc(hidden)]
 pub use consistency::history;
+#[cfg(feature = "explorer")]
+#[doc(hidden)]
+pub use sweep::timed;
+#[cfg(feature = "proptest")]
+#[doc(hidden)]
+pub use testing::strategies;
 #[doc(hidden)]
 pub use {
-    base::{clock, fingerprint, node, random, sorted, table, time, units},
+    base::{clock, fingerprint, node, random, sorted, time, units},
     check::shrink,
-    judging::{judge, promise, property},
     network::{links, topology},
+    nodes::{driver, foreign, storage},
     observe::{digest, impact, metrics, record, staleness, story},
-    protocol::{driver, foreign, storage},
+    properties::{judge, promise},
 };
+
+#[doc(hidden)]
+pub mod property {
+    pub use crate::properties::programs::ending;
+    pub use crate::properties::property::*;
+}
+
+#[doc(hidden)]
+pub mod table {
+    pub use crate::tables::*;
+}
+
+// `simulation` shows its items, as it does those of `world`.
+#[cfg_attr(not(api_listing), doc(hidden))]
+pub mod page {
+    //! The page of a run: one HTML file with everything that happened, to step through, filter and share.
+    //!
+    //! ```
+    //! use netsplit::prelude::*;
+    //! use netsplit::simulation::page::{Page, Recording, Run};
+    //!
+    //! let mut sim = Simulation::<()>::new(7);
+    //! let recording = sim.observe(Recording::default());
+    //! sim.add_mailbox("client");
+    //! sim.run();
+    //! let run = Run { seed: 7, recording: sim.observer(recording).clone(), ..Run::default() };
+    //! let page = Page { title: "My run".to_string(), runs: vec![run], ..Page::default() };
+    //! assert!(page.to_html().starts_with("<!doctype html>"));
+    //! ```
+    //!
+    //! The page holds the runs as JSON and needs no server. A program can also
+    //! [write a run](Run::to_json) for a page that is already open.
+    //!
+    #![doc = include_str!("viewer/format.md")]
+
+    pub use crate::viewer::*;
+}
+
+pub mod check {
+    //! Sweeps: one scenario under many seeds.
+    //!
+    //! Start with [`check()`]. Each run has two phases. First, faults happen. Then everything heals, and the run
+    //! continues until its [liveness](crate::guide::liveness) is decided.
+    //!
+    //! Seeds run in parallel and without observers. The lowest failing seed is run again to describe and shrink the
+    //! failure, so the report is the same for any number of threads.
+
+    pub use crate::properties::promise::Promise;
+    pub use crate::properties::property::{Answer, Phase, Property, When};
+    pub use crate::replay::scene::Scene;
+    pub use crate::replay::{explain, scene};
+    pub use crate::run::script::{Applied, Script};
+    pub use crate::sweep::Way;
+    pub use crate::testing::released::{Report, Small, Violation};
+    #[cfg(feature = "proptest")]
+    pub use crate::testing::strategies;
+    pub use crate::testing::sweep::script::Played;
+    pub use crate::testing::{Sweep, check};
+
+    #[cfg(feature = "explorer")]
+    #[doc(hidden)]
+    pub use crate::sweep::timed;
+    #[allow(deprecated)]
+    #[doc(hidden)]
+    pub use crate::{
+        base::caught::catch_abort,
+        properties::programs::assertions,
+        replay::{finding, regressions, report},
+        run::{experiment, faults, script::Steps, twice},
+        sweep::{driver, search, seeds, tally},
+        testing::{Check, budgets::Budgets, sweep::expected::MustRun},
+    };
+
+    #[doc(hidden)]
+    pub mod opening {
+        pub use crate::sweep::search::rounds::Found;
+    }
+
+    #[doc(hidden)]
+    pub mod spread {
+        pub use crate::sweep::search::perturbation::Spread;
+    }
+
+    pub mod shrink {
+        //! Shrinking: reducing a failing run to a small [`Case`].
+        //!
+        //! The run is first made *explicit*. Every lost or duplicated message becomes an [`Edit`](crate::fault::Edit), and so does every
+        //! delay if necessary. Every fault is paired with its repair, as a [`Spell`]. The workload becomes a list of
+        //! operations with their times. The rest of the network is described by a [`Base`], ideally a constant delay.
+        //!
+        //! Then delta debugging (Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input", TSE 2002) removes
+        //! faults, edits, clients, operations and nodes, and rounds times and delays, as long as the run still fails in the
+        //! same way: it violates the same property for a similar reason, or panics at the same place. In the result, no single item can be
+        //! removed, except perhaps the program that violates the property, which always stays.
+        //! A fault that must hit a short window is moved along with the events, so that it does not pin the operations before it.
+        //! If more than a few faults and edits remain, small subsets of the original ones are tried, too.
+        //!
+        //! Random numbers are addressed, so removing one item does not change the others. The seed still determines the random
+        //! choices of processes, the duration of syncs and processing, and which unsynced writes survive a crash.
+
+        pub use crate::replay::shrink::*;
+        pub use crate::run::case::*;
+        pub use crate::run::heard::{Heard, Listener, Message};
+    }
+}
 
 pub mod process {
     //! Nodes as state machines: [`Process`] and its [`Context`].
@@ -141,8 +252,8 @@ pub mod process {
     //! the same process runs in timed simulation and under exhaustive search.
 
     pub use crate::base::sorted;
-    pub use crate::protocol::process::*;
-    pub use crate::protocol::{driver, foreign, station, storage};
+    pub use crate::nodes::process::*;
+    pub use crate::nodes::{driver, foreign, station, storage};
 }
 
 /// The usual imports of a model or a test: `use netsplit::prelude::*;`.

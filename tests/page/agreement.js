@@ -9,7 +9,7 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 
-const web = process.env.WEB ?? "../../src/core/page/web";
+const web = process.env.WEB ?? "../../src/core/viewer/web";
 const { readRun } = await import(`${web}/run/run.js`);
 const { taken } = await import(`${web}/run/debug.js`);
 const { changesAt } = await import(`${web}/run/states.js`);

@@ -1,10 +1,9 @@
-//! Basic types that all other layers use: time, clocks, random numbers, distributions, hashes, tables and node ids.
+//! Basic types that all other layers use: time, clocks, random numbers, distributions, hashes, collections and node ids.
 
 pub(crate) mod caught;
 pub mod clock;
 #[cfg(feature = "checker")]
 pub(crate) mod components;
-pub(crate) mod csv;
 pub mod distribution;
 pub mod fingerprint;
 #[cfg(feature = "formulas")]
@@ -17,7 +16,6 @@ pub(crate) mod outlined;
 pub mod random;
 pub(crate) mod sort;
 pub mod sorted;
-pub mod table;
 #[cfg(test)]
 pub(crate) mod test_sizes;
 pub mod time;

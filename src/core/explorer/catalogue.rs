@@ -12,9 +12,9 @@ use super::{HistoryProperty, Rules};
 use crate::base::caught::caught_with_limit;
 use crate::base::fingerprint::fingerprint;
 use crate::base::node::NodeId;
-use crate::protocol::effect::{Effect, Other};
-use crate::protocol::mail::{AnyMail, Letter};
-use crate::protocol::process::AnyValue;
+use crate::nodes::effect::{Effect, Other};
+use crate::nodes::mail::{AnyMail, Letter};
+use crate::nodes::process::AnyValue;
 use crate::world::{Event, SavedNode, World};
 use std::ops::Range;
 

@@ -5,8 +5,8 @@ use super::level::{States, StepOrigin};
 use super::outcome::Violated;
 use super::successors::{HISTORY, Initial, MEMORY, NO_OUTCOME, PARTITION, StateSpace, StepKind, Successor};
 use crate::base::node::NodeId;
-use crate::judging::property::{Property, When};
-use crate::protocol::mail::Mail;
+use crate::nodes::mail::Mail;
+use crate::properties::property::{Property, When};
 use crate::world::{Event, World};
 
 /// New states, in the order of their origins.

@@ -3,8 +3,8 @@
 use crate::base::caught::Limit;
 use crate::base::distribution::Distribution;
 use crate::base::time::Time;
-use crate::protocol::effect::Environment;
-use crate::protocol::forecast::{Forecast, Numbers};
+use crate::nodes::effect::Environment;
+use crate::nodes::forecast::{Forecast, Numbers};
 use std::time::Duration;
 
 /// So many random outcomes of an event are tried even if the bound on states is lower.

@@ -18,7 +18,7 @@ use crate::base::components::each_component;
 use crate::base::fingerprint::fingerprint;
 use crate::base::node::NodeId;
 use crate::base::sorted::{LargeMap, LargeSet, Set};
-use crate::judging::property::Property;
+use crate::properties::property::Property;
 use std::collections::VecDeque;
 
 /// A step to another state of the graph.

@@ -3,7 +3,7 @@
 use super::outcome::Violated;
 use super::table::Numbered;
 use crate::base::fingerprint::fingerprint;
-use crate::judging::property::{Memory, Property, When};
+use crate::properties::property::{Memory, Property, When};
 use crate::world::World;
 use std::sync::Mutex;
 

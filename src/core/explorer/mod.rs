@@ -45,9 +45,9 @@ pub use symmetry::{Rename, Renaming};
 
 use crate::base::node::NodeId;
 use crate::base::time::Time;
-use crate::judging::promise::{Ended, Promise};
-use crate::judging::property::{Answer, Property, When};
-use crate::protocol::process::{Process, Value};
+use crate::nodes::process::{Process, Value};
+use crate::properties::promise::{Ended, Promise};
+use crate::properties::property::{Answer, Property, When};
 use crate::simulation::Engine;
 use crate::world::World;
 use std::fmt;

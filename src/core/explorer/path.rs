@@ -6,9 +6,9 @@ use super::successors::{Initial, MEMORY, NO_OUTCOME, StateSpace, StepKind};
 use super::{Counterexample, PathEvent, PathStep, Trail};
 use crate::base::node::{Names, NodeId};
 use crate::base::sorted::{Map, Set};
-use crate::judging::involved::{Reason, Seen, describe_nodes, needed, unnamed};
 use crate::observe::diagram::TextRow;
 use crate::observe::record::kind_of;
+use crate::properties::involved::{Reason, Seen, describe_nodes, needed, unnamed};
 use crate::world::World;
 
 /// A step as text, and as a row of the drawing.

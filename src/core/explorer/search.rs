@@ -18,7 +18,7 @@ use super::table::{SHARDS, Table};
 use super::worker::{Worker, insert_all, shards_per_thread};
 use super::{Bound, Counterexample, Exploration, Explored, Order, Progress, Rules, Trail, Verdict};
 use crate::base::caught::Limit;
-use crate::judging::property::When;
+use crate::properties::property::When;
 use crate::simulation::SearchStart;
 use std::ops::Range;
 use std::sync::Arc;

@@ -13,10 +13,10 @@ use super::{HistoryProperty, MOST_SPLIT, Messages, Rules};
 use crate::base::caught::Limit;
 use crate::base::fingerprint::fingerprint;
 use crate::base::node::NodeId;
-use crate::judging::property::Property;
 use crate::network::links::Links;
+use crate::nodes::mail::{AnyMail, Letter};
 use crate::observe::trace::Label;
-use crate::protocol::mail::{AnyMail, Letter};
+use crate::properties::property::Property;
 use crate::world::{Event, World};
 
 /// The fields of the header.

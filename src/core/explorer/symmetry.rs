@@ -12,7 +12,7 @@ use super::table::PairMap;
 use crate::base::fingerprint::fingerprint;
 use crate::base::node::NodeId;
 use crate::base::sorted::Set;
-use crate::protocol::process::{AnyValue, Process, Value};
+use crate::nodes::process::{AnyValue, Process, Value};
 use crate::world::World;
 use std::collections::{BTreeMap, BTreeSet};
 

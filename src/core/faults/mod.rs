@@ -1,4 +1,5 @@
-//! Faults as data: single faults, fault plans, and nemeses that draw random plans.
+//! Faults as data: crashes, pauses, partitions and others, plans of them, and the nemesis, which generates random plans.
+//! `simulation/faults.rs` applies them.
 
 pub(crate) mod event;
 pub mod fault;

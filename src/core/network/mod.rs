@@ -6,8 +6,6 @@
 mod counters;
 mod fate;
 pub mod links;
-mod matrix;
-mod pairs;
 pub mod topology;
 
 pub(crate) use counters::Counters;

@@ -1,11 +1,11 @@
 //! Regions and the delays between them, from a matrix of round-trip times or from a graph.
 
 use crate::base::distribution::{Distribution, constant};
-use crate::base::table::{Flaw, Reading};
 #[cfg(feature = "graph")]
 use crate::base::time::nanoseconds_of;
 use crate::base::warning::warn_once;
-use crate::network::matrix::Matrix;
+use crate::tables::matrix::Matrix;
+use crate::tables::{Flaw, Reading};
 #[cfg(feature = "graph")]
 use petgraph::{Undirected, algo::dijkstra, graph::Graph};
 use std::collections::BTreeMap;

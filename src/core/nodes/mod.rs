@@ -1,4 +1,4 @@
-//! The interface that protocols are written against, with storage and clients.
+//! Virtual nodes, which protocols are written as: processes, async nodes and clients, with their timers, calls and storage.
 
 pub(crate) mod calls;
 pub mod client;

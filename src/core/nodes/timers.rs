@@ -3,12 +3,9 @@
 use crate::base::fingerprint::{Fingerprinter, fingerprint};
 use crate::base::outlined::Outlined;
 use crate::base::time::Time;
+use crate::scheduler::EventHandle;
 use std::collections::BTreeSet;
 use std::hash::{Hash, Hasher};
-
-/// The key of a scheduled event.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct EventHandle(pub(crate) u32);
 
 /// The simulation's entry for a timer.
 #[derive(Clone, Copy, Debug)]

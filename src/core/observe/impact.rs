@@ -24,9 +24,9 @@ use crate::base::time::Time;
 use crate::faults::fault::{DiskFault, Fault, FaultKind, InForce, ThreadFault};
 use crate::faults::nemesis::Origin;
 use crate::network::Address;
+use crate::nodes::disk::DiskEvent;
+use crate::nodes::value::AnyValue;
 use crate::observe::record::{DropReason, Observer, Record, What};
-use crate::protocol::disk::DiskEvent;
-use crate::protocol::value::AnyValue;
 
 /// A fault that happened. Faults that changed nothing at their time, such as a crash of a crashed node, are left out.
 #[derive(Clone, Debug, PartialEq, Eq)]

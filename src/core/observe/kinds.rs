@@ -1,10 +1,10 @@
 //! Counts the messages and timers that nodes handle, by kind.
 
 use super::record::{Observer, Record, What, is_name, write_kind};
-use crate::protocol::calls::CallTimer;
-use crate::protocol::exchange::Answer;
-use crate::protocol::process::AnyValue;
-use crate::protocol::service::Wakeup;
+use crate::nodes::calls::CallTimer;
+use crate::nodes::exchange::Answer;
+use crate::nodes::process::AnyValue;
+use crate::nodes::service::Wakeup;
 use std::any::Any;
 use std::fmt::{self, Write};
 use std::panic::Location;
@@ -136,8 +136,8 @@ impl Observer for Kinds {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::protocol::client::RequestId;
-    use crate::protocol::process::Value;
+    use crate::nodes::client::RequestId;
+    use crate::nodes::process::Value;
 
     #[derive(Clone, Debug, Hash)]
     enum Refusal {

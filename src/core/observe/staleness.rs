@@ -11,9 +11,9 @@
 
 use crate::base::node::NodeId;
 use crate::base::time::Time;
+use crate::nodes::client::{KeyValueOperation, KeyValueResponse, RequestId};
+use crate::nodes::process::Outcome;
 use crate::observe::record::{Observer, Record, What};
-use crate::protocol::client::{KeyValueOperation, KeyValueResponse, RequestId};
-use crate::protocol::process::Outcome;
 use std::collections::BTreeMap;
 use std::time::Duration;
 

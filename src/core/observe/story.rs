@@ -8,7 +8,7 @@ use super::trace::{Kept, Label, Message, Trace};
 use crate::base::node::{Names, NodeId};
 use crate::base::sorted::{Map, Set};
 use crate::base::time::Time;
-use crate::protocol::process::AnyValue;
+use crate::nodes::process::AnyValue;
 use std::collections::VecDeque;
 
 /// The number of lines that are kept, unless the whole run is.

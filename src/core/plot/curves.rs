@@ -8,8 +8,8 @@ use super::reference::{Reference, Source};
 use super::reference_table::axes_of;
 use super::values::Unit;
 use crate::base::formula::{Amount, FormulaError, Real};
-use crate::base::table::Reading;
 use crate::base::variables::names_in;
+use crate::tables::Reading;
 
 /// The number of straight pieces of a formula's curve.
 const PIECES: u32 = 400;

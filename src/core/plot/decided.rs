@@ -7,8 +7,8 @@ use super::description::Plot;
 use super::drawing::{Drawing, PlotError};
 use super::frame::draw;
 use crate::base::time::Time;
-use crate::check::explain::{Decided, Moment};
 use crate::observe::metrics::Band;
+use crate::replay::explain::{Decided, Moment};
 
 impl Drawing {
     /// Draws the fraction of runs that fail if all random numbers after a moment are new, for each moment. Marks when the

@@ -6,7 +6,7 @@ use super::measure::Measure;
 use super::reference::{Reference, Source};
 use super::values::{Kind, Names, Parse, Scale, Size, Unit};
 use crate::base::formula::{Amount, FormulaError, evaluate};
-use crate::base::table::times::Clock;
+use crate::tables::times::Clock;
 use std::str::FromStr;
 
 /// Declares each key once: as a field, a method that sets it, and a name to read it by.

@@ -5,7 +5,7 @@ use super::empty::Missing;
 use super::spot::Spot;
 use super::table::Table;
 use super::{pdf, raster, svg};
-use crate::base::table::Reading;
+use crate::tables::Reading;
 use std::path::Path;
 use std::{fmt, fs, io};
 

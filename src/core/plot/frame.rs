@@ -13,7 +13,7 @@ use super::legend::Legend;
 use super::text::EM;
 use super::values::{Names, Size};
 use crate::base::sorted::Set;
-use crate::base::table::Reading;
+use crate::tables::Reading;
 
 /// The plot gets at least this fraction of the figure's height.
 const MIN_PLOT: f64 = 0.6;

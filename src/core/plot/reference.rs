@@ -3,7 +3,7 @@
 use super::reference_table::ReferenceTable;
 use super::values::Parse;
 use crate::base::formula::{Amount, evaluate};
-use crate::base::table::times::Clock;
+use crate::tables::times::Clock;
 
 /// These tell a file from a formula. The reader names the formats that it does not support.
 const EXTENSIONS: [&str; 12] =

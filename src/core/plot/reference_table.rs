@@ -4,10 +4,10 @@ use super::chart::{Chart, Form, Point, Quantity};
 use super::values::Unit;
 use crate::base::number::percentage;
 use crate::base::sort::ColdSort;
-use crate::base::table::cells::{self, Placeholders, is_date, is_text, is_value, normalize};
-use crate::base::table::names::{self, stem, symbol, unit_of_name, words};
-use crate::base::table::times::{Clock, Times};
-use crate::base::table::{Flaw, Range, Reading, Table, Values, doubts};
+use crate::tables::cells::{self, Placeholders, is_date, is_text, is_value, normalize};
+use crate::tables::names::{self, stem, symbol, unit_of_name, words};
+use crate::tables::times::{Clock, Times};
+use crate::tables::{Flaw, Range, Reading, Table, Values, doubts};
 use std::time::Duration;
 
 #[derive(Clone, Debug, PartialEq)]

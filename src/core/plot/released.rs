@@ -10,10 +10,10 @@ use super::empty::Missing;
 use super::presets::NAMES;
 use super::values::Unit;
 use super::{frame, raster};
-use crate::base::csv::csv_cell;
 use crate::base::time::{Duration, nanoseconds_of};
-use crate::check::explain::Decided;
 use crate::observe::metrics::{Band, Metrics};
+use crate::replay::explain::Decided;
+use crate::tables::csv::csv_cell;
 
 #[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]

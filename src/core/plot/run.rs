@@ -11,12 +11,12 @@ use super::presets::complete;
 use super::sweep::{Basis, Runs, SweepData};
 use super::values::Kind;
 use super::windows;
-use crate::base::csv::csv_cell;
 use crate::base::time::{Duration, Time, format_span, nanoseconds_of};
 use crate::base::units::significant;
 use crate::base::variables::Variables;
+use crate::nodes::process::Outcome;
 use crate::observe::metrics::{Limit, Metrics, Operation, percentile};
-use crate::protocol::process::Outcome;
+use crate::tables::csv::csv_cell;
 use std::fmt::Write;
 
 impl Plot {

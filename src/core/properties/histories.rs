@@ -12,9 +12,9 @@ use crate::consistency::checker::specifications::Store;
 use crate::consistency::checker::transactions::{self, Isolation, TransactionHistory};
 use crate::consistency::checker::{Bar, MapCalls, Order, Specification, Verdict, check_run};
 use crate::consistency::history::History;
+use crate::nodes::client::{KeyValueOperation, KeyValueResponse};
+use crate::nodes::value::{Value, without_modules};
 use crate::observe::record::Observer;
-use crate::protocol::client::{KeyValueOperation, KeyValueResponse};
-use crate::protocol::value::{Value, without_modules};
 use std::any::type_name;
 use std::sync::Arc;
 

@@ -1,13 +1,12 @@
-//! Properties and promises, which must hold in a run, and the judge that evaluates them.
+//! What must hold in a run: properties of the state, promises about histories, and the judge that evaluates them after each event.
 
-#[doc(hidden)]
-pub mod assertions;
 pub(crate) mod blame;
 #[cfg(feature = "checker")]
 mod histories;
 pub(crate) mod inconclusive;
 pub(crate) mod involved;
 pub mod judge;
+pub(crate) mod programs;
 pub mod promise;
 pub mod property;
 pub(crate) mod relapses;

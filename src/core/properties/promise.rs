@@ -3,9 +3,9 @@
 use super::inconclusive::Inconclusive;
 use super::judge::Breach;
 use crate::base::time::{Duration, Time};
+use crate::nodes::client::KeyValueOperation;
 use crate::observe::record::Observer;
 use crate::observe::staleness::Staleness;
-use crate::protocol::client::KeyValueOperation;
 use crate::world::World;
 use std::any::Any;
 use std::fmt;

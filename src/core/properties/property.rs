@@ -1,7 +1,5 @@
 //! Properties: named conditions on the state of a simulation.
 
-#[doc(hidden)]
-pub mod ending;
 mod leads_to;
 pub(crate) mod liveness;
 
@@ -9,7 +7,7 @@ use super::blame::blame;
 use crate::base::caught::{Limit, caught_with_limit};
 use crate::base::node::NodeId;
 use crate::base::sorted::Map;
-use crate::protocol::process::{AnyValue, Process, Value};
+use crate::nodes::process::{AnyValue, Process, Value};
 use crate::world::{Checkpoint, World};
 use liveness::Liveness;
 pub use liveness::Phase;
@@ -123,7 +121,7 @@ impl Memory {
     }
 
     /// Returns the value, after copying it if it is shared with another run or state.
-    fn value<T: Value>(&mut self) -> &mut T {
+    pub(super) fn value<T: Value>(&mut self) -> &mut T {
         let value = self.0.as_mut().expect("a property that remembers has a value");
         // Unlike `get_mut`, this only loads the count.
         if Arc::strong_count(value) > 1 {

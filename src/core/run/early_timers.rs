@@ -1,7 +1,7 @@
 //! Tests whether timers are too short or too long, with a run that has no faults.
 
 use super::experiment::{End, Experiment, Faults, Trial};
-use super::run::start::Started;
+use super::start::Started;
 use crate::base::caught::caught;
 use crate::faults::fault::FaultPlan;
 use crate::observe::early_timers::{EarlyTimer, EarlyTimers};

@@ -2,14 +2,14 @@
 
 pub use crate::observe::early_timers::EarlyTimer;
 
+use super::case::{Case, Failure};
 use super::faults::FaultSchedule;
-use super::shrink::{Case, Failure};
 use crate::base::time::{Duration, Time};
 use crate::faults::fault::{Edit, FaultPlan};
 use crate::faults::nemesis::Drawn;
-use crate::judging::judge::{Breach, Checked, Judge, first_violated};
-use crate::judging::promise::Promise;
-use crate::judging::property::{Phase, Property};
+use crate::properties::judge::{Breach, Checked, Judge, first_violated};
+use crate::properties::promise::Promise;
+use crate::properties::property::{Phase, Property};
 use crate::simulation::Engine;
 
 /// A scenario with its faults and with what must hold.
@@ -115,24 +115,24 @@ pub struct Run {
 /// The name of the check that fails if a handler panics.
 pub const NO_PANIC: &str = "nothing panics";
 /// The name of the check that fails if a step or an assertion of a script does.
-pub(super) const SCRIPT_PASSES: &str = "the script passes";
+pub(crate) const SCRIPT_PASSES: &str = "the script passes";
 /// The name of the check that fails if the start-up does not end. See [`Engine::set_ready_when`].
 pub const BECOMES_READY: &str = "all nodes become ready";
 /// The name of the check that fails if a thread of a program makes no more syscalls.
-pub(super) const NO_SPIN: &str = "no thread spins forever";
+pub(crate) const NO_SPIN: &str = "no thread spins forever";
 /// Appended to the name of a property that panics. The result names a check in failure files and kept failures, so it cannot change.
 pub(crate) const PANICS: &str = " (which panics)";
 /// The name of the check that fails if a case does not fit the scenario.
 pub(super) const CASE_FITS: &str = "the case fits the scenario";
 
 /// Returns whether a check has a verdict only in the runs that violate it.
-pub(super) fn is_built_in(check: &str) -> bool {
+pub(crate) fn is_built_in(check: &str) -> bool {
     [NO_PANIC, SCRIPT_PASSES, BECOMES_READY, NO_SPIN].contains(&check) || check.ends_with(PANICS)
 }
 
 impl End {
     /// Returns whether a run has a phase in which all faults are repaired.
-    pub(super) fn repairs(self) -> bool {
+    pub(crate) fn repairs(self) -> bool {
         matches!(self, End::Settled { .. })
     }
 }
@@ -150,7 +150,7 @@ impl<'t> Trial<'t> {
     }
 
     #[inline]
-    pub(super) fn is_interrupted(&self) -> bool {
+    pub(crate) fn is_interrupted(&self) -> bool {
         self.interrupted.is_some_and(|interrupted| interrupted())
     }
 
@@ -166,7 +166,7 @@ impl<'t> Trial<'t> {
 impl<'a> Experiment<'a> {
     /// Adds a property in place of a default one of the same name. Default ones stay last: of two checks that one event violates,
     /// the user's is reported.
-    pub(super) fn add_property(&mut self, property: Property<'a>) {
+    pub(crate) fn add_property(&mut self, property: Property<'a>) {
         self.properties.retain(|other| !(other.is_default && other.name == property.name));
         let place = self.properties.partition_point(|other| !other.is_default);
         self.properties.insert(place, property);
@@ -180,7 +180,7 @@ impl<'a> Experiment<'a> {
     }
 
     /// Returns the phase of the check called `name`, if it is a liveness property.
-    pub(super) fn phase_of(&self, name: &str) -> Option<Phase> {
+    pub(crate) fn phase_of(&self, name: &str) -> Option<Phase> {
         self.properties.iter().filter(|property| property.name == name).find_map(Property::phase)
     }
 
@@ -190,7 +190,7 @@ impl<'a> Experiment<'a> {
             || self.promises.iter().any(|it| it.is_optional && it.name == name)
     }
 
-    pub(super) fn has_phase(&self, phase: Phase) -> bool {
+    pub(crate) fn has_phase(&self, phase: Phase) -> bool {
         self.properties.iter().any(|property| property.phase() == Some(phase))
     }
 

@@ -1,6 +1,6 @@
 //! The faults of a scenario: planned, aimed, and drawn by a nemesis.
 
-use super::shrink::{Case, Spell};
+use super::case::{Case, Spell};
 use crate::base::node::NodeId;
 use crate::base::random::Random;
 use crate::base::sort::ColdSort;
@@ -40,7 +40,7 @@ pub struct Aimed {
 }
 
 /// Returns the nodes that are not clients.
-pub(super) fn servers(world: &World) -> Vec<NodeId> {
+pub(crate) fn servers(world: &World) -> Vec<NodeId> {
     world.ids().filter(|node| !world.is_client(*node)).collect()
 }
 
@@ -61,12 +61,12 @@ fn beginning_from(from: Time, plan: &FaultPlan) -> FaultPlan {
 }
 
 impl FaultSchedule {
-    pub(super) fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.plan.is_empty() && self.aimed.is_empty() && self.nemesis.is_none()
     }
 
     /// Returns the nemesis of a seed, for the nodes of `world`.
-    pub(super) fn nemesis_in(&self, world: &World, seed: u64) -> Option<Nemesis> {
+    pub(crate) fn nemesis_in(&self, world: &World, seed: u64) -> Option<Nemesis> {
         Some(self.nemesis.as_ref()?.with_clients(
             world.ids(),
             &servers(world),
@@ -75,7 +75,7 @@ impl FaultSchedule {
     }
 
     /// Returns the faults and edits that the nemesis and the plan allow.
-    pub(super) fn allowed(&self, world: &World) -> AllowedFaults {
+    pub(crate) fn allowed(&self, world: &World) -> AllowedFaults {
         let servers = servers(world);
         let widest = self.nemesis.as_ref().map(|nemesis| nemesis.with_clients(world.ids(), &servers, true));
         AllowedFaults::new(widest.as_ref(), servers).with_plan(&self.plan)
@@ -97,7 +97,7 @@ impl FaultSchedule {
     }
 
     /// Generates faults without a repair. They do not cut a client off from a healthy leader, which few protocols survive.
-    pub(super) fn draw_lasting(&self, sim: &Engine, seed: u64, victim: Option<NodeId>) -> FaultPlan {
+    pub(crate) fn draw_lasting(&self, sim: &Engine, seed: u64, victim: Option<NodeId>) -> FaultPlan {
         let Some(nemesis) = &self.nemesis else { return FaultPlan::default() };
         let servers = servers(sim.world());
         let mut nemesis = nemesis.with_clients(sim.world().ids(), &servers, false);
@@ -106,7 +106,7 @@ impl FaultSchedule {
     }
 
     /// Draws the faults of a seed, with their repairs. Those that are aimed at a target hit `target`.
-    pub(super) fn draw_spells(&self, world: &World, seed: u64, target: Option<NodeId>) -> Vec<Spell> {
+    pub(crate) fn draw_spells(&self, world: &World, seed: u64, target: Option<NodeId>) -> Vec<Spell> {
         let drawn = self.draw(world, seed);
         let mut spells = Spell::of(&drawn.plan);
         for aimed in &drawn.aimed {

@@ -1,14 +1,14 @@
 //! A recording of a run: its messages with their fates, and its operations.
 
-use super::Case;
+use super::case::Case;
 use crate::base::node::NodeId;
 use crate::base::sorted::{LargeMap, LargeSet, Map};
 use crate::base::time::Time;
 use crate::faults::fault::{Change, Edit, Fault, LinkFault, ThreadFault};
 use crate::network::links::Links;
 use crate::network::{Address, Fate};
+use crate::nodes::value::AnyValue;
 use crate::observe::record::{DropReason, Observer, Record, What, is_minor, kind_of};
-use crate::protocol::value::AnyValue;
 use crate::simulation::Engine;
 use crate::simulation::stage::ScriptEnded;
 use std::time::Duration;

@@ -5,43 +5,43 @@ use super::phases::{Purpose, Runner};
 use crate::base::caught::caught;
 use crate::base::sorted::Set;
 use crate::base::time::{Time, format_span};
-use crate::check::experiment::{
+use crate::properties::inconclusive::{Inconclusive, Lack};
+use crate::properties::judge::{CUT, Checked, Haste, Judge, NAMES_LIMIT};
+use crate::properties::promise::{Ended, Promise};
+use crate::properties::property::{Property, When};
+use crate::run::experiment::{
     BECOMES_READY, End, Experiment, NO_PANIC, NO_SPIN, OnEvent, PANICS, Reporting, SCRIPT_PASSES, Stop, Trial,
 };
-use crate::judging::inconclusive::{Inconclusive, Lack};
-use crate::judging::judge::{CUT, Checked, Haste, Judge, NAMES_LIMIT};
-use crate::judging::promise::{Ended, Promise};
-use crate::judging::property::{Property, When};
 use crate::simulation::Engine;
 use crate::world::{Lookups, World};
 use std::any::Any;
 
 /// The verdicts of a run: those of properties, then built-in ones, then those of promises.
-pub(in crate::check) struct Judgement {
-    pub(in crate::check) checks: Vec<Checked>,
-    /// See [`Run::story`](crate::check::experiment::Run::story).
-    pub(in crate::check) story: String,
-    pub(in crate::check) evidence: Evidence,
+pub(crate) struct Judgement {
+    pub(crate) checks: Vec<Checked>,
+    /// See [`Run::story`](crate::run::experiment::Run::story).
+    pub(super) story: String,
+    pub(crate) evidence: Evidence,
 }
 
 /// The evidence for the verdicts of a run.
 #[derive(Default)]
-pub(in crate::check) struct Evidence {
+pub(crate) struct Evidence {
     /// For each verdict, why the run has not exercised its check.
-    pub(in crate::check) inconclusive: Vec<Option<Inconclusive>>,
+    pub(crate) inconclusive: Vec<Option<Inconclusive>>,
     /// The process types that properties have looked up in vain.
-    pub(in crate::check) absent_types: Set<&'static str>,
+    pub(crate) absent_types: Set<&'static str>,
 }
 
 /// Attaches the observers of the promises, and returns their indices.
-pub(in crate::check) fn observe_promises(experiment: &Experiment<'_>, sim: &mut Engine) -> Vec<usize> {
+pub(crate) fn observe_promises(experiment: &Experiment<'_>, sim: &mut Engine) -> Vec<usize> {
     sim.has_partial_history = sim.has_invoked;
     experiment.promises.iter().map(|promise| sim.observe_any(promise.observer())).collect()
 }
 
 impl Judgement {
     /// Runs a new simulation to its end. The reasons that its last state still shows have the names of nodes.
-    pub(in crate::check) fn named(
+    pub(super) fn named(
         experiment: &Experiment<'_>,
         sim: &mut Engine,
         trial: &Trial<'_>,
@@ -69,7 +69,7 @@ impl Judgement {
     }
 
     /// Runs a simulation on to its end. `judge` has judged what has happened so far, and `seen` are the observers of the promises.
-    pub(in crate::check) fn with_ids(
+    pub(crate) fn with_ids(
         experiment: &Experiment<'_>,
         sim: &mut Engine,
         trial: &Trial<'_>,
@@ -267,7 +267,7 @@ fn judge_promise(
 }
 
 /// Returns why a run has had no time after its last fault.
-pub(in crate::check) fn unrepaired(sim: &Engine) -> Inconclusive {
+pub(super) fn unrepaired(sim: &Engine) -> Inconclusive {
     let otherwise = if sim.keeps_failing() { "failures go on to the end" } else { CUT };
     Lack::Repair.because(sim.world().lasting_faults().unwrap_or_else(|| otherwise.to_string()))
 }

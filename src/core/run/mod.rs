@@ -1,21 +1,38 @@
-//! One run of an experiment: its set-up, its phases and its verdicts.
+//! One run under checks: its set-up, a test's script, its phases, the decision of liveness, and its verdicts.
+//!
+//! An [`Experiment`] is a system with its faults and checks. A [`Case`](case::Case) lists the seed, faults and edits of one run.
 
+pub(crate) mod case;
+mod early_timers;
+#[doc(hidden)]
+#[allow(missing_debug_implementations, reason = "internal")]
+pub mod experiment;
+#[doc(hidden)]
+#[allow(missing_debug_implementations, reason = "internal")]
+pub mod faults;
+pub(crate) mod heard;
 mod judgement;
+mod liveness;
 mod naming;
 mod phases;
-pub(super) mod start;
+pub(crate) mod pulse;
+pub(crate) mod script;
+pub(crate) mod start;
 mod trace;
+#[doc(hidden)]
+pub mod twice;
+pub(crate) mod variables;
 
-pub(super) use judgement::{Judgement, observe_promises};
-pub(super) use naming::Naming;
-pub(super) use phases::{Purpose, Runner};
-pub(super) use start::{Started, healed};
-pub(super) use trace::run_to_violation;
+pub(crate) use judgement::{Judgement, observe_promises};
+pub(crate) use naming::Naming;
+pub(crate) use phases::{Purpose, Runner};
+pub(crate) use start::{Started, healed};
+pub(crate) use trace::run_to_violation;
 
-use super::experiment::{Experiment, Reporting, Run, Trial};
 use crate::base::time::Time;
-use crate::judging::inconclusive::Lack;
-use crate::judging::judge::{Checked, Haste, Judge};
+use crate::properties::inconclusive::Lack;
+use crate::properties::judge::{Checked, Haste, Judge};
+use crate::run::experiment::{Experiment, Reporting, Run, Trial};
 use crate::simulation::Engine;
 use judgement::{Evidence, unrepaired};
 
@@ -28,7 +45,7 @@ impl Experiment<'_> {
         self.run_with_evidence(trial, Reporting::AT_END, observe).map(|(run, _)| run)
     }
 
-    pub(super) fn run_with_evidence(
+    pub(crate) fn run_with_evidence(
         &self,
         trial: &Trial<'_>,
         reporting: Reporting<'_>,
@@ -58,7 +75,7 @@ impl Experiment<'_> {
     }
 
     /// Like [`run`](Self::run), but saves the work of wording reasons with names.
-    pub(super) fn run_with_ids(
+    pub(crate) fn run_with_ids(
         &self,
         trial: &Trial<'_>,
         observe: &mut dyn FnMut(&mut Engine),
@@ -66,7 +83,7 @@ impl Experiment<'_> {
         self.run_in_haste(trial, Haste::None, observe)
     }
 
-    pub(super) fn run_in_haste(
+    pub(crate) fn run_in_haste(
         &self,
         trial: &Trial<'_>,
         haste: Haste,

@@ -8,17 +8,17 @@ use super::trace::run_to_violation;
 use crate::base::caught::caught;
 use crate::base::node::Names;
 use crate::base::time::Time;
-use crate::check::experiment::{Experiment, Reporting, SCRIPT_PASSES, Trial};
-use crate::judging::involved::{Reason, unnamed};
-use crate::judging::judge::{Breach, Checked, Judge};
-use crate::judging::promise::{Ended, Promise};
-use crate::judging::property::{Memory, Property};
+use crate::properties::involved::{Reason, unnamed};
+use crate::properties::judge::{Breach, Checked, Judge};
+use crate::properties::promise::{Ended, Promise};
+use crate::properties::property::{Memory, Property};
+use crate::run::experiment::{Experiment, Reporting, SCRIPT_PASSES, Trial};
 use crate::simulation::Engine;
 use crate::world::World;
 
-pub(in crate::check) struct Naming<'n> {
-    pub(in crate::check) experiment: &'n Experiment<'n>,
-    pub(in crate::check) reporting: Reporting<'n>,
+pub(crate) struct Naming<'n> {
+    pub(crate) experiment: &'n Experiment<'n>,
+    pub(crate) reporting: Reporting<'n>,
 }
 
 impl Naming<'_> {
@@ -61,7 +61,7 @@ impl Naming<'_> {
     }
 
     /// Rewords the other reasons, by repeating the trial up to their moments.
-    pub(in crate::check) fn by_repeating(&self, trial: &Trial<'_>, world: &World, checks: &mut [Checked]) {
+    pub(super) fn by_repeating(&self, trial: &Trial<'_>, world: &World, checks: &mut [Checked]) {
         for check in wanted(checks, self.reporting) {
             self.in_script(trial, world, check);
             if self.lacking_names(check, world).is_none() {
@@ -80,7 +80,7 @@ impl Naming<'_> {
     }
 
     /// Rewords the failed assertion of a script, by repeating the trial with names in the script's own code.
-    pub(in crate::check) fn in_script(&self, trial: &Trial<'_>, world: &World, check: &mut Checked) {
+    pub(crate) fn in_script(&self, trial: &Trial<'_>, world: &World, check: &mut Checked) {
         let Some(breach) = &mut check.breach else { return };
         if check.name != SCRIPT_PASSES || unnamed(&breach.how, world).is_empty() {
             return;
@@ -108,7 +108,7 @@ impl Naming<'_> {
     }
 
     /// Rewords the reason of a property, given the state and the memory that violate it.
-    pub(in crate::check) fn with_memory(&self, world: &World, memory: &Memory, check: &mut Checked) {
+    pub(crate) fn with_memory(&self, world: &World, memory: &Memory, check: &mut Checked) {
         if let Some(property) = self.lacking_names(check, world)
             && let Some(reason) = Reason::of(property, memory, world)
             && let Some(breach) = reworded(check, &reason)

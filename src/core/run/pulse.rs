@@ -3,22 +3,22 @@
 //! A thread cannot be ended from outside, and the handler may only be slow. So the run goes on, and no verdict depends on this.
 
 use crate::base::time::{Duration, Time};
-use crate::check::experiment::{Faults, Trial};
-use crate::check::shrink::{Case, Spell};
 use crate::faults::fault::{Edit, FaultPlan};
+use crate::run::case::{Case, Spell};
+use crate::run::experiment::{Faults, Trial};
 use crate::simulation::Engine;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, MutexGuard, Once, PoisonError, Weak};
 use std::thread;
 
 /// A step is reported after so many seconds. They are counted one by one, so the time in a debugger does not count.
-pub(super) const SECONDS: u32 = 3;
+pub(crate) const SECONDS: u32 = 3;
 
 /// Receives a run that hangs, and the simulated time before its last step.
-pub(super) type OnHang = Box<dyn Fn(&Subject, Time) + Send + Sync>;
+pub(crate) type OnHang = Box<dyn Fn(&Subject, Time) + Send + Sync>;
 
 /// The signs of life of one run, which a thread in the background watches.
-pub(super) struct Pulse {
+pub(crate) struct Pulse {
     on_hang: Arc<OnHang>,
     subject: Mutex<Subject>,
     /// The faults and repairs that a walk has added to the case.
@@ -30,7 +30,7 @@ pub(super) struct Pulse {
 }
 
 #[derive(Clone)]
-pub(super) enum Subject {
+pub(crate) enum Subject {
     SetUp(u64),
     Seed(u64),
     Case {
@@ -52,7 +52,7 @@ static WATCHED: Mutex<Vec<Watched>> = Mutex::new(Vec::new());
 
 impl Pulse {
     /// Watches a run until the result is dropped, if it belongs to a Rust test.
-    pub(super) fn of_run(sim: &Engine, trial: &Trial<'_>, healed: Time) -> Option<Arc<Pulse>> {
+    pub(crate) fn of_run(sim: &Engine, trial: &Trial<'_>, healed: Time) -> Option<Arc<Pulse>> {
         let on_hang = on_hang_of(sim)?;
         let subject = match trial.faults {
             Faults::Scheduled => Subject::Seed(trial.seed),
@@ -62,14 +62,14 @@ impl Pulse {
         Some(Pulse::watch(on_hang, subject))
     }
 
-    pub(super) fn of_set_up(on_hang: Arc<OnHang>, seed: u64) -> Arc<Pulse> {
+    pub(crate) fn of_set_up(on_hang: Arc<OnHang>, seed: u64) -> Arc<Pulse> {
         let pulse = Pulse::watch(on_hang, Subject::SetUp(seed));
         pulse.begin_step(Time::ZERO);
         pulse
     }
 
     #[cfg(feature = "explorer")]
-    pub(super) fn of_search(sim: &Engine) -> Option<Arc<Pulse>> {
+    pub(crate) fn of_search(sim: &Engine) -> Option<Arc<Pulse>> {
         let pulse = Pulse::watch(on_hang_of(sim)?, Subject::ExhaustiveSearch);
         pulse.begin_step(Time::ZERO);
         Some(pulse)
@@ -93,7 +93,7 @@ impl Pulse {
     }
 
     #[inline]
-    pub(super) fn begin_step(&self, now: Time) {
+    pub(crate) fn begin_step(&self, now: Time) {
         // A run has one thread, so it needs no atomic increment.
         self.beats.store((self.beats.load(Relaxed) + 1) | 1, Relaxed);
         self.time.store(now.as_nanoseconds(), Relaxed);
@@ -105,7 +105,7 @@ impl Pulse {
     }
 
     /// Adds the new `faults` of a walk, and those of its `edits` that are new.
-    pub(super) fn follow(&self, faults: &FaultPlan, edits: &[Edit]) {
+    pub(crate) fn follow(&self, faults: &FaultPlan, edits: &[Edit]) {
         lock(&self.added).extend(faults);
         if let Subject::Case { case, .. } = &mut *lock(&self.subject) {
             case.edits.extend_from_slice(&edits[case.edits.len()..]);

@@ -2,28 +2,28 @@
 
 use crate::base::caught::caught;
 use crate::base::time::Time;
-use crate::check::experiment::{CASE_FITS, End, Experiment, Faults, Trial};
-use crate::check::faults::Aimed;
 use crate::faults::fault::FaultPlan;
 use crate::faults::nemesis::{Drawn, table};
-use crate::judging::judge::Checked;
-use crate::judging::property::{Phase, When};
+use crate::properties::judge::Checked;
+use crate::properties::property::{Phase, When};
+use crate::run::experiment::{CASE_FITS, End, Experiment, Faults, Trial};
+use crate::run::faults::Aimed;
 use crate::simulation::Engine;
 
 /// A run before its first event.
-pub(in crate::check) struct Started {
-    pub(in crate::check) sim: Engine,
+pub(crate) struct Started {
+    pub(crate) sim: Engine,
     /// The faults, without aimed ones.
-    pub(in crate::check) plan: FaultPlan,
+    pub(crate) plan: FaultPlan,
     /// The faults that the nemesis has generated.
-    pub(in crate::check) drawn: Drawn,
+    pub(crate) drawn: Drawn,
     /// When everything is repaired.
-    pub(in crate::check) healed: Time,
+    pub(crate) healed: Time,
 }
 
 impl Started {
     /// Sets up a run and schedules its faults. `observe` can attach observers before that.
-    pub(in crate::check) fn new(
+    pub(crate) fn new(
         experiment: &Experiment<'_>,
         trial: &Trial<'_>,
         observe: &mut dyn FnMut(&mut Engine),
@@ -72,7 +72,7 @@ impl Started {
 impl End {
     /// Returns when the last fault has really ended. In Rust, `healed` is the end of the first phase, which may be long after the
     /// last operation.
-    pub(in crate::check) fn for_promises(self, sim: &Engine, healed: Time) -> Time {
+    pub(super) fn for_promises(self, sim: &Engine, healed: Time) -> Time {
         match (self, sim.world().ready_at()) {
             (End::Settled { .. }, Some(ready)) if sim.now() >= healed => {
                 sim.last_fault_change.max(ready).max(sim.last_cued().unwrap_or(ready).min(sim.now()))
@@ -88,7 +88,7 @@ impl End {
     }
 
     /// Returns when the run ends, or when everything is repaired if it goes on after that.
-    pub(in crate::check) fn of_faults(self, sim: &Engine, healed: Time) -> Time {
+    pub(crate) fn of_faults(self, sim: &Engine, healed: Time) -> Time {
         match self {
             End::At(end) => end + (sim.world().ready_at().unwrap_or(Time::ZERO) - Time::ZERO),
             End::Settled { .. } => healed,
@@ -99,7 +99,7 @@ impl End {
 /// Returns when the last fault or repair happens. Eventual properties are evaluated from then on.
 ///
 /// A case of a long seed has the longer first phase only as long as its faults need that.
-pub(in crate::check) fn healed(
+pub(crate) fn healed(
     experiment: &Experiment<'_>,
     plan: &FaultPlan,
     drawn: &Drawn,

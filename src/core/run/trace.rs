@@ -3,14 +3,14 @@
 use super::phases::{Purpose, Runner};
 use crate::base::caught::caught;
 use crate::base::time::Time;
-use crate::check::experiment::{Experiment, Stop, Trial};
-use crate::judging::judge::{Checked, Judge};
-use crate::judging::property::{Memory, When};
+use crate::properties::judge::{Checked, Judge};
+use crate::properties::property::{Memory, When};
+use crate::run::experiment::{Experiment, Stop, Trial};
 use crate::simulation::Engine;
 
 /// Runs a simulation up to a known violation, or until `is_over` after an event. Returns the memory with which the property is
 /// violated.
-pub(in crate::check) fn run_to_violation(
+pub(crate) fn run_to_violation(
     experiment: &Experiment<'_>,
     sim: &mut Engine,
     healed: Time,

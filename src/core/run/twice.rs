@@ -1,13 +1,13 @@
 //! Finds out whether a scenario is a function of its seed, by running it twice.
 
 use super::experiment::{Experiment, Trial};
-use super::run::{Purpose, Runner, Started};
+use super::{Purpose, Runner, Started};
 use crate::base::caught::caught;
 use crate::base::node::{Names, NodeId};
 use crate::base::time::Time;
-use crate::judging::judge::{Checked, Judge};
 use crate::observe::state;
 use crate::observe::trace::{Kind, Trace};
+use crate::properties::judge::{Checked, Judge};
 use crate::simulation::Engine;
 use crate::simulation::programs::Programs;
 use std::fmt;
@@ -68,7 +68,7 @@ impl Difference {
     ///
     /// # Errors
     /// Returns a failed check if the scenario cannot be set up.
-    pub(super) fn find(
+    pub(crate) fn find(
         experiment: &Experiment<'_>,
         trial: &Trial<'_>,
     ) -> Result<Option<Difference>, Checked> {
@@ -80,7 +80,7 @@ impl Difference {
     }
 
     /// Each of `changes` prepares one run.
-    pub(super) fn between(
+    pub(crate) fn between(
         experiment: &Experiment<'_>,
         trial: &Trial<'_>,
         in_detail: bool,
@@ -138,7 +138,7 @@ fn trace(
 }
 
 /// Describes the first difference, if it is known, and the usual sources, in indented lines.
-pub(super) fn describe(difference: Option<&Difference>, programs: &Programs) -> String {
+pub(crate) fn describe(difference: Option<&Difference>, programs: &Programs) -> String {
     let sources = programs.nondeterminism;
     match difference {
         Some(difference) => format!("{}\n  {sources}", locate(difference)),
@@ -147,7 +147,7 @@ pub(super) fn describe(difference: Option<&Difference>, programs: &Programs) -> 
 }
 
 /// Describes a difference in indented lines.
-pub(super) fn locate(Difference { node, handler, runs: [one, other] }: &Difference) -> String {
+pub(crate) fn locate(Difference { node, handler, runs: [one, other] }: &Difference) -> String {
     let when = match handler {
         Some((event, time)) => format!("first, after `{event}` at {time}"),
         None => "from the start".to_string(),

@@ -1,4 +1,4 @@
-//! The event queue of the simulation.
+//! The discrete-event scheduler: the queue of pending events, which decides what happens next.
 //!
 //! Events are ordered by time. At equal times, planned events come before scheduled ones, and each group is first
 //! in, first out. Events are stored in [`Slots`] and do not move until they are taken; the [`Calendar`] sorts slot
@@ -10,10 +10,13 @@ mod far;
 mod slots;
 
 use crate::base::time::Time;
-use crate::protocol::timers::EventHandle;
 use calendar::Calendar;
 use slots::Slots;
 use std::collections::BTreeMap;
+
+/// The key of a scheduled event.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct EventHandle(pub(crate) u32);
 
 /// A priority queue of events of type `E`.
 #[derive(Clone, Debug)]

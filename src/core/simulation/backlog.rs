@@ -4,7 +4,7 @@ use super::environment::NextDraw;
 use super::pending::{Message, Pending};
 use crate::base::distribution::Distribution;
 use crate::base::node::NodeId;
-use crate::protocol::timers::EventHandle;
+use crate::scheduler::EventHandle;
 use std::collections::VecDeque;
 
 /// The data of all nodes. Most nodes need little of it.

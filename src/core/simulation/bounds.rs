@@ -5,8 +5,8 @@ use super::pending::Pending;
 use crate::base::node::NodeId;
 use crate::base::sort::ColdSort;
 use crate::base::sorted::Map;
+use crate::nodes::process::AnyValue;
 use crate::observe::record::kind_of;
-use crate::protocol::process::AnyValue;
 
 /// Bounds on what is pending.
 #[derive(Clone, Copy)]

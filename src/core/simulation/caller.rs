@@ -3,9 +3,9 @@
 use super::Simulation;
 use crate::base::node::{Handle, NodeId, Nodes};
 use crate::base::time::{Duration, seconds};
+use crate::nodes::client::{NoReply, Protocol, Reply, RequestId};
+use crate::nodes::process::{Context, Mark, Outcome, Process, Value};
 use crate::observe::record::What;
-use crate::protocol::client::{NoReply, Protocol, Reply, RequestId};
-use crate::protocol::process::{Context, Mark, Outcome, Process, Value};
 
 /// The process of a client whose operations are invoked by the scenario, with [`call`](Simulation::call). They are part
 /// of the history, like those of a [`Client`](crate::client::Client).

@@ -1,8 +1,8 @@
 //! Cues: faults and edits that wait for an event, such as the third `Vote` that a node receives.
 
 use super::Engine;
-use super::ambushes::Ambushes;
 use super::pattern::{MAX_NAMES, Pattern, names_of};
+use super::programs::ambushes::Ambushes;
 use crate::base::names::quoted;
 use crate::base::node::NodeId;
 use crate::base::sorted::Set;
@@ -11,8 +11,8 @@ use crate::base::warning::warn_once;
 use crate::faults::event::{EventText, ONLY_IN_SCRIPTS, Verb};
 use crate::faults::fault::{Change, Edit, Fault};
 use crate::network::Address;
+use crate::nodes::mail::Letter;
 use crate::observe::record::{Observer, Record};
-use crate::protocol::mail::Letter;
 use crate::world::World;
 use std::panic::Location;
 use std::sync::Arc;

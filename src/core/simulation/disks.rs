@@ -4,7 +4,7 @@ use crate::base::distribution::{Distribution, constant};
 use crate::base::node::NodeId;
 use crate::base::time::milliseconds;
 use crate::faults::fault::DiskFault;
-use crate::protocol::disk::Disk;
+use crate::nodes::disk::Disk;
 
 /// The disks of all nodes.
 #[derive(Clone, Debug)]

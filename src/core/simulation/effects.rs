@@ -9,12 +9,12 @@ use crate::base::random::Domain;
 use crate::base::sort::ColdSort;
 use crate::faults::event::Verb;
 use crate::faults::nemesis::Moment;
+use crate::nodes::disk::DiskEvent;
+use crate::nodes::effect::{Effect, Mark, Other};
+use crate::nodes::storage::Write;
+use crate::nodes::timers::Alarm;
 use crate::observe::early_timers::IsWork;
 use crate::observe::record::{Record, What};
-use crate::protocol::disk::DiskEvent;
-use crate::protocol::effect::{Effect, Mark, Other};
-use crate::protocol::storage::Write;
-use crate::protocol::timers::Alarm;
 use crate::world::Event;
 use std::time::Duration;
 

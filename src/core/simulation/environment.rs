@@ -1,16 +1,16 @@
 //! The environment that handlers see in simulation: clocks and random numbers.
 
 use super::disks::Disks;
-use super::host_faults::HostFaults;
+use super::programs::host_faults::HostFaults;
 use crate::base::clock::Offset;
 use crate::base::distribution::Distribution;
 use crate::base::node::{NodeId, NodeKey};
 use crate::base::random::{Domain, Random, scale};
 use crate::base::time::Time;
 use crate::faults::fault::{Fault, ThreadFault};
-use crate::protocol::disk::Disk;
-use crate::protocol::effect::Environment;
-use crate::protocol::forecast::{Forecast, Numbers};
+use crate::nodes::disk::Disk;
+use crate::nodes::effect::Environment;
+use crate::nodes::forecast::{Forecast, Numbers};
 use crate::world::World;
 use std::cell::Cell;
 use std::time::Duration;

@@ -8,9 +8,9 @@ use crate::base::random::{Domain, scale};
 use crate::base::time::Time;
 use crate::faults::fault::{Fault, FaultKind, FaultPlan, LinkFault, Nesting};
 use crate::network::links::Links;
+use crate::nodes::process::Notice;
 use crate::observe::record::{DropReason, What};
 use crate::observe::trace::Stopped;
-use crate::protocol::process::Notice;
 use crate::world::Event;
 use std::time::Duration;
 

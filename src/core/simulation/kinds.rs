@@ -4,8 +4,8 @@ use super::Engine;
 use crate::base::distribution::Distribution;
 use crate::base::sorted::{LargeMap, Map};
 use crate::network::{Address, Block, Fate, drawn};
+use crate::nodes::mail::Letter;
 use crate::observe::record::kind_of;
-use crate::protocol::mail::Letter;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct KindDelays {

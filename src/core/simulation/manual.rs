@@ -5,8 +5,8 @@ use crate::base::node::NodeId;
 use crate::base::sort::ColdSort;
 use crate::base::time::Time;
 use crate::faults::fault::Fault;
+use crate::nodes::client::renamed_request;
 use crate::observe::record::{What, is_minor};
-use crate::protocol::client::renamed_request;
 use crate::world::Event;
 
 impl Engine {

@@ -28,11 +28,9 @@
 //! - **An aimed fault** chooses its node when it happens. It is saved as an ordinary fault of that node.
 
 mod aims;
-mod ambushes;
 mod backlog;
 mod bounds;
 mod caller;
-mod caveats;
 #[doc(hidden)]
 #[allow(missing_debug_implementations, reason = "internal")]
 pub mod cues;
@@ -46,7 +44,6 @@ mod explicit;
 mod failures;
 mod faults;
 mod fork;
-mod host_faults;
 mod kinds;
 mod liveness;
 #[cfg(feature = "tracing")]
@@ -65,7 +62,6 @@ pub(crate) mod pending;
 pub mod programs;
 #[cfg(feature = "explorer")]
 mod rehearsal;
-mod scheduler;
 #[cfg(feature = "explorer")]
 mod search_start;
 pub(crate) mod stage;
@@ -80,18 +76,18 @@ pub use crate::page;
 #[doc(inline)]
 pub use crate::world::{Checkpoint, World};
 pub use caller::{Caller, Unanswered};
-pub use caveats::Caveats;
 pub use engine::Engine;
 pub use observers::Observed;
 pub use parts::Checks;
 #[doc(hidden)]
 pub use parts::Finder;
 pub use pending::Target;
+pub use programs::caveats::Caveats;
 #[cfg(feature = "explorer")]
 pub(crate) use search_start::SearchStart;
 
-use crate::protocol::mail::Mail;
-use crate::protocol::process::{AnyMessage, Context, Process, Value};
+use crate::nodes::mail::Mail;
+use crate::nodes::process::{AnyMessage, Context, Process, Value};
 use crate::world::initial_processes;
 use std::fmt;
 use std::marker::PhantomData;

@@ -3,8 +3,8 @@
 use super::Engine;
 use super::pending::Pending;
 use crate::base::node::NodeId;
+use crate::nodes::process::Notice;
 use crate::observe::record::What;
-use crate::protocol::process::Notice;
 use crate::world::Event;
 use std::num::NonZeroU32;
 use std::time::Duration;

@@ -3,13 +3,13 @@
 use super::Engine;
 use crate::base::node::{Names, NodeId};
 use crate::base::time::Time;
+use crate::nodes::client::KeyValueOperation;
+use crate::nodes::process::AnyValue;
 use crate::observe::diagram::Line;
 use crate::observe::digest::Digest;
 use crate::observe::record::{Observer, Record, What};
 use crate::observe::story::Story;
 use crate::observe::trace::Label;
-use crate::protocol::client::KeyValueOperation;
-use crate::protocol::process::AnyValue;
 use crate::world::World;
 use std::any::Any;
 use std::fmt;
@@ -121,7 +121,7 @@ impl Engine {
         if self.stage.is_some()
             && let Some(log) = self.world.shown_log(node)
         {
-            self.record_fact(node, &crate::protocol::process::ShownLog(log));
+            self.record_fact(node, &crate::nodes::process::ShownLog(log));
         }
     }
 

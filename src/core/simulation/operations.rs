@@ -3,9 +3,9 @@
 use crate::base::node::NodeId;
 use crate::base::sorted::{Map, Set};
 use crate::base::time::Time;
+use crate::nodes::client::NoReply;
+use crate::nodes::process::{AnyValue, Outcome};
 use crate::observe::record::{is_name, kind_of, text_up_to};
-use crate::protocol::client::NoReply;
-use crate::protocol::process::{AnyValue, Outcome};
 use crate::world::World;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;

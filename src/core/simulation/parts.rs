@@ -3,11 +3,11 @@
 use super::{Engine, Simulation, Target};
 use crate::base::node::{NodeId, Nodes};
 use crate::base::outlined::Outlined;
-use crate::judging::promise::Promise;
-use crate::judging::property::Property;
-use crate::protocol::mail::Mail;
-use crate::protocol::process::Value;
-use crate::protocol::service::{Async, Node};
+use crate::nodes::mail::Mail;
+use crate::nodes::process::Value;
+use crate::nodes::service::{Async, Node};
+use crate::properties::promise::Promise;
+use crate::properties::property::Property;
 use crate::world::World;
 use std::any::TypeId;
 use std::fmt;

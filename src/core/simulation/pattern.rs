@@ -5,8 +5,8 @@ use crate::base::node::NodeId;
 use crate::base::sorted::Set;
 use crate::faults::event::{EventText, Verb};
 use crate::network::Address;
+use crate::nodes::process::AnyValue;
 use crate::observe::record::{is_name, kind_of};
-use crate::protocol::process::AnyValue;
 use crate::world::World;
 
 /// The max number of names in an error.

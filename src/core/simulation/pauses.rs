@@ -5,8 +5,8 @@ use super::pending::Pending;
 use crate::base::node::NodeId;
 use crate::base::sort::ColdSort;
 use crate::base::time::{Duration, Time};
+use crate::nodes::timers::Alarm;
 use crate::observe::record::What;
-use crate::protocol::timers::Alarm;
 
 /// The pauses of one node. Times are on its monotonic clock.
 #[derive(Clone, Default)]

@@ -4,7 +4,7 @@ use crate::base::node::NodeId;
 use crate::base::time::Time;
 use crate::faults::fault::Fault;
 use crate::network::Address;
-use crate::protocol::mail::Letter;
+use crate::nodes::mail::Letter;
 use crate::world::World;
 use std::panic::Location;
 use std::time::Duration;
@@ -26,7 +26,7 @@ pub(super) enum Pending {
     Start(NodeId),
     /// A message arrives, or is handled if it has arrived before.
     Message(Message),
-    /// `order` is that of the [`Alarm`](crate::protocol::timers::Alarm).
+    /// `order` is that of the [`Alarm`](crate::nodes::timers::Alarm).
     Fire {
         node: NodeId,
         slot: usize,

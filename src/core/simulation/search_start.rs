@@ -2,10 +2,10 @@
 
 use super::Engine;
 use super::pending::{Message, Pending};
-use super::scheduler::Scheduler;
 use crate::base::node::NodeId;
 use crate::base::sort::ColdSort;
-use crate::protocol::mail::{AnyMail, Letter};
+use crate::nodes::mail::{AnyMail, Letter};
+use crate::scheduler::Scheduler;
 use crate::world::World;
 
 /// The state in which an exhaustive search begins.

@@ -4,7 +4,7 @@ use super::Engine;
 use crate::base::node::NodeId;
 use crate::base::time::Time;
 use crate::faults::fault::FaultPlan;
-use crate::judging::property::{Answer, Property};
+use crate::properties::property::{Answer, Property};
 use crate::world::World;
 use std::sync::Arc;
 use std::time::Duration;

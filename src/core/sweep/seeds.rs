@@ -26,7 +26,7 @@ impl Part {
     #[track_caller]
     pub fn of_environment() -> Part {
         // Environment: `NETSPLIT_PART=K/N` makes `check()` run one of N equal parts of its seeds.
-        let text = super::variables::value("NETSPLIT_PART");
+        let text = crate::run::variables::value("NETSPLIT_PART");
         let part =
             |text: String| text.parse().unwrap_or_else(|problem| panic!("NETSPLIT_PART={text}: {problem}"));
         text.map_or(Part::WHOLE, part)

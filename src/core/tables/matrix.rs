@@ -1,10 +1,10 @@
 //! Tables of round-trip times: a matrix, or a list of pairs.
 
 use super::pairs::{self, DESTINATIONS, NO_ROUND_TRIPS, SOURCES, names_destinations, names_sources};
-use crate::base::table::cells::{self, Placeholders, is_missing, is_text, is_value, normalize, not_a_time};
-use crate::base::table::names::{self, Unit, has_word, symbol, unit_of_corner};
-use crate::base::table::{Flaw, Range, Reading, Row, Table, Values, doubts};
 use crate::base::time::nanoseconds_of;
+use crate::tables::cells::{self, Placeholders, is_missing, is_text, is_value, normalize, not_a_time};
+use crate::tables::names::{self, Unit, has_word, symbol, unit_of_corner};
+use crate::tables::{Flaw, Range, Reading, Row, Table, Values, doubts};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -19,10 +19,10 @@ const AS_LIST: &str =
 
 /// The round-trip times between regions.
 #[derive(Debug)]
-pub(super) struct Matrix {
-    pub(super) regions: Vec<String>,
+pub(crate) struct Matrix {
+    pub(crate) regions: Vec<String>,
     /// By two regions. `None` if the time is missing.
-    pub(super) times: Vec<Vec<Option<Duration>>>,
+    pub(crate) times: Vec<Vec<Option<Duration>>>,
 }
 
 /// The places of the times in a table of either shape.
@@ -45,7 +45,7 @@ struct Cell<'t> {
 
 impl Matrix {
     /// Parses a table. `columns`, `unit` and `conditions` are keys of the scenario.
-    pub(super) fn parse(
+    pub(crate) fn parse(
         text: &str,
         columns: Option<&[String; 3]>,
         unit: Option<Duration>,

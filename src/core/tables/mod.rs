@@ -1,4 +1,4 @@
-//! The reader of all tables: round-trip times, requests, outages and reference curves. Internal, except for [`rows`].
+//! CSV files: the reader of round-trip times, requests, outages and reference curves, and the writer of cells.
 //!
 //! [`Table::parse`] finds the header and the data. The caller chooses columns and reads their values, while a
 //! [`Reading`] collects what the user must be told.
@@ -8,9 +8,12 @@
 
 mod calendar;
 pub(crate) mod cells;
+pub(crate) mod csv;
 pub(crate) mod doubts;
 mod layout;
+pub(crate) mod matrix;
 pub mod names;
+mod pairs;
 mod reading;
 mod split;
 #[cfg(any(feature = "data", feature = "plot"))]

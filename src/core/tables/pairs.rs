@@ -1,8 +1,8 @@
 //! Finds the regions and the round-trip times among the columns of a list of pairs.
 
-use crate::base::table::cells::{is_text, is_value};
-use crate::base::table::names::{self, LATENCY, TYPICAL, Unit, has_word, unit_of_name};
-use crate::base::table::{Flaw, Table};
+use crate::tables::cells::{is_text, is_value};
+use crate::tables::names::{self, LATENCY, TYPICAL, Unit, has_word, unit_of_name};
+use crate::tables::{Flaw, Table};
 
 /// Words for the ends of a link.
 pub(super) const SOURCES: [&str; 5] = ["from", "source", "src", "origin", "sender"];

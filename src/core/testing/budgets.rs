@@ -1,8 +1,8 @@
 //! The effort that a sweep spends beside its seeds.
 
-use super::experiment::{End, Experiment};
-use super::finding::Finding;
 use crate::base::time::Time;
+use crate::replay::finding::Finding;
+use crate::run::experiment::{End, Experiment};
 
 /// A budget of events has those of so many runs up to the repairs or the violation, and at least those of a few whole runs.
 const SHRINK_RUNS: u64 = 150;

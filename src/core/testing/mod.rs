@@ -1,74 +1,13 @@
-//! Sweeps: one scenario under many seeds.
-//!
-//! Start with [`check()`]. Each run has two phases. First, faults happen. Then everything heals, and the run
-//! continues until its [liveness](crate::guide::liveness) is decided.
-//!
-//! Seeds run in parallel and without observers. The lowest failing seed is run again to describe and shrink the
-//! failure, so the report is the same for any number of threads.
+//! The interface for Rust tests: [`check()`] and its builder [`Sweep`]. They run a sweep under `cargo test`, print its report and
+//! the command that replays a failure, and fail the test.
 
-mod budgets;
-#[doc(hidden)]
-#[allow(missing_debug_implementations, reason = "internal")]
-pub mod driver;
-mod early_timers;
-#[doc(hidden)]
-#[allow(missing_debug_implementations, reason = "internal")]
-pub mod experiment;
-pub mod explain;
-#[doc(hidden)]
-#[allow(missing_debug_implementations, reason = "internal")]
-pub mod faults;
-#[doc(hidden)]
-#[allow(missing_debug_implementations, reason = "internal")]
-pub mod finding;
+pub(crate) mod budgets;
+mod explain;
 mod harness;
-mod liveness;
-mod memo;
-mod pulse;
-#[doc(hidden)]
-#[allow(missing_debug_implementations, reason = "internal")]
-pub mod regressions;
-mod released;
-#[doc(hidden)]
-#[allow(missing_debug_implementations, reason = "internal")]
-pub mod report;
-mod reproduce;
-mod run;
-pub mod scene;
-pub(crate) mod script;
-#[doc(hidden)]
-#[allow(missing_debug_implementations, reason = "internal")]
-pub mod search;
-#[doc(hidden)]
-pub mod seeds;
-pub mod shrink;
+pub(crate) mod released;
 #[cfg(feature = "proptest")]
 pub mod strategies;
-mod sweep;
-#[doc(hidden)]
-#[allow(missing_debug_implementations, reason = "internal")]
-pub mod tally;
-#[cfg(feature = "explorer")]
-#[doc(hidden)]
-pub mod timed;
-#[doc(hidden)]
-pub mod twice;
-mod variables;
-
-#[doc(hidden)]
-pub use crate::base::caught::catch_abort;
-#[doc(hidden)]
-pub use crate::judging::assertions;
-pub use crate::judging::promise::Promise;
-pub use crate::judging::property::{Answer, Phase, Property, When};
-pub use released::{Report, Small, Violation, Way};
-#[doc(hidden)]
-pub use released::{opening, spread};
-pub use scene::Scene;
-pub use script::{Applied, Script};
-pub use sweep::script::Played;
-#[doc(hidden)]
-pub use {budgets::Budgets, script::Steps, sweep::expected::MustRun};
+pub(crate) mod sweep;
 
 use crate::base::caught::caught;
 use crate::base::node::NodeId;
@@ -76,25 +15,31 @@ use crate::base::time::{Time, seconds};
 use crate::base::warning::{warn, warn_once};
 use crate::faults::fault::FaultPlan;
 use crate::faults::nemesis::Nemesis;
-use crate::judging::property::liveness::Kind;
-use crate::protocol::process::{Process, Value};
+use crate::nodes::process::{Process, Value};
+use crate::properties::property::liveness::Kind;
+use crate::properties::property::{Answer, Property};
+use crate::replay::regressions;
+use crate::run::experiment::{End, Experiment};
+use crate::run::faults::FaultSchedule;
+use crate::run::pulse;
 use crate::simulation::{Checks, Engine};
+use crate::sweep::search;
+use crate::sweep::tally::{Allowed, Counter, Policy, Targets};
 use crate::world::World;
-use experiment::{End, Experiment};
-use faults::FaultSchedule;
+use budgets::Budgets;
 use std::fmt;
 use std::ops::Range;
 use std::panic::Location;
 use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
-use tally::{Allowed, Counter, Policy, Targets};
+use sweep::expected::MustRun;
 
 /// A sweep that tests a scenario under many seeds. Created by [`check()`].
 ///
 /// `plot::Sweep` is another type, which only measures, for [figures](crate::guide::plots#in-rust).
 pub struct Sweep<'a> {
-    experiment: Experiment<'a>,
+    pub(crate) experiment: Experiment<'a>,
     policy: Policy,
     counter: Box<dyn Counter + 'a>,
     budgets: Budgets,

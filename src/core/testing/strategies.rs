@@ -40,10 +40,10 @@ use crate::base::node::{NodeId, Nodes};
 use crate::base::time::{Time, microseconds, milliseconds, nanoseconds_of};
 use crate::faults::fault::{Fault, FaultPlan};
 use crate::network::links::Links;
-use crate::protocol::client::{
+use crate::nodes::client::{
     Arrivals, Backoff, ClientOptions, KeyValueOperation, KeyValueOptions, Keys, RequestId, Script,
 };
-use crate::protocol::process::Value;
+use crate::nodes::process::Value;
 use proptest::bool::weighted;
 use proptest::collection::{SizeRange, vec};
 use proptest::prelude::{BoxedStrategy, Strategy, any, prop_oneof};

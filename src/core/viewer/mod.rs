@@ -1,80 +1,6 @@
-//! The page of a run: one HTML file with everything that happened, to step through, filter and share.
+//! The trace viewer: the HTML page of a run, and its exports to other tools. Users know it as `simulation::page`.
 //!
-//! ```
-//! use netsplit::prelude::*;
-//! use netsplit::simulation::page::{Page, Recording, Run};
-//!
-//! let mut sim = Simulation::<()>::new(7);
-//! let recording = sim.observe(Recording::default());
-//! sim.add_mailbox("client");
-//! sim.run();
-//! let run = Run { seed: 7, recording: sim.observer(recording).clone(), ..Run::default() };
-//! let page = Page { title: "My run".to_string(), runs: vec![run], ..Page::default() };
-//! assert!(page.to_html().starts_with("<!doctype html>"));
-//! ```
-//!
-//! The page holds the runs as JSON and needs no server. Its scripts and styles are in `web/`. A program can also
-//! [write a run](Run::to_json) for a page that is already open.
-//!
-//! # The JSON of a run
-//!
-//! ```text
-//! { name, seed, case, caseSentences, digest, command, test, hidesIds,
-//!   outcome: [line, ..], outcomeAt,
-//!   point:   { text, window: [from, to], nodes, messages, slow, gauge } or null,
-//!   captions: [{ rows, text, states: [{ node, text }], question, choices, answer }],
-//!   sketch:  { narration: [{ rows, text }], timers, footnote, sheets: [{ box, lanes, depths, arrows, shapes }] } or null,
-//!   stop:    { xLabel, yLabel, unit, value, x, readings: [{ label, y, theory }] } or null,
-//!   excerpt: { since } or null,
-//!   station: { servers, jobs: [[work, done, arrived, ended, outcome], ..], phases: [[from, [serving, ..], [waiting, ..]], ..] } or null,
-//!   account: [{ at, kind, node, text, details }],
-//!   cause:   { check, ids, lanes, hasNumbers, numbered, rows: [{ kind, clock, ends, text, changes, rows }], footnote, waiting, moment, fields, case } or null,
-//!   moments: [{ at, question, answer }],
-//!   prices:  [{ name, how, moments: [[node, at], ..] }],
-//!   tasks:   [{ text, controls, faultable, hints, solution, explanation, most, reached, now }],
-//!   checks:  [{ name, when, holds, judged, reached, at, how, hasReason, drawing, moments: [[node, at], ..] }],
-//!   figures: [{ name, svg }],
-//!   recording: {
-//!     end, full, nodes: [{ name, client, capacity }], kinds: [..], texts: [..], minor: [..], labelled,
-//!     templates: [..], losses: [..], copy, steps: [..],
-//!     faults: [{ row, end, kind, sentence, sides, oneWay, amount }], gaugeLabels: [[name, label], ..],
-//!     measures: { invoked, availability, isEstimated, isOfTime, refused, outage, latency, median, max, window, windows: [..] },
-//!     time: [..], kind: [..], node: [..], of: [..], text: [..], number: [..], lasts: [..] } }
-//! ```
-//!
-//! Times are nanoseconds. The last seven lists are the columns of a table with one row for each record, in order. `time` is
-//! the time since the row before, `kind` an index into `kinds`, `node` into `nodes`, and `text` into `texts`, where text 0 is
-//! empty. `of` is -1 if there is nothing to refer to. `full` is when the recording reached its bounds, or null: later rows are
-//! missing. `minor` has the texts of [minor](crate::record::is_minor) messages and timers.
-//! `lasts` is the number of rows to the one that ends a row's message, timer, sync, operation or status, or 0. `steps` has the number
-//! of rows of each step: an event and its effects. `templates` has the sentences of each kind, `labelled` the kinds of messages whose
-//! texts begin with another word, and `numbered` the rows of the events #1, #2 and so on.
-//! `faults` describes each row of the kind `fault`; `end` is the row of its repair, or -1.
-//! A check that is not `judged` holds, and `how` says why there is no verdict. A caption is shown after its number of `rows`.
-//! `sketch` is the space-time diagram of a short run, whose `timers` are rows of the kind `fired`. `stop` is the place of the run on a slider.
-//! An `excerpt` begins with the earlier rows that still matter. A job has had `done` of its `work` before the first phase. Its client
-//! has `ended` it with an `outcome`, or both are missing.
-//!
-//! | kind | `of` | `text` | `number` |
-//! |---|---|---|---|
-//! | `started` | | | |
-//! | `sent` | the receiver, a node | the message | the number of the message on its link |
-//! | `duplicated` | the row that sent it | | |
-//! | `dropped` (`node` is the receiver) | the row that sent it | `loss`, `partition`, `crash` or `edit` | 1 for a duplicate |
-//! | `delivered` | the row that sent it | | 1 for a duplicate |
-//! | `set` | | the timer | nanoseconds until it fires |
-//! | `fired` | the row that set it | the timer | |
-//! | `syncing` | | | the number of writes |
-//! | `synced` | the row that began to sync | | |
-//! | `fault` | | the fault | the number of writes that it lost |
-//! | `noted` | | the note | |
-//! | `invoked` | | the operation | its number |
-//! | `responded` | the row that invoked it | the response | 0 ok, 1 failed, 2 unknown |
-//! | `waits` (an event for a paused node) | the row that began its message | | |
-//! | `gauge` | | its name | its value |
-//! | `field` (a field of the node's state has changed) | its name, a text | its value | |
-//! | `status` (of the node has changed) | | the status | its key |
-//! | `tasks` (of an async node) | | where they wait | |
+//! The scripts and styles are in `web/`, and `format.md` describes the JSON that they read.
 
 mod account;
 mod captions;
@@ -91,9 +17,9 @@ mod station;
 mod sweep;
 mod trace;
 
-use crate::judging::judge::{CUT, Checked, without_reason};
 #[doc(hidden)]
 pub use crate::observe::trace::{Explanation, Label, Symptom};
+use crate::properties::judge::{CUT, Checked, without_reason};
 #[doc(hidden)]
 pub use account::{Entry, EntryKind};
 #[doc(hidden)]
@@ -193,7 +119,7 @@ pub struct Parameter {
 }
 
 impl Run {
-    /// Returns the run as JSON. The module describes the format.
+    /// Returns the run as JSON. The [module](crate::simulation::page) describes the format.
     pub fn to_json(&self) -> String {
         let mut json = Json::default();
         self.write(&mut json);

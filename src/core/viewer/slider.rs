@@ -7,11 +7,13 @@ use super::json::Json;
 pub struct Stop {
     /// The label of the slider, and of the horizontal axis.
     pub x_label: String,
+    /// The label of the vertical axis.
     pub y_label: String,
     /// The unit of the vertical axis, such as `ms`.
     pub unit: String,
     /// The value of the key that the slider sets.
     pub value: String,
+    /// The position of that value on the horizontal axis.
     pub x: f64,
     /// One for each curve.
     pub readings: Vec<Reading>,
@@ -20,9 +22,11 @@ pub struct Stop {
 /// The value of a measure in a run.
 #[derive(Clone, Debug)]
 pub struct Reading {
+    /// The name of its curve.
     pub label: String,
     /// `None` if the run has no such value, like a latency if nothing succeeds.
     pub y: Option<f64>,
+    /// The value that theory predicts, if it has one.
     pub theory: Option<f64>,
 }
 

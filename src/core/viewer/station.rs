@@ -3,10 +3,10 @@
 use super::json::Json;
 use crate::base::node::NodeId;
 use crate::base::time::{Duration, Time, nanoseconds_of};
+use crate::nodes::client::RequestId;
+use crate::nodes::process::{AnyValue, Outcome};
+use crate::nodes::station::Snapshot;
 use crate::observe::record::{Observer, Record, What};
-use crate::protocol::client::RequestId;
-use crate::protocol::process::{AnyValue, Outcome};
-use crate::protocol::station::Snapshot;
 use std::collections::BTreeMap;
 
 /// The max number of jobs in all phases together. It bounds the size of a page.

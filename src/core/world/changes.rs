@@ -2,7 +2,7 @@
 
 use super::World;
 use crate::base::node::{Handle, NodeId};
-use crate::protocol::process::Process;
+use crate::nodes::process::Process;
 use std::hash::{Hash, Hasher};
 use std::ops::Range;
 

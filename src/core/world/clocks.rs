@@ -5,7 +5,7 @@ use crate::base::caught::expect_time;
 use crate::base::clock::{Clock, Offset};
 use crate::base::node::NodeId;
 use crate::base::time::Time;
-use crate::protocol::process::Style;
+use crate::nodes::process::Style;
 
 impl World {
     /// Returns the wall clock of `node` minus its [monotonic clock](Self::monotonic_clock).

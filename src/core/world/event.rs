@@ -5,8 +5,8 @@ use crate::base::node::NodeId;
 use crate::base::time::Duration;
 use crate::faults::fault::{FaultKind, LinkFault};
 use crate::network::links::Links;
-use crate::protocol::mail::Letter;
-use crate::protocol::process::Notice;
+use crate::nodes::mail::Letter;
+use crate::nodes::process::Notice;
 
 /// An event that changes the world.
 #[derive(Clone, Debug)]

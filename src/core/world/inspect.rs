@@ -4,11 +4,11 @@ use super::World;
 use crate::base::names::Prefixes;
 use crate::base::node::{Names, NodeId};
 use crate::faults::fault::{FaultKind, Lasting, describe, smaller_side};
+use crate::nodes::mail::{AnyMail, Letter};
+use crate::nodes::process::Style;
+use crate::nodes::process::{Status, Unfinished};
+use crate::nodes::storage::StorageError;
 use crate::observe::state;
-use crate::protocol::mail::{AnyMail, Letter};
-use crate::protocol::process::Style;
-use crate::protocol::process::{Status, Unfinished};
-use crate::protocol::storage::StorageError;
 use serde::de::DeserializeOwned;
 use std::fmt::Debug;
 use std::sync::Arc;
@@ -159,7 +159,7 @@ impl World {
 
     /// Returns whether a node runs the library's [`Client`](crate::client::Client), whose state explains no failure.
     pub(crate) fn is_workload(&self, node: NodeId) -> bool {
-        self.roster.type_of(node.index()).starts_with(crate::protocol::client::MODULE)
+        self.roster.type_of(node.index()).starts_with(crate::nodes::client::MODULE)
     }
 
     pub(crate) fn is_async(&self, node: NodeId) -> bool {

@@ -3,7 +3,7 @@
 use super::World;
 use super::roster::Running;
 use crate::base::sorted::Set;
-use crate::protocol::process::Process;
+use crate::nodes::process::Process;
 use std::any::type_name;
 use std::cell::{Cell, RefCell};
 

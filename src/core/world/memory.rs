@@ -3,7 +3,7 @@
 use super::World;
 use super::process::CowProcess;
 use crate::base::node::NodeId;
-use crate::protocol::mail::AnyMail;
+use crate::nodes::mail::AnyMail;
 use std::sync::Arc;
 
 impl World {

@@ -2,8 +2,8 @@
 
 use super::process::CowProcess;
 use crate::base::node::NodeKey;
-use crate::protocol::effect::{Effect, Other};
-use crate::protocol::storage::Storage;
+use crate::nodes::effect::{Effect, Other};
+use crate::nodes::storage::Storage;
 use std::sync::Arc;
 
 /// Everything that handling a message needs fits in one cache line. With many nodes, cache misses dominate.

@@ -3,11 +3,11 @@
 use crate::base::fingerprint::fingerprint;
 use crate::base::node::NodeId;
 use crate::base::time::Time;
-use crate::protocol::calls::{Calls, FIRST_SLOT};
-use crate::protocol::effect::{Core, Effect};
-use crate::protocol::mail::{AnyMail, Letter, Mail};
-use crate::protocol::process::{AnyValue, Context, Notice, Process, Status, Unfinished};
-use crate::protocol::timers::{Alarm, Timers};
+use crate::nodes::calls::{Calls, FIRST_SLOT};
+use crate::nodes::effect::{Core, Effect};
+use crate::nodes::mail::{AnyMail, Letter, Mail};
+use crate::nodes::process::{AnyValue, Context, Notice, Process, Status, Unfinished};
+use crate::nodes::timers::{Alarm, Timers};
 use std::any::Any;
 use std::fmt::Debug;
 use std::sync::Arc;

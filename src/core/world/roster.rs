@@ -3,10 +3,10 @@
 use super::process::{AnyProcess, TypedProcess};
 use crate::base::names::{Directory, Place, Prefixes, Writes};
 use crate::base::node::{NodeId, NodeKey, RoleKey};
-use crate::protocol::effect::Names;
-use crate::protocol::mail::{AnyMail, Letter};
-use crate::protocol::process::Style;
-use crate::protocol::process::{AnyMessage, Process};
+use crate::nodes::effect::Names;
+use crate::nodes::mail::{AnyMail, Letter};
+use crate::nodes::process::Style;
+use crate::nodes::process::{AnyMessage, Process};
 use std::any::TypeId;
 use std::fmt::{Debug, Write};
 use std::ops::Range;

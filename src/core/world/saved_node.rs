@@ -5,8 +5,8 @@ use super::node::Node;
 use super::process::CowProcess;
 use crate::base::fingerprint::Fingerprinter;
 use crate::base::node::NodeId;
-use crate::protocol::effect::{Effect, Other};
-use crate::protocol::mail::AnyMail;
+use crate::nodes::effect::{Effect, Other};
+use crate::nodes::mail::AnyMail;
 use std::hash::Hash;
 
 /// The saved state of a node: process, timers, storage, and the effects held back by a sync.

@@ -6,7 +6,7 @@ use super::specification::{HistoryOf, Specification};
 use super::specifications::Store;
 use super::verdict::Verdict;
 use crate::base::time::{Duration, Time, format_span};
-use crate::protocol::process::Outcome;
+use crate::nodes::process::Outcome;
 use std::fmt::{self, Debug};
 
 /// How long a store may take to converge after the last write of a key and the last fault: reads must

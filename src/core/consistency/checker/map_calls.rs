@@ -4,9 +4,9 @@ use super::intern::Interner;
 use super::specifications::{Keyed, OnKey, Register, RegisterOperation, RegisterResponse};
 use super::{Budget, Order, Verdict, check_run, is_linearizable};
 use crate::consistency::history::{Datum, History, Operation};
-use crate::protocol::exchange::Request;
-use crate::protocol::service::map::{CompareAndSet, Delete, Get, Put};
-use crate::protocol::value::{AnyMessage, Value};
+use crate::nodes::exchange::Request;
+use crate::nodes::service::map::{CompareAndSet, Delete, Get, Put};
+use crate::nodes::value::{AnyMessage, Value};
 use std::any::type_name;
 use std::fmt;
 

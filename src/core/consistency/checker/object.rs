@@ -7,7 +7,7 @@ use super::specification::{Entry, EntryOf, HistoryOf, Specification};
 use super::text::shortened;
 use super::witness::Bar;
 use crate::consistency::history::ClientId;
-use crate::protocol::process::Outcome;
+use crate::nodes::process::Outcome;
 
 /// An operation that took place or whose outcome is unknown.
 #[derive(Clone, Copy)]

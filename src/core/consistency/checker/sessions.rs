@@ -24,8 +24,8 @@ use super::verdict::Verdict;
 use super::witness::Witness;
 use crate::base::sort::ranks;
 use crate::consistency::history::{ClientId, History, Moment, Operation};
-use crate::protocol::client::{KeyValueOperation, KeyValueResponse, RequestId};
-use crate::protocol::process::Outcome;
+use crate::nodes::client::{KeyValueOperation, KeyValueResponse, RequestId};
+use crate::nodes::process::Outcome;
 use std::fmt::Debug;
 
 pub use super::guarantee::Guarantee;
@@ -207,7 +207,7 @@ pub(super) fn violated(
 }
 
 /// Returns the `access` and `value` functions of [`check`] and [`converges`](super::convergence::converges) for the store of the
-/// [client](crate::protocol::client).
+/// [client](crate::nodes::client).
 #[allow(clippy::type_complexity, reason = "two functions")]
 pub fn of_store() -> (
     fn(&KeyValueOperation) -> (u64, Access<Option<RequestId>>),
@@ -250,7 +250,7 @@ pub(crate) fn is_exercised(history: &HistoryOf<Store>, guarantee: Guarantee) -> 
     false
 }
 
-/// [`check`] for the store of the [client](crate::protocol::client).
+/// [`check`] for the store of the [client](crate::nodes::client).
 ///
 /// # Errors
 /// Returns an error if a value is written twice.

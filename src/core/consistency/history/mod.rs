@@ -25,8 +25,8 @@ use crate::base::names;
 use crate::base::node::NodeId;
 use crate::base::sorted::{LargeMap, Set};
 use crate::base::time::Time;
+use crate::nodes::process::{AnyMessage, AnyValue, Outcome};
 use crate::observe::record::{ClientNumbers, Observer, Record, What};
-use crate::protocol::process::{AnyMessage, AnyValue, Outcome};
 use std::any::{Any, TypeId};
 use std::fmt;
 

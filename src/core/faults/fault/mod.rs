@@ -4,16 +4,14 @@
 //! shows. For random faults, use a [nemesis](crate::nemesis).
 
 mod disk;
-mod dns;
 mod failures;
 mod in_force;
 mod lasting;
 mod link;
 mod nesting;
-mod threads;
+mod programs;
 
 pub use disk::DiskFault;
-pub use dns::DnsFault;
 pub use failures::Failures;
 pub(crate) use in_force::InForce;
 pub(crate) use lasting::{Lasting, describe, smaller_side};
@@ -21,7 +19,8 @@ pub use link::LinkFault;
 #[doc(hidden)]
 pub use nesting::NESTS_FROM_ENGINE;
 pub(crate) use nesting::Nesting;
-pub use threads::{Stall, ThreadFault};
+pub use programs::dns::DnsFault;
+pub use programs::threads::{Stall, ThreadFault};
 
 use crate::base::clock::{LOWEST_DRIFT, Offset};
 use crate::base::node::NodeId;

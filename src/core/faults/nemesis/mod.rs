@@ -11,27 +11,24 @@
 //! al., "Swarm Testing", ISSTA 2012). Seeds 2n and 2n + 1 use complementary subsets, or both use all kinds.
 
 mod allowed;
-pub(crate) mod ambush;
-mod few;
 mod kind;
 mod lasting;
 mod long;
-mod lookups;
 mod mishaps;
+pub(crate) mod programs;
 mod reactive;
-mod stalls;
 mod style;
 pub(crate) mod table;
 
 pub(crate) use allowed::AllowedFaults;
-pub(crate) use ambush::{Ambush, Moment, Seen, Sighting};
-pub use few::{for_programs, programs};
 pub use kind::Kind;
 pub(crate) use kind::{SLOWEST, magnitude};
-pub use lookups::{missing_names, slow_lookups, unanswered_lookups};
 pub(crate) use mishaps::Mishaps;
+pub(crate) use programs::ambush::{Ambush, Moment, Seen, Sighting};
+pub use programs::few::{for_programs, programs};
+pub use programs::lookups::{missing_names, slow_lookups, unanswered_lookups};
+pub use programs::stalls::stalls;
 pub(crate) use reactive::{Reactive, Step};
-pub use stalls::stalls;
 pub(crate) use style::Style;
 
 use crate::base::node::NodeId;
@@ -87,7 +84,7 @@ struct Action {
     /// Its faults get no repair.
     stays: bool,
     /// The fault of DNS that comes with its kills or crashes in the current seed.
-    companion: Option<lookups::Companion>,
+    companion: Option<programs::lookups::Companion>,
 }
 
 /// How a kind of fault has come into a nemesis.
@@ -589,7 +586,7 @@ impl Nemesis {
         let all = LazyCell::new(|| Vec::from_iter(all));
         let mut nemesis = self.clone();
         if nemesis.actions.iter().any(|action| action.weight().is_some()) {
-            few::aim(&mut nemesis.actions, servers, &all);
+            programs::few::aim(&mut nemesis.actions, servers, &all);
         }
 
         let has_server_traffic = self.has_server_traffic && servers.len() > 1;
@@ -640,10 +637,10 @@ impl Nemesis {
             table::place(kind, earlier)
         };
         let is_chosen = |index: &usize| table::is_in_subset(random.seed(), place(*index));
-        let actions = lookups::with_companions(&self.actions, random);
-        few::draw(&actions, random, whole, &mut drawn);
+        let actions = programs::lookups::with_companions(&self.actions, random);
+        programs::few::draw(&actions, random, whole, &mut drawn);
         for action in actions.iter().filter(|action| action.kind == AnyKind::Stalls) {
-            stalls::draw(action, random, nodes, self.until, &mut drawn);
+            programs::stalls::draw(action, random, nodes, self.until, &mut drawn);
         }
 
         let is_repeated = |action: &Action| action.weight().is_none() && action.kind != AnyKind::Stalls;

@@ -2,7 +2,7 @@
 
 use super::{Client, Protocol};
 use crate::base::node::NodeId;
-use crate::protocol::process::Outcome;
+use crate::nodes::process::Outcome;
 use std::fmt;
 use std::hash::{Hash, Hasher};
 

@@ -29,7 +29,7 @@ mod workload;
 
 use super::effect::AttemptLimit;
 use crate::base::sorted::{LargeMap, LargeSet};
-pub use crate::protocol::request::{Backoff, NoReply, Reply, RequestId};
+pub use crate::nodes::request::{Backoff, NoReply, Reply, RequestId};
 pub use activity::Activity;
 pub use options::{Arrivals, Burst, ClientOptions};
 pub(crate) use workload::renamed_request;
@@ -39,7 +39,7 @@ pub use workload::{
 };
 
 use crate::base::node::{NodeId, Nodes};
-use crate::protocol::process::{Context, Mark, Outcome, Process, Status, Value};
+use crate::nodes::process::{Context, Mark, Outcome, Process, Status, Value};
 use activity::Ending;
 use std::time::Duration;
 use workload::{ARRIVAL_SLOT, OPERATION_SLOT};

@@ -2,7 +2,7 @@
 
 use crate::base::distribution::{Decimal, Distribution, constant};
 use crate::base::time::milliseconds;
-use crate::protocol::request::Backoff;
+use crate::nodes::request::Backoff;
 use std::time::Duration;
 
 /// When a client invokes operations.

@@ -5,8 +5,8 @@ use crate::base::caught::expect_time;
 use crate::base::distribution::{Decimal, Distribution, Zipf};
 use crate::base::random::{NEXT_WRITTEN, OPEN_WRITTEN, TIME_WRITTEN, scale};
 use crate::base::time::Time;
-use crate::protocol::effect::Environment;
-use crate::protocol::process::{Context, Process, Value};
+use crate::nodes::effect::Environment;
+use crate::nodes::process::{Context, Process, Value};
 use std::fmt;
 use std::time::Duration;
 

@@ -2,12 +2,12 @@
 
 use super::runtime::{Action, Kind, Place, Waiting, with};
 use crate::base::node::Nodes;
-use crate::protocol::calls::{Open, Then};
-use crate::protocol::client::{Backoff, Protocol, Reply, RequestId};
-use crate::protocol::effect::Effect;
-use crate::protocol::exchange::{Answer, Call, Exchange, Request, TimedOut};
-use crate::protocol::mail::AnyMail;
-use crate::protocol::process::{AnyMessage, Context, Process};
+use crate::nodes::calls::{Open, Then};
+use crate::nodes::client::{Backoff, Protocol, Reply, RequestId};
+use crate::nodes::effect::Effect;
+use crate::nodes::exchange::{Answer, Call, Exchange, Request, TimedOut};
+use crate::nodes::mail::AnyMail;
+use crate::nodes::process::{AnyMessage, Context, Process};
 use std::any::type_name;
 use std::fmt;
 use std::marker::PhantomData;

@@ -1,7 +1,7 @@
 //! The messages that have reached an async node, and the futures that wait for them.
 
 use crate::base::node::NodeId;
-use crate::protocol::value::AnyMessage;
+use crate::nodes::value::AnyMessage;
 use std::any::TypeId;
 use std::collections::VecDeque;
 use std::panic::Location;

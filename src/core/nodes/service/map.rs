@@ -3,8 +3,8 @@
 //! Serve those that you need. A server answers `Err(TimedOut)` if it does not know the outcome, so it can pass on the error of its
 //! backend with `?`. [`Sweep::linearizable_map`](crate::check::Sweep::linearizable_map) checks the calls.
 
-use crate::protocol::exchange::{Request, TimedOut};
-use crate::protocol::value::Value;
+use crate::nodes::exchange::{Request, TimedOut};
+use crate::nodes::value::Value;
 use std::fmt;
 use std::marker::PhantomData;
 

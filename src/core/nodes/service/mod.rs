@@ -18,9 +18,9 @@ mod slab;
 mod task;
 mod workers;
 
-pub use crate::protocol::exchange::{Call, Exchange, Request, TimedOut};
+pub use crate::nodes::exchange::{Call, Exchange, Request, TimedOut};
 #[doc(no_inline)]
-pub use crate::protocol::value::AnyMessage;
+pub use crate::nodes::value::AnyMessage;
 pub use call::{Awaited, PendingCall, Rpc};
 pub use combinators::{join, select};
 pub use node::Node;

@@ -2,10 +2,10 @@
 
 use super::node::Node;
 use super::runtime::{Action, try_with, with};
-use crate::protocol::client::NoReply;
-use crate::protocol::exchange::{Request, TimedOut};
-use crate::protocol::process::{Outcome, Value};
-use crate::protocol::value::AnyMessage;
+use crate::nodes::client::NoReply;
+use crate::nodes::exchange::{Request, TimedOut};
+use crate::nodes::process::{Outcome, Value};
+use crate::nodes::value::AnyMessage;
 use std::future::poll_fn;
 use std::pin::pin;
 

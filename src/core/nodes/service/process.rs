@@ -5,7 +5,7 @@ use super::node::Node;
 use super::runtime::{BoxFuture, Wakeup};
 use crate::base::caught::panic_at;
 use crate::base::node::NodeId;
-use crate::protocol::process::{AnyMessage, Context, Process, Status, Style, Unfinished, Value};
+use crate::nodes::process::{AnyMessage, Context, Process, Status, Style, Unfinished, Value};
 use std::fmt;
 use std::hash::{Hash, Hasher};
 use std::ops::Deref;

@@ -2,8 +2,8 @@
 
 use super::Station;
 use crate::base::time::Duration;
-use crate::protocol::client::RequestId;
-use crate::protocol::process::{Context, Process};
+use crate::nodes::client::RequestId;
+use crate::nodes::process::{Context, Process};
 
 /// Bounds the time that a snapshot takes.
 const MAX_JOBS: usize = 500;

@@ -2,7 +2,7 @@
 
 use crate::base::time::Duration;
 use crate::base::units::in_words;
-use crate::protocol::effect::AttemptLimit;
+use crate::nodes::effect::AttemptLimit;
 use std::fmt;
 
 /// The range of the numbers of attempts of some clients, and that of their timeouts.

@@ -4,8 +4,8 @@ use super::{Attempts, Details, Metrics};
 use crate::base::node::NodeId;
 use crate::base::time::{Duration, LONGEST};
 use crate::base::units::in_words;
-use crate::protocol::client::RequestId;
-use crate::protocol::effect::{AttemptLimit, AttemptTimeout, DEFAULT_DEADLINE};
+use crate::nodes::client::RequestId;
+use crate::nodes::effect::{AttemptLimit, AttemptTimeout, DEFAULT_DEADLINE};
 use std::fmt;
 
 /// The range of the deadlines of some operations. `Duration::MAX` stands for none.

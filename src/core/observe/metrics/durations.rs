@@ -6,8 +6,8 @@ use crate::base::node::NodeId;
 use crate::base::sorted::{Map, Set};
 use crate::base::time::Time;
 use crate::faults::fault::Fault;
-use crate::protocol::process::Outcome;
-use crate::protocol::timing::{Edge, Timing};
+use crate::nodes::process::Outcome;
+use crate::nodes::timing::{Edge, Timing};
 
 /// The duration of a queue's messages from [`Mark::Queued`](crate::process::Mark::Queued) until they are processed.
 pub(crate) const PROCESSING: &str = "processing";

@@ -2,7 +2,7 @@
 
 use crate::base::node::NodeId;
 use crate::base::sorted::Map;
-use crate::protocol::client::RequestId;
+use crate::nodes::client::RequestId;
 
 /// The index of each operation.
 #[derive(Clone, Debug, Default)]

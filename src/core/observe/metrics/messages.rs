@@ -6,7 +6,7 @@ use crate::base::node::NodeId;
 use crate::base::sorted::Map;
 use crate::base::time::Time;
 use crate::network::Address;
-use crate::protocol::process::AnyValue;
+use crate::nodes::process::AnyValue;
 use std::collections::BTreeMap;
 use std::sync::OnceLock;
 

@@ -3,9 +3,9 @@
 use super::{Metrics, Operation};
 use crate::base::node::NodeId;
 use crate::base::time::{Duration, Time, seconds};
+use crate::nodes::client::RequestId;
+use crate::nodes::process::{AnyValue, Mark, Outcome};
 use crate::observe::record::{Observer, Record};
-use crate::protocol::client::RequestId;
-use crate::protocol::process::{AnyValue, Mark, Outcome};
 
 /// The drain of a short run follows operations for at least this long.
 const MIN_PATIENCE: Duration = seconds(10);

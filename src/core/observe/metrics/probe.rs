@@ -3,7 +3,7 @@
 use super::{Details, Metrics, Operation};
 use crate::base::node::NodeId;
 use crate::base::time::Time;
-use crate::protocol::process::Outcome;
+use crate::nodes::process::Outcome;
 
 /// How an operation was answered.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,9 +1,9 @@
 //! The table of a run's operations, from which its measures can be recomputed.
 
 use super::Metrics;
-use crate::base::csv::csv_cell;
 use crate::base::time::{Duration, Time};
-use crate::protocol::process::Outcome;
+use crate::nodes::process::Outcome;
+use crate::tables::csv::csv_cell;
 
 const HEADER: &str =
     "client,type,invoked_ns,ended_ns,outcome,deadline_ns,client_stopped_ns,start_ns,end_ns\n";

@@ -3,8 +3,8 @@
 use super::durations::Lapse;
 use crate::base::node::NodeId;
 use crate::base::time::Time;
-use crate::protocol::client::RequestId;
-use crate::protocol::timing::Replication;
+use crate::nodes::client::RequestId;
+use crate::nodes::timing::Replication;
 use std::collections::BTreeMap;
 
 pub(crate) const TIME_UNTIL_VISIBLE: &str = "time until visible";

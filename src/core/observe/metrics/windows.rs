@@ -2,7 +2,7 @@
 
 use super::{Answer, Cover, Fraction, Measures, Metrics, Probe, Timeline, slot};
 use crate::base::time::{Duration, Time, nanoseconds_of};
-use crate::protocol::process::Outcome;
+use crate::nodes::process::Outcome;
 use std::ops::Range;
 
 /// The measures of an interval. Latencies and outages are in nanoseconds, since converting each to a `Duration` takes long.

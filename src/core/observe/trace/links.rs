@@ -5,10 +5,10 @@ use super::{Detail, Kind, Label, Node, Row, Trace};
 use crate::base::node::NodeId;
 use crate::base::time::{Time, nanoseconds_of};
 use crate::network::Address;
+use crate::nodes::client::RequestId;
+use crate::nodes::effect::{Progress, QueueCapacity, WaitingTasks};
+use crate::nodes::process::{AnyValue, Mark, Outcome};
 use crate::observe::record::{DropReason, Observer, Record, What};
-use crate::protocol::client::RequestId;
-use crate::protocol::effect::{Progress, QueueCapacity, WaitingTasks};
-use crate::protocol::process::{AnyValue, Mark, Outcome};
 use std::any::{Any, TypeId};
 
 /// The trace of a page ends after about this many rows, or bytes of text. A browser can still open it then.

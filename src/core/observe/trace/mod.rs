@@ -28,7 +28,7 @@ use crate::base::sorted::{Map, Set};
 use crate::base::time::{Duration, Time};
 use crate::faults::fault::{Fault, InForce};
 use crate::network::Address;
-use crate::protocol::client::RequestId;
+use crate::nodes::client::RequestId;
 use std::any::TypeId;
 use std::sync::{Arc, OnceLock};
 
@@ -107,7 +107,7 @@ pub(crate) struct Node {
     states: changes::States,
 }
 
-/// One record. `page/mod.rs` has the meaning of `of`, `text` and `number` for each kind.
+/// One record. `viewer/format.md` has the meaning of `of`, `text` and `number` for each kind.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Row {
     pub(crate) time: Time,

@@ -4,8 +4,8 @@ use super::{Kind, Message, Row, Trace};
 use crate::base::node::NodeId;
 use crate::base::sorted::Map;
 use crate::base::time::Time;
-use crate::protocol::client::RequestId;
-use crate::protocol::process::Outcome;
+use crate::nodes::client::RequestId;
+use crate::nodes::process::Outcome;
 use std::iter::successors;
 use std::ops::Range;
 

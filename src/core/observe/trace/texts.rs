@@ -4,10 +4,10 @@ use super::{Detail, Kind, Trace};
 use crate::base::fingerprint::fingerprint;
 use crate::base::index::Index;
 use crate::base::node::NodeId;
+use crate::nodes::client::RequestId;
+use crate::nodes::process::AnyValue;
+use crate::nodes::service::Wakeup;
 use crate::observe::record::{is_minor, kind_of};
-use crate::protocol::client::RequestId;
-use crate::protocol::process::AnyValue;
-use crate::protocol::service::Wakeup;
 use std::borrow::Cow;
 use std::fmt::{Debug, Write};
 

@@ -5,9 +5,9 @@ use super::lanes::LOOP;
 use super::layout::{Card, Layout, TOP};
 use super::words::{LINE, Wording};
 use crate::base::sort::ColdSort;
-use crate::page::sequence::{Fate, Mark, Message, Sequence};
 use crate::plot::canvas::Pixel;
 use crate::plot::text::EM;
+use crate::viewer::sequence::{Fate, Mark, Message, Sequence};
 
 /// The distance between the positions that are tried.
 const STRIDE: usize = 12;

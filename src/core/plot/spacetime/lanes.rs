@@ -5,8 +5,8 @@ use crate::base::node::NodeId;
 use crate::base::sort::ColdSort;
 use crate::base::sorted::Set;
 use crate::network::links::Links;
-use crate::page::sequence::{Event, Sequence, When};
 use crate::plot::text::{EM, shorten, text_width};
+use crate::viewer::sequence::{Event, Sequence, When};
 
 pub(super) const MAX_LANES: usize = 12;
 /// The least distance between lanes.

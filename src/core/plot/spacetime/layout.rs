@@ -6,9 +6,9 @@ use super::words::{self, LINE, SMALL};
 use crate::base::node::NodeId;
 use crate::base::sorted::Map;
 use crate::base::time::Time;
-use crate::page::sequence::{Condition, Event, Fate, Mark, Message, Note, Sequence, When};
 use crate::plot::canvas::Pixel;
 use crate::plot::text::{EM, text_width};
+use crate::viewer::sequence::{Condition, Event, Fate, Mark, Message, Note, Sequence, When};
 
 /// The upper end of the lanes.
 pub(super) const TOP: i32 = 52;

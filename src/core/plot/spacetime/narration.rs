@@ -4,7 +4,7 @@ use super::labels::fans;
 use super::words;
 use crate::base::node::NodeId;
 use crate::observe::trace::{Kind, Trace};
-use crate::page::sequence::{Event, Mark, Message, Note, Sequence, Topic, When, rounded};
+use crate::viewer::sequence::{Event, Mark, Message, Note, Sequence, Topic, When, rounded};
 
 /// The max length of a message in a caption.
 const LONGEST: usize = 60;

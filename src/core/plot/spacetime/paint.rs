@@ -4,10 +4,10 @@ use super::geometry::{Quad, Segment};
 use super::labels::Label;
 use super::layout::{Card, Layout, TOP};
 use super::words::{self, LARGE, LINE, SMALL};
-use crate::page::sequence::{Condition, Fate, Mark, Topic};
 use crate::plot::canvas::{Anchor, Canvas, Pixel, Shape};
 use crate::plot::colour::{BLACK, BLUE, Colour, GREY, PALE, PURPLE, VERMILLION, WHITE};
 use crate::plot::text::EM;
+use crate::viewer::sequence::{Condition, Fate, Mark, Topic};
 
 pub(super) const STATUS: Colour = [253, 243, 205];
 pub(super) const OPERATION: Colour = [185; 3];

@@ -7,11 +7,11 @@ use super::paint::{self, Appearance, OPERATION, Painted, STATUS};
 use super::{MAX_INSTANTS, MAX_MESSAGES, fit, narration};
 use crate::base::time::Time;
 use crate::observe::trace::Trace;
-use crate::page::Recording;
-use crate::page::json::Json;
-use crate::page::sequence::{Sequence, When};
 use crate::plot::canvas::{Anchor, Position, Shape, position, unit};
 use crate::plot::colour::{BLUE, Colour, GREY, PALE, PURPLE, VERMILLION, WHITE};
+use crate::viewer::Recording;
+use crate::viewer::json::Json;
+use crate::viewer::sequence::{Sequence, When};
 
 /// The widths that the diagram is laid out for: a page, the room beside a slider, and a phone.
 const WIDTHS: [i32; 3] = [1860, 1220, 556];

@@ -3,16 +3,16 @@
 use crate::base::node::NodeId;
 use crate::base::sorted::{LargeSet, Map, Set};
 use crate::base::time::Time;
-use crate::check::script::{Matched, PartBegins, StepBegins};
 use crate::faults::fault::Fault;
 use crate::network::Address;
+use crate::nodes::exchange::without_call_ids;
+use crate::nodes::process::{AnyValue, Outcome, ShownLog};
 use crate::observe::record::{Observer, Record};
 use crate::observe::trace::{Kind, Trace};
-use crate::page::Recording;
-use crate::page::sequence::{Event, Mark, Note, Sequence, Topic, When};
-use crate::protocol::exchange::without_call_ids;
-use crate::protocol::process::{AnyValue, Outcome, ShownLog};
+use crate::run::script::{Matched, PartBegins, StepBegins};
 use crate::simulation::stage::{Held, ScriptEnded};
+use crate::viewer::Recording;
+use crate::viewer::sequence::{Event, Mark, Note, Sequence, Topic, When};
 use std::ops::{Range, RangeInclusive};
 
 /// More messages would take minutes to lay out, and fill twenty slides.

@@ -5,8 +5,8 @@ use crate::base::units::TimeUnit;
 use crate::observe::fields::{fields, tuple};
 use crate::observe::record::kind_of;
 use crate::observe::trace::COPY;
-use crate::page::sequence::{Message, When};
 use crate::plot::text::{EM, shorten, text_width};
+use crate::viewer::sequence::{Message, When};
 
 /// The height of a line of text.
 pub(super) const LINE: i32 = 24;

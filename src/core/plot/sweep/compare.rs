@@ -4,7 +4,6 @@ use super::counts::estimate_cells;
 use super::data::{Key, SweepData};
 use super::runs::Runs;
 use super::theory;
-use crate::base::csv::csv_cell;
 use crate::base::sort::ColdSort;
 use crate::base::sorted::Map;
 use crate::base::time::Duration;
@@ -18,6 +17,7 @@ use crate::plot::lines::{cdf, cumulative, thinned};
 use crate::plot::measure::Measure;
 use crate::plot::presets::Complete;
 use crate::plot::values::{Kind, Unit};
+use crate::tables::csv::csv_cell;
 use std::fmt::Write;
 
 /// Below this availability, in billionths, latencies are marked as unreliable: the operations that failed have none.

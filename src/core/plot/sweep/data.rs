@@ -4,7 +4,6 @@ use super::groups::MAX_GROUPS;
 use super::node_lists;
 use super::runs::Runs;
 use super::words::{self, is_quantity, plain};
-use crate::base::csv::csv_cell;
 use crate::base::formula::evaluate;
 use crate::base::number::percentage;
 use crate::base::sorted::Set;
@@ -21,6 +20,7 @@ use crate::plot::lines::each_named;
 use crate::plot::measure::Measure;
 use crate::plot::presets::Complete;
 use crate::plot::values::{Names, Unit};
+use crate::tables::csv::csv_cell;
 use std::sync::LazyLock;
 
 /// The number of straight pieces of a curve from theory between two values of a key.

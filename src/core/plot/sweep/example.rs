@@ -7,10 +7,10 @@ use crate::base::node::NodeId;
 use crate::base::time::{Duration, Time, format_span};
 use crate::base::units::significant;
 use crate::observe::metrics::gauge_label;
-use crate::page::{Explanation, Recording, Symptom};
 use crate::plot::grouping::{Grouping, LATENCY, STAGES};
 use crate::plot::measure::Measure;
 use crate::plot::spot::Datum;
+use crate::viewer::{Explanation, Recording, Symptom};
 use std::fmt;
 use std::ops::Range;
 

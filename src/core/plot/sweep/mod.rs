@@ -31,7 +31,7 @@ mod trend;
 mod warning;
 mod words;
 
-pub use crate::base::csv::csv_cell;
+pub use crate::tables::csv::csv_cell;
 pub use counts::{Counts, OverSeeds, estimate_cells, share_text};
 pub use data::{Key, SweepData};
 #[doc(hidden)]

@@ -3,7 +3,6 @@
 use super::counts::estimate_cells;
 use super::data::SweepData;
 use super::runs::{Runs, Step, shared};
-use crate::base::csv::csv_cell;
 use crate::base::time::Time;
 use crate::observe::metrics::Band;
 use crate::plot::bands::kind;
@@ -13,6 +12,7 @@ use crate::plot::drawing::PlotError;
 use crate::plot::lines::{gap, time_column};
 use crate::plot::measure::Measure;
 use crate::plot::presets::Complete;
+use crate::tables::csv::csv_cell;
 use std::fmt::Write;
 
 /// With more settings than this, panels would be too low.

@@ -7,7 +7,6 @@ use super::pool::Pool;
 use super::pooled::Pooled;
 use super::ratio::Ratio;
 use super::theory::Theory;
-use crate::base::csv::csv_cell;
 use crate::base::sort::ColdSort;
 use crate::base::sorted::Map;
 use crate::base::time::{Duration, Time, nanoseconds_of};
@@ -17,6 +16,7 @@ use crate::plot::bands::kind;
 use crate::plot::grouping::{Grouping, LATENCY, STAGES};
 use crate::plot::measure::Measure;
 use crate::plot::windows::widened;
+use crate::tables::csv::csv_cell;
 
 const ZERO: OverSeeds = OverSeeds { median: 0, band: None };
 

@@ -1,13 +1,13 @@
 //! Properties of the state in which a run of programs ends. The run goes on while one of them is pending.
 
-pub use super::liveness::Quiet;
+pub use crate::properties::property::liveness::Quiet;
 
-use super::liveness::{Decision, Kind};
-use super::{Memory, Property, When};
 use crate::base::node::NodeId;
-use crate::judging::blame::blame;
-use crate::judging::inconclusive::Lack;
-use crate::protocol::process::Value;
+use crate::nodes::process::Value;
+use crate::properties::blame::blame;
+use crate::properties::inconclusive::Lack;
+use crate::properties::property::liveness::{Decision, Kind};
+use crate::properties::property::{Memory, Property, When};
 use crate::world::World;
 
 /// The reason why a property does not hold in a state.

@@ -6,7 +6,7 @@ use crate::base::node::NodeId;
 use crate::base::sort::ColdSort;
 use crate::base::sorted::LargeMap;
 use crate::base::time::Time;
-use crate::protocol::process::Value;
+use crate::nodes::process::Value;
 use crate::world::World;
 use std::sync::Arc;
 

@@ -1,10 +1,10 @@
-//! The three kinds of liveness. They are decided in `check/liveness`.
+//! The three kinds of liveness. They are decided in `run/liveness`.
 
 use super::{Answer, Memory, Property, When};
 use crate::base::sorted::Set;
 use crate::base::time::{Duration, Time};
-use crate::judging::inconclusive::Inconclusive;
-use crate::protocol::process::{Process, Value};
+use crate::nodes::process::{Process, Value};
+use crate::properties::inconclusive::Inconclusive;
 use crate::world::World;
 use std::sync::OnceLock;
 
@@ -204,7 +204,7 @@ impl<'a> Property<'a> {
         self.is_progress() || matches!(self.kind(), Some(Kind::Converges | Kind::LeadsTo(_)))
     }
 
-    pub(super) fn of_kind(mut self, kind: Kind<'a>) -> Self {
+    pub(in crate::properties) fn of_kind(mut self, kind: Kind<'a>) -> Self {
         self.liveness =
             Some(Liveness { phase: kind.default_phase(), kind, within: None, default_within: None });
         self

@@ -4,11 +4,11 @@
 use super::{Alteration, Effort, Explainer};
 use crate::base::sort::ColdSort;
 use crate::base::time::Time;
-use crate::check::experiment::Trial;
-use crate::check::run::{Judgement, Started, healed, observe_promises};
-use crate::check::shrink::{Case, Drawn, Redraw};
 use crate::faults::nemesis::Drawn as DrawnFaults;
-use crate::judging::judge::{Checked, Judge};
+use crate::properties::judge::{Checked, Judge};
+use crate::run::case::{Case, Drawn, Redraw};
+use crate::run::experiment::Trial;
+use crate::run::{Judgement, Started, healed, observe_promises};
 use crate::simulation::Engine;
 
 /// An alteration, and the time before which it changes nothing.
@@ -129,16 +129,16 @@ impl Alteration {
 // The test needs all of a sweep, which takes long to optimize. So only debug builds have it, as in `.ci/run assertions`.
 #[cfg(all(test, debug_assertions))]
 mod tests {
-    use super::super::SingleFault;
     use super::*;
     use crate::base::node::NodeId;
     use crate::base::time::{milliseconds, seconds};
-    use crate::check::check;
-    use crate::check::experiment::Stop;
-    use crate::check::reproduce::Reproduction;
-    use crate::nemesis;
-    use crate::protocol::process::{Context, Process};
+    use crate::faults::nemesis;
+    use crate::nodes::process::{Context, Process};
+    use crate::replay::explain::SingleFault;
+    use crate::replay::reproduce::Reproduction;
+    use crate::run::experiment::Stop;
     use crate::simulation::Simulation;
+    use crate::testing::check;
 
     /// Passes numbers on to random others, keeps a sum on its disk, and now and then starts another number.
     #[derive(Clone, Debug, Default, Hash)]

@@ -6,12 +6,13 @@ use crate::base::node::NodeId;
 use crate::base::sort::ColdSort;
 use crate::base::sorted::Map;
 use crate::base::time::Time;
-use crate::check::reproduce::Reproduction;
-use crate::check::shrink::{Case, Drawn, Failure, Heard, Message, Redraw, Spell};
 use crate::faults::fault::{Change, Edit};
-use crate::judging::judge::Checked;
-use crate::judging::property::When;
 use crate::network::Fate;
+use crate::properties::judge::Checked;
+use crate::properties::property::When;
+use crate::replay::reproduce::Reproduction;
+use crate::run::case::{Case, Drawn, Failure, Redraw, Spell};
+use crate::run::heard::{Heard, Message};
 use std::fmt;
 use std::time::Duration;
 
@@ -64,7 +65,7 @@ const REDRAWS: usize = 20;
 impl Explainer<'_> {
     /// Draws each fault, message and random choice of a failing case again, one at a time, and returns those without which
     /// `violated` holds. Returns `None` if the case does not violate it.
-    pub(in crate::check) fn causes(&self, case: &Case, violated: &Checked) -> Option<Causes> {
+    pub(crate) fn causes(&self, case: &Case, violated: &Checked) -> Option<Causes> {
         let reproduction = Reproduction::new(self.experiment, violated);
         let (failure, heard) = reproduction.repeat(case, true);
         let failure = reproduction.named_failure(&reproduction.trial(case)).or(failure)?;

@@ -7,9 +7,9 @@ use super::readable;
 use crate::base::sort::ColdSort;
 use crate::base::sorted::LargeMap;
 use crate::base::time::Time;
-use crate::check::experiment::{Experiment, Stop, Trial};
-use crate::check::shrink::Case;
-use crate::judging::judge::Checked;
+use crate::properties::judge::Checked;
+use crate::run::case::Case;
+use crate::run::experiment::{Experiment, Stop, Trial};
 use std::fmt;
 
 /// What differs between two runs.
@@ -44,9 +44,7 @@ impl Row {
 
 impl Comparison {
     /// Runs a case of each experiment, and returns their difference until the first violation in the first run.
-    pub(in crate::check) fn of_cases(
-        [one, other]: [(&Experiment<'_>, &Case); 2],
-    ) -> Result<Comparison, Checked> {
+    pub(crate) fn of_cases([one, other]: [(&Experiment<'_>, &Case); 2]) -> Result<Comparison, Checked> {
         let one = events(one.0, &Trial { stop: Stop::AtFirst, ..Trial::case(one.1) })?;
         let other = events(other.0, &Trial::case(other.1))?;
 

@@ -4,10 +4,10 @@ use super::log::events;
 use super::{Event, Explainer, readable};
 use crate::base::sort::ColdSort;
 use crate::base::time::Time;
-use crate::check::experiment::Trial;
-use crate::check::reproduce::Reproduction;
-use crate::check::shrink::{Case, Drawn, Failure, Redraw};
-use crate::judging::judge::Checked;
+use crate::properties::judge::Checked;
+use crate::replay::reproduce::Reproduction;
+use crate::run::case::{Case, Drawn, Failure, Redraw};
+use crate::run::experiment::Trial;
 use std::fmt;
 
 /// The probability of a failure over the time from which everything is drawn again.
@@ -42,7 +42,7 @@ const RUNS: u64 = 40;
 impl Explainer<'_> {
     /// Runs a case that violates `violated` many times, and draws everything again from some moment on. Returns `None` if
     /// the case does not violate it.
-    pub(in crate::check) fn decided(&self, case: &Case, violated: &Checked) -> Option<Decided> {
+    pub(crate) fn decided(&self, case: &Case, violated: &Checked) -> Option<Decided> {
         let reproduction = Reproduction::new(self.experiment, violated);
         let failure = reproduction.named_failure(&reproduction.trial(case))?;
         let end = failure.time.as_nanoseconds();

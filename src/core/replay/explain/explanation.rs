@@ -1,14 +1,12 @@
 //! The whole explanation of a run, as `netsplit explain` prints it.
 
-use super::{Causes, Comparison, Decided, Effort, SingleFault, SingleFaults};
+use super::{Causes, Comparison, Decided, Effort, SingleFaults};
 use crate::base::node::Names;
-use crate::base::time::Time;
-use crate::check::Sweep;
-use crate::check::experiment::Experiment;
-use crate::check::finding::headline;
-use crate::check::shrink::{Case, Failure, Options, Shrunk};
-use crate::judging::judge::Checked;
-use crate::simulation::Engine;
+use crate::properties::judge::Checked;
+use crate::replay::finding::headline;
+use crate::replay::shrink::{Options, Shrunk};
+use crate::run::case::{Case, Failure};
+use crate::run::experiment::Experiment;
 use std::fmt;
 
 /// The explanation of a run.
@@ -42,52 +40,6 @@ pub struct Partial<'p> {
     failure: &'p Failure,
     shrunk: Option<&'p Shrunk>,
     causes: Option<&'p Causes>,
-}
-
-impl Sweep<'_> {
-    /// Explains the run of a seed. Its `Display` output says which single faults a run that passes would not survive; or what
-    /// caused a failure, how a run without the cause differs, and when the failure was decided.
-    ///
-    /// # Panics
-    /// Panics if the scenario cannot be set up, or if it is not a function of its seed.
-    #[track_caller]
-    pub fn explain(&self, seed: u64) -> Explanation {
-        let effort = Effort { threads: self.threads, goes_on: &|| true };
-        let run = self.run_seed(seed, &mut Engine::detach_all);
-        let run = run.unwrap_or_else(|check| panic!("{}: {}", check.name, Failure::of(&check).how));
-        let case = Case::new(seed, &run.plan, &[]);
-        let explained = match run.violated() {
-            None => {
-                let faults = self.experiment.single_faults(&case, &SingleFault::ALL, Time::MAX, &effort);
-                faults.ok().map(Explanation::Passes)
-            }
-            Some(violated) => {
-                let explained = self.experiment.explain(&case, violated, self.shrinking(), &effort);
-                explained.map(|explained| Explanation::Fails(Box::new(explained)))
-            }
-        };
-        explained.unwrap_or_else(|| panic!("explain: seed {seed} is not reproduced by its faults"))
-    }
-
-    /// Returns the text of a value, such as an explanation, with the names of the nodes of `seed` in place of their ids.
-    pub fn with_names(&self, seed: u64, value: impl fmt::Display) -> String {
-        Names::of((self.experiment.scenario)(seed).world()).show(value)
-    }
-
-    /// Runs a seed with the same faults and delays on another version of the system, and returns the difference. If the
-    /// seed fails, compares its smallest failing case. The scenario of `other` must have the same nodes.
-    ///
-    /// # Panics
-    /// Panics if one of the scenarios cannot be set up.
-    #[track_caller]
-    pub fn compare(&self, seed: u64, other: &Sweep<'_>) -> Comparison {
-        let (run, failed) = (self.run_seed(seed, &mut Engine::detach_all), |check| Failure::of(&check).how);
-        let run = run.unwrap_or_else(|check| panic!("compare: {}", failed(check)));
-        let shrunk = run.violated().and_then(|_| self.shrink(seed));
-        let case = shrunk.map_or_else(|| Case::new(seed, &run.plan, &[]), |small| small.shrunk.case);
-        let difference = self.experiment.compare(&case, (&other.experiment, &case));
-        difference.unwrap_or_else(|check| panic!("compare: {}", failed(check)))
-    }
 }
 
 impl Explained {

@@ -3,9 +3,9 @@
 use crate::base::node::{Names, NodeId};
 use crate::base::sorted::LargeMap;
 use crate::base::time::Time;
-use crate::check::experiment::{Experiment, Trial};
-use crate::judging::judge::Checked;
 use crate::observe::trace::{Kind, Trace};
+use crate::properties::judge::Checked;
+use crate::run::experiment::{Experiment, Trial};
 
 /// An event of a run.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -12,7 +12,7 @@ mod explanation;
 mod log;
 mod single;
 
-use super::experiment::Experiment;
+use crate::run::experiment::Experiment;
 pub use causes::{Cause, Causes, Suspect};
 pub use comparison::{Comparison, Row};
 pub use decided::{Decided, Moment};
@@ -22,11 +22,11 @@ pub use explanation::{Explained, Explanation};
 pub use log::Event;
 pub use single::{SingleFault, SingleFaults, Weakness};
 
-use super::seeds::in_parallel;
-use super::shrink::{Case, Redraw, Spell};
 use crate::base::sorted::Map;
 use crate::base::time::Time;
 use crate::faults::fault::Edit;
+use crate::run::case::{Case, Redraw, Spell};
+use crate::sweep::seeds::in_parallel;
 use std::fmt;
 use std::sync::{Mutex, PoisonError};
 
@@ -46,9 +46,9 @@ impl fmt::Debug for Effort<'_> {
 }
 
 /// Answers questions about the runs of an experiment. Each question has a file.
-pub(super) struct Explainer<'e> {
-    pub(super) experiment: &'e Experiment<'e>,
-    pub(super) effort: Effort<'e>,
+pub(crate) struct Explainer<'e> {
+    pub(crate) experiment: &'e Experiment<'e>,
+    pub(crate) effort: Effort<'e>,
 }
 
 /// Returns a time rounded down to microseconds, for people to read.

@@ -2,16 +2,15 @@
 //! receiver must not crash.
 
 use super::branches::Branch;
-use super::{Alteration, Effort, Explainer, readable};
+use super::{Alteration, Explainer, readable};
 use crate::base::node::NodeId;
 use crate::base::sorted::{Map, Set};
 use crate::base::time::{Duration, Time, milliseconds};
-use crate::check::Sweep;
-use crate::check::experiment::{Stop, Trial};
-use crate::check::shrink::{Case, Failure, Heard, Listener, Message, Spell};
 use crate::faults::fault::{Change, Edit, Fault};
-use crate::judging::judge::{Checked, first_violated};
-use crate::simulation::Engine;
+use crate::properties::judge::{Checked, first_violated};
+use crate::run::case::{Case, Failure, Spell};
+use crate::run::experiment::{Stop, Trial};
+use crate::run::heard::{Heard, Listener, Message};
 use std::collections::BTreeMap;
 use std::fmt;
 
@@ -56,25 +55,12 @@ pub struct SingleFaults {
 const DOWN: Duration = milliseconds(10);
 const INSTANT: Duration = Duration::from_nanos(1);
 
-impl Sweep<'_> {
-    /// Runs a seed that passes once more for each message and each of `faults`, and returns those that the system does not
-    /// survive. Everything that the fault does not cause stays as it is.
-    ///
-    /// # Errors
-    /// Returns the failure if the seed fails without any further fault.
-    pub fn single_faults(&self, seed: u64, faults: &[SingleFault]) -> Result<SingleFaults, Failure> {
-        let effort = Effort { threads: self.threads, goes_on: &|| true };
-        let run = self.run_seed(seed, &mut Engine::detach_all).map_err(|check| Failure::of(&check))?;
-        self.experiment.single_faults(&Case::new(seed, &run.plan, &[]), faults, Time::MAX, &effort)
-    }
-}
-
 impl Explainer<'_> {
-    /// Runs a case that passes once more for each message sent before `end` and each of `faults`; see [`Sweep::single_faults`].
+    /// Runs a case that passes once more for each message sent before `end` and each of `faults`; see [`Sweep::single_faults`](crate::check::Sweep::single_faults).
     ///
     /// # Errors
     /// Returns the failure if the case fails.
-    pub(in crate::check) fn single_faults(
+    pub(crate) fn single_faults(
         &self,
         case: &Case,
         faults: &[SingleFault],

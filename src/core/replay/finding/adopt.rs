@@ -1,9 +1,9 @@
 //! Makes a finding report the run that its replay has: that of the text of its case, without the edits that have no effect.
 
 use super::Finding;
-use crate::check::experiment::{Experiment, Run, Stop, Trial};
-use crate::check::shrink::{Case, Failure};
-use crate::judging::judge::Checked;
+use crate::properties::judge::Checked;
+use crate::run::case::{Case, Failure};
+use crate::run::experiment::{Experiment, Run, Stop, Trial};
 use crate::simulation::Engine;
 
 /// Returns a case as it is read from its text. One that cannot be read is still worth a report.

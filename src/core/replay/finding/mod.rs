@@ -3,31 +3,31 @@
 //! Rust and every command take the same steps, [`shrink`](Finding::shrink) and [`describe`](Finding::describe). Each adds to the
 //! finding, which can be reported before or after any of them.
 
-mod account;
 mod adopt;
 mod repeat;
 mod text;
 mod trace;
 
-pub use crate::check::memo::Memo;
-use crate::check::reproduce::Reproduction;
+pub use crate::replay::programs::memo::Memo;
+use crate::replay::reproduce::Reproduction;
 pub use repeat::Nondeterminism;
 pub(crate) use repeat::Signature;
-pub(super) use text::headline_with;
+pub(crate) use text::headline_with;
 pub use text::{describe_size, headline};
-pub(super) use trace::MAX_STATE_BYTES;
+pub(crate) use trace::MAX_STATE_BYTES;
 pub use trace::Trace;
 
 use crate::base::caught::caught;
 use crate::base::node::Names;
-use crate::check::Way;
-use crate::check::experiment::{Experiment, Stop, Trial};
-use crate::check::report::Cause;
-use crate::check::shrink::{Case, Failure, Redraw, Shrinking, Shrunk};
-use crate::judging::judge::Checked;
-use crate::judging::property::When;
+use crate::properties::judge::Checked;
+use crate::properties::property::When;
+use crate::replay::report::Cause;
+use crate::replay::shrink::{Shrinking, Shrunk};
+use crate::run::case::{Case, Failure, Redraw};
+use crate::run::experiment::{Experiment, Stop, Trial};
 use crate::simulation::programs::Programs;
 use crate::simulation::{Caveats, Engine};
+use crate::sweep::Way;
 
 /// How often the shrunk case of a model is repeated. A fair choice between two orders then goes unnoticed once in a thousand.
 const REPEATS: u32 = 10;

@@ -1,11 +1,11 @@
 //! Repeats a failing run, to tell a bug of the protocol from a scenario that is not a function of its seed.
 
 use super::Finding;
-use crate::check::experiment::{Experiment, Trial};
-use crate::check::search::Watchdog;
-use crate::check::twice::Difference;
 use crate::observe::digest::Digest;
+use crate::run::experiment::{Experiment, Trial};
+use crate::run::twice::Difference;
 use crate::simulation::{Engine, Observed};
+use crate::sweep::search::Watchdog;
 
 /// Repetitions of a failing run differ.
 #[derive(Clone, Debug)]

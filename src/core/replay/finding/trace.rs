@@ -1,21 +1,21 @@
 //! Repeats a failing run, to tell what led to its violation.
 
-use super::account::account;
 use crate::base::caught::caught;
 use crate::base::node::Names;
-use crate::check::experiment::{Experiment, Stop, Trial};
-use crate::check::script::Listing;
-use crate::check::search::Watchdog;
-use crate::check::shrink::Base;
-use crate::judging::judge::violation_of;
 use crate::observe::cause::Cause;
 use crate::observe::diagram::Diagram;
 use crate::observe::story::Story;
-use crate::page::{Entry, Recording};
+use crate::properties::judge::violation_of;
+use crate::replay::programs::account::account;
+use crate::run::case::Base;
+use crate::run::experiment::{Experiment, Stop, Trial};
+use crate::run::script::Listing;
 use crate::simulation::Engine;
+use crate::sweep::search::Watchdog;
+use crate::viewer::{Entry, Recording};
 
 /// The max bytes of states that are compared to trace a run that is not shrunk. With a backlog, they grow quadratically.
-pub(in crate::check) const MAX_STATE_BYTES: usize = 50_000_000;
+pub(crate) const MAX_STATE_BYTES: usize = 50_000_000;
 
 /// The events that led to a violation.
 #[derive(Clone)]

@@ -2,17 +2,17 @@
 
 use crate::base::caught::caught;
 use crate::base::node::NodeId;
-use crate::check::experiment::{Experiment, Run, Stop, Trial};
-use crate::judging::blame::record_blame;
-use crate::judging::involved::needed;
-use crate::judging::judge::{Checked, violation_of};
-use crate::page::Entry;
+use crate::properties::blame::record_blame;
+use crate::properties::involved::needed;
+use crate::properties::judge::{Checked, violation_of};
+use crate::run::experiment::{Experiment, Run, Stop, Trial};
 use crate::simulation::programs::Violated;
+use crate::viewer::Entry;
 use crate::world::World;
 
 /// Repeats a run of programs that violates `check`, and returns its account in the order of time. It is empty without programs,
 /// beside async nodes, which only a diagram shows, and if the check holds this time.
-pub(super) fn account(experiment: &Experiment<'_>, trial: &Trial<'_>, check: &str) -> Vec<Entry> {
+pub(in crate::replay) fn account(experiment: &Experiment<'_>, trial: &Trial<'_>, check: &str) -> Vec<Entry> {
     try_account(experiment, trial, check).unwrap_or_default()
 }
 

@@ -2,9 +2,10 @@
 
 use crate::base::node::NodeId;
 use crate::base::time::Time;
-use crate::check::shrink::{Case, Failure, Mode, Options, Shrinking, Shrunk, Spell, Subject};
 use crate::faults::fault::{Fault, Stall, ThreadFault};
-use crate::judging::blame::record_blame;
+use crate::properties::blame::record_blame;
+use crate::replay::shrink::{Mode, Options, Shrinking, Shrunk, Subject};
+use crate::run::case::{Case, Failure, Spell};
 
 /// The runs that may fail to remove earlier stalls. Where these have set the stage for the last one, there is no end to trying.
 const MAX_IN_VAIN: u32 = 24;
@@ -13,7 +14,7 @@ const NEARBY: [(u64, u32); 10] =
     [(0, 0), (1, 0), (2, 0), (3, 0), (4, 0), (7, 0), (12, 0), (1, 1), (6, 1), (11, 1)];
 
 /// The stalls of a run, and the schedules of its restarts.
-pub(super) type Happened = Vec<(NodeId, ThreadFault)>;
+pub(in crate::replay) type Happened = Vec<(NodeId, ThreadFault)>;
 
 /// Runs a case like its subject.
 type Watch<'s> = &'s dyn Fn(&Case) -> (Option<Failure>, Happened);
@@ -30,7 +31,7 @@ struct Search<'s> {
 }
 
 /// Shrinks the faults of threads, and calls `shrink_rest` for a case without them, whose subject adds them to each run.
-pub(super) fn shrink(
+pub(in crate::replay) fn shrink(
     subject: Subject<'_>,
     watch: Watch<'_>,
     case: &Case,

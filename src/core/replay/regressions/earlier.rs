@@ -3,18 +3,18 @@
 use super::neighbours::{Bounds, Neighbour, moved};
 use super::{Kept, one_line, run_timed};
 use crate::base::time::Time;
-use crate::check::experiment::{Experiment, Faults, Trial};
-use crate::check::shrink::Case;
+use crate::run::case::Case;
+use crate::run::experiment::{Experiment, Faults, Trial};
 
 /// The percentages of the time before the first fault that are worth trying.
-pub(in crate::check) const EARLIER: [u32; 5] = [0, 10, 25, 50, 75];
+pub(in crate::replay) const EARLIER: [u32; 5] = [0, 10, 25, 50, 75];
 /// The max number of runs of an attempt. The first has no faults, and each other has them at the events of the one before.
 const ROUNDS: usize = 3;
 
 impl Kept {
     /// Runs a failure as a `trial`, with only `percent` of the time before its first fault, and counts the `runs`. Returns the
     /// case if it violates the same property.
-    pub(in crate::check) fn run_earlier(
+    pub(in crate::replay) fn run_earlier(
         &self,
         experiment: &Experiment<'_>,
         bounds: &Bounds,

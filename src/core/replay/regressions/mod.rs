@@ -10,23 +10,23 @@ mod text;
 mod ties;
 mod triggers;
 
-pub(super) use text::{field, lines, one_line};
+pub(crate) use text::{field, lines, one_line};
 
 pub(super) use earlier::EARLIER;
 pub(super) use neighbours::Bounds;
-pub(super) use triggers::with_triggers;
+pub(crate) use triggers::with_triggers;
 
-use super::experiment::{Experiment, NO_PANIC, NO_SPIN, PANICS, Run, SCRIPT_PASSES, Stop, Trial};
-use super::shrink::{Case, Failure, Spell};
-use super::tally::Tally;
 use crate::base::time::Time;
 use crate::faults::fault::Fault;
-use crate::judging::judge::{Checked, first_violated};
-use crate::judging::property::When;
+use crate::properties::judge::{Checked, first_violated};
+use crate::properties::property::When;
+use crate::run::case::{Case, Failure, Spell};
+use crate::run::experiment::{Experiment, NO_PANIC, NO_SPIN, PANICS, Run, SCRIPT_PASSES, Stop, Trial};
+use crate::sweep::tally::Tally;
 use neighbours::Neighbour;
 use ties::{Tie, Timeline};
 
-/// See [`Sweep::regression_events`](super::Sweep::regression_events).
+/// See [`Sweep::regression_events`](crate::testing::Sweep::regression_events).
 pub const EVENTS: u64 = 500_000;
 /// Setting up a run costs about as much as this many events.
 const EVENTS_OF_SETUP: u64 = 100;
@@ -75,7 +75,7 @@ impl Kept {
     }
 
     /// Returns the case that gives the recorded run.
-    pub(super) fn recorded(&self) -> Case {
+    pub(crate) fn recorded(&self) -> Case {
         let mut case = self.case.clone();
         if self.starts_late {
             let crash = |node| Spell { at: Time::ZERO, until: None, fault: Fault::Crash(node) };
@@ -113,7 +113,7 @@ impl Kept {
     }
 
     /// Like [`rerun`](Self::rerun), and also returns the tally of the recorded case.
-    pub(super) fn rerun_with_tally(
+    pub(crate) fn rerun_with_tally(
         &self,
         experiment: &Experiment<'_>,
         events: u64,

@@ -10,18 +10,18 @@ use crate::base::random::{Domain, Random, Stream};
 use crate::base::sort::ColdSort;
 use crate::base::sorted::{Map, Set};
 use crate::base::time::Time;
-use crate::check::experiment::{Experiment, Trial};
-use crate::check::run::Started;
-use crate::check::shrink::{Base, Case, Spell};
 use crate::faults::fault::{Edit, Fault, FaultKind};
 use crate::faults::nemesis::AllowedFaults;
 use crate::network::Address;
 use crate::network::links::Links;
+use crate::run::Started;
+use crate::run::case::{Base, Case, Spell};
+use crate::run::experiment::{Experiment, Trial};
 use crate::world::World;
 use std::time::Duration;
 
 /// The limits on the faults of neighbours.
-pub(in crate::check) struct Bounds {
+pub(in crate::replay) struct Bounds {
     /// The beginning of the earliest fault. Only shrinking keeps to it.
     pub(super) start: Time,
     /// No fault or repair is later.
@@ -35,7 +35,7 @@ pub(in crate::check) struct Bounds {
 
 impl Bounds {
     /// Returns the smallest bounds that contain a case and the faults of some seeds.
-    pub(in crate::check) fn of(experiment: &Experiment<'_>, case: &Case, world: &World) -> Bounds {
+    pub(in crate::replay) fn of(experiment: &Experiment<'_>, case: &Case, world: &World) -> Bounds {
         let (mut spells, mut end) = (case.faults.clone(), Time::ZERO);
         for seed in 0..SAMPLES {
             let Ok(Started { sim, plan, drawn, healed }) =
@@ -64,7 +64,7 @@ impl Bounds {
     }
 
     /// Returns whether a fault is neither too early, too late nor too long. One without a repair counts as an instant.
-    pub(in crate::check) fn contain(&self, Spell { at, until, fault }: &Spell) -> bool {
+    pub(in crate::replay) fn contain(&self, Spell { at, until, fault }: &Spell) -> bool {
         let until = until.unwrap_or(*at);
         self.start <= *at
             && until <= self.end

@@ -15,8 +15,8 @@ use super::Kept;
 use super::ties::{Action, Event, Tie, quotable};
 use crate::base::node::NodeId;
 use crate::base::time::{Time, format_span, parse_span};
-use crate::check::shrink::{Case, ParseCaseError, read_line};
 use crate::faults::event::{EventText, ONLY_IN_SCRIPTS, Verb};
+use crate::run::case::{Case, ParseCaseError, read_line};
 use crate::world::World;
 use std::time::Duration;
 
@@ -30,12 +30,12 @@ const EXPECTED_LINE: &str = "expected a fault such as \"crash `a` at 1.2s until 
                              (Accept)\", or a line that begins with `when`, `seed`, `delay of all`, `without` or `operations of`";
 
 /// Returns a text as it is written in the rest of a line.
-pub(in crate::check) fn one_line(text: &str) -> String {
+pub(crate) fn one_line(text: &str) -> String {
     text.replace(['\n', '\r'], " ").trim().to_string()
 }
 
 /// Returns the number, the first word and the rest of each line that is neither blank nor a comment.
-pub(in crate::check) fn lines(text: &str) -> impl Iterator<Item = (usize, &str, &str)> {
+pub(crate) fn lines(text: &str) -> impl Iterator<Item = (usize, &str, &str)> {
     let all = (1..)
         .zip(text.trim_start_matches('\u{feff}').lines().flat_map(|line| line.split('\r')).map(str::trim));
     all.filter(|(_, line)| !line.is_empty() && !line.starts_with('#')).map(|(number, line)| {
@@ -45,7 +45,7 @@ pub(in crate::check) fn lines(text: &str) -> impl Iterator<Item = (usize, &str, 
 }
 
 /// Returns the rest of the first line that begins with `word`.
-pub(in crate::check) fn field<'t>(text: &'t str, word: &str) -> Option<&'t str> {
+pub(crate) fn field<'t>(text: &'t str, word: &str) -> Option<&'t str> {
     lines(text).find(|(_, first, _)| *first == word).map(|(_, _, rest)| rest)
 }
 

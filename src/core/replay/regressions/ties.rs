@@ -3,12 +3,12 @@
 use crate::base::node::NodeId;
 use crate::base::sorted::LargeMap;
 use crate::base::time::Time;
-use crate::check::shrink::Spell;
 use crate::faults::fault::{Edit, Fault};
 use crate::network::Address;
+use crate::nodes::exchange::Answer;
+use crate::nodes::process::AnyValue;
 use crate::observe::record::{DropReason, Observer, Record, What, is_name, kind_of, write_kind};
-use crate::protocol::exchange::Answer;
-use crate::protocol::process::AnyValue;
+use crate::run::case::Spell;
 use std::cmp::Reverse;
 use std::sync::Arc;
 

@@ -1,13 +1,13 @@
 //! Gives a shrunk case its triggers back, such as those of `schedule_when`.
 
-use crate::check::experiment::{Experiment, Stop, Trial};
-use crate::check::shrink::{Case, Redraw};
-use crate::judging::judge::violation_of;
+use crate::properties::judge::violation_of;
+use crate::run::case::{Case, Redraw};
+use crate::run::experiment::{Experiment, Stop, Trial};
 use crate::simulation::Engine;
 
 /// Returns a case with active triggers in place of their faults, for a regression test. After a fix, the conditions may hold at
 /// other times, and a fault at the old time could fail a correct system.
-pub(in crate::check) fn with_triggers(experiment: &Experiment<'_>, listed: &Case, check: &str) -> Case {
+pub(crate) fn with_triggers(experiment: &Experiment<'_>, listed: &Case, check: &str) -> Case {
     let mut case = listed.clone();
     case.redraws.retain(|redraw| *redraw != Redraw::NO_TRIGGERS);
     if case == *listed {

@@ -2,38 +2,37 @@
 
 mod services;
 mod smallest;
-mod threads;
 mod triggers;
 mod walks;
 
 use crate::base::caught::caught;
 use crate::base::node::NodeId;
 use crate::base::time::{Time, seconds};
-use crate::check::experiment::{End, Experiment, Stop, Trial};
-use crate::check::memo::Memo;
-use crate::check::search::{Watchdog, is_unsafe};
-use crate::check::shrink::{
-    Budget, Case, Failure, Heard, Listener, Mode, Ran, Shrinking, Shrunk, Spell, Subject, shrink,
-};
 use crate::faults::fault::{Fault, FaultKind};
-use crate::judging::judge::{Checked, Haste, violation_of};
-use crate::judging::promise::Promise;
-use crate::judging::property::When;
+use crate::properties::judge::{Checked, Haste, violation_of};
+use crate::properties::promise::Promise;
+use crate::properties::property::When;
+use crate::replay::programs::memo::Memo;
+use crate::replay::programs::threads::{self, Happened};
+use crate::replay::shrink::{Budget, Mode, Ran, Shrinking, Shrunk, Subject, shrink};
+use crate::run::case::{Case, Failure, Spell};
+use crate::run::experiment::{End, Experiment, Stop, Trial};
+use crate::run::heard::{Heard, Listener};
 use crate::simulation::Engine;
+use crate::sweep::search::{Watchdog, is_unsafe};
 use smallest::Smallest;
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
-use threads::Happened;
 
 /// A violation that further runs are to show.
 #[derive(Clone, Copy)]
-pub(super) struct Reproduction<'r> {
+pub(crate) struct Reproduction<'r> {
     pub(super) experiment: &'r Experiment<'r>,
     pub(super) violated: &'r Checked,
 }
 
 impl<'r> Reproduction<'r> {
-    pub(super) fn new(experiment: &'r Experiment<'r>, violated: &'r Checked) -> Self {
+    pub(crate) fn new(experiment: &'r Experiment<'r>, violated: &'r Checked) -> Self {
         Reproduction { experiment, violated }
     }
 
@@ -89,7 +88,7 @@ impl<'r> Reproduction<'r> {
     }
 
     /// Shrinks a case. Returns `None` if the violation does not occur again.
-    pub(super) fn shrink(&self, case: &Case, shrinking: &Shrinking<'_>, memo: &Memo) -> Option<Shrunk> {
+    pub(crate) fn shrink(&self, case: &Case, shrinking: &Shrinking<'_>, memo: &Memo) -> Option<Shrunk> {
         let Reproduction { experiment, violated } = *self;
         let case = &up_to_violation(case, violated);
         let is_cancelled = shrinking.is_cancelled;

@@ -7,18 +7,17 @@
 use super::Reproduction;
 use crate::base::caught::caught;
 use crate::base::time::{Duration, Time};
-use crate::check::experiment::{End, Experiment, Stop, Trial};
-use crate::check::regressions::{Bounds, EARLIER, Kept};
-use crate::check::search::is_unsafe;
-use crate::check::shrink::{
-    Base, Case, Failure, Heard, Mode, Options, Ran, Shrinking, Shrunk, Size, Spell, Subject,
-    shrink as minimize,
-};
-use crate::judging::judge::Checked;
-use crate::judging::promise::Promise;
-use crate::judging::property::Phase;
 use crate::network::{Address, Fate};
+use crate::properties::judge::Checked;
+use crate::properties::promise::Promise;
+use crate::properties::property::Phase;
+use crate::replay::regressions::{Bounds, EARLIER, Kept};
+use crate::replay::shrink::{Mode, Options, Ran, Shrinking, Shrunk, Size, Subject, shrink as minimize};
+use crate::run::case::{Base, Case, Failure, Spell};
+use crate::run::experiment::{End, Experiment, Stop, Trial};
+use crate::run::heard::Heard;
 use crate::simulation::Engine;
+use crate::sweep::search::is_unsafe;
 use crate::world::World;
 
 /// The max number of runs that look for an earlier violation.
@@ -30,7 +29,7 @@ const SECOND_STAGE: u64 = 85;
 const DELAYS: u64 = 1_000;
 
 /// Shrinks a case of a scenario that sets up `sim`. Returns `None` if it does not fail.
-pub(super) fn shrink(
+pub(in crate::replay) fn shrink(
     reproduction: Reproduction<'_>,
     subject: Subject<'_>,
     case: &Case,

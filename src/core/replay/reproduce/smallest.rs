@@ -1,6 +1,7 @@
 //! The smallest case that shrinking has seen to fail, for its progress.
 
-use crate::check::shrink::{Base, Case, Failure, Mode, Progress, Ran, Shrinking};
+use crate::replay::shrink::{Mode, Progress, Ran, Shrinking};
+use crate::run::case::{Base, Case, Failure};
 use std::sync::{Mutex, PoisonError};
 use std::thread::{self, ThreadId};
 
@@ -21,7 +22,7 @@ struct Known {
 }
 
 impl<'s> Smallest<'s> {
-    pub(super) fn new(shrinking: &'s Shrinking<'s>) -> Self {
+    pub(in crate::replay) fn new(shrinking: &'s Shrinking<'s>) -> Self {
         Smallest { shrinking, caller: thread::current().id(), known: Mutex::new(None) }
     }
 

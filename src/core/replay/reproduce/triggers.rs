@@ -4,11 +4,12 @@
 //! faults that it needs, and cancels the triggers.
 
 use super::Reproduction;
-use crate::check::shrink::{Case, Redraw, Shrunk, Spell};
+use crate::replay::shrink::Shrunk;
+use crate::run::case::{Case, Redraw, Spell};
 use crate::simulation::Engine;
 
 /// Calls `shrink` without the triggered faults of a case, and adds those to its result that the violation needs.
-pub(super) fn shrink(
+pub(in crate::replay) fn shrink(
     reproduction: Reproduction<'_>,
     case: &Case,
     shrink: &dyn Fn(&Case) -> Option<Shrunk>,

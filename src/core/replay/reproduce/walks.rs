@@ -5,11 +5,12 @@
 
 use super::Reproduction;
 use crate::base::random::Random;
-use crate::check::memo::Memo;
-use crate::check::search::{Habits, Phases, Walks, Watchdog, violated_by};
-use crate::check::shrink::{Case, Failure, Options, Progress, Shrinking, Shrunk};
 use crate::faults::nemesis::table::Use;
-use crate::judging::property::When;
+use crate::properties::property::When;
+use crate::replay::programs::memo::Memo;
+use crate::replay::shrink::{Options, Progress, Shrinking, Shrunk};
+use crate::run::case::{Case, Failure};
+use crate::sweep::search::{Habits, Phases, Walks, Watchdog, violated_by};
 
 /// A case with so many faults and edits is small enough to read.
 const READABLE: usize = 10;
@@ -20,7 +21,7 @@ const BUDGETS_FOR_SHRINKING: u64 = 2;
 
 impl Reproduction<'_> {
     /// Spends more effort on a shrunk case that is too large to read. Returns `None` unless that gives a smaller one.
-    pub(in crate::check) fn shrink_further(
+    pub(in crate::replay) fn shrink_further(
         &self,
         shrunk: &Shrunk,
         shrinking: &Shrinking<'_>,

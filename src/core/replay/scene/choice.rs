@@ -4,17 +4,17 @@ use crate::base::node::NodeId;
 use crate::base::sort::ColdSort;
 use crate::base::sorted::{Map, Set};
 use crate::base::time::{Time, nanoseconds};
-use crate::check::experiment::{Experiment, NO_PANIC, SCRIPT_PASSES};
-use crate::check::run::observe_promises;
-use crate::check::script::Listing;
-use crate::check::shrink::Case;
 use crate::faults::fault::Fault;
-use crate::judging::involved::{Reason, Seen, describe_nodes, needed, summarize_nodes, unnamed};
-use crate::judging::judge::{Breach, Checked};
-use crate::judging::promise::Ended;
-use crate::judging::property::{Memory, Property, When};
 use crate::observe::cause::{Cause, Lines, Moment, Topic, mentions};
 use crate::observe::trace::{Kind, Trace};
+use crate::properties::involved::{Reason, Seen, describe_nodes, needed, summarize_nodes, unnamed};
+use crate::properties::judge::{Breach, Checked};
+use crate::properties::promise::Ended;
+use crate::properties::property::{Memory, Property, When};
+use crate::run::case::Case;
+use crate::run::experiment::{Experiment, NO_PANIC, SCRIPT_PASSES};
+use crate::run::observe_promises;
+use crate::run::script::Listing;
 use crate::simulation::Engine;
 
 /// With more nodes, the list of states is cut, so those of the violation come first.
@@ -23,28 +23,28 @@ const MANY_NODES: usize = 18;
 const MAX_ITEMS: usize = 30;
 
 /// A run at its violation.
-pub(in crate::check) struct Ending<'e> {
-    pub(in crate::check) experiment: &'e Experiment<'e>,
-    pub(in crate::check) sim: &'e Engine,
-    pub(in crate::check) trace: &'e Trace,
+pub(crate) struct Ending<'e> {
+    pub(crate) experiment: &'e Experiment<'e>,
+    pub(crate) sim: &'e Engine,
+    pub(crate) trace: &'e Trace,
     /// See [`observe_parts`].
-    pub(in crate::check) promises: &'e [usize],
+    pub(crate) promises: &'e [usize],
     /// When everything is repaired.
-    pub(in crate::check) healed: Time,
-    pub(in crate::check) violated: &'e Checked,
+    pub(crate) healed: Time,
+    pub(crate) violated: &'e Checked,
     /// The memory with which the property is violated.
-    pub(in crate::check) memory: &'e Memory,
+    pub(crate) memory: &'e Memory,
     /// The case of the run, unless it is that of a seed.
-    pub(in crate::check) case: Option<&'e Case>,
+    pub(crate) case: Option<&'e Case>,
 }
 
 /// Attaches the observers of the promises, if a report has to find the part that breaks one.
-pub(in crate::check) fn observe_parts(experiment: &Experiment<'_>, sim: &mut Engine) -> Vec<usize> {
+pub(crate) fn observe_parts(experiment: &Experiment<'_>, sim: &mut Engine) -> Vec<usize> {
     if sim.parts().next().is_some() { observe_promises(experiment, sim) } else { Vec::new() }
 }
 
 impl Ending<'_> {
-    pub(in crate::check) fn cause(&self) -> Cause {
+    pub(crate) fn cause(&self) -> Cause {
         let Ending { experiment, sim, trace, violated, memory, .. } = *self;
         let names = &trace.naming();
         let world = sim.world();

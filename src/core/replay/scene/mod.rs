@@ -5,17 +5,17 @@
 
 mod choice;
 
-pub(super) use choice::{Ending, observe_parts};
+pub(crate) use choice::{Ending, observe_parts};
 
-use super::experiment::{Experiment, Trial};
-use super::run::{Started, run_to_violation};
-use super::shrink::Case;
 use crate::base::caught::caught;
 use crate::base::node::Names;
 use crate::base::time::Time;
-use crate::judging::judge::Checked;
 use crate::observe::cause::Cause;
 use crate::observe::trace::{Detail, Trace};
+use crate::properties::judge::Checked;
+use crate::run::case::Case;
+use crate::run::experiment::{Experiment, Trial};
+use crate::run::{Started, run_to_violation};
 use crate::simulation::Engine;
 use std::fmt;
 
@@ -48,14 +48,14 @@ impl From<&Cause> for Scene {
 
 impl Cause {
     /// Repeats a run that violates `violated`, and returns what led to the violation.
-    pub(super) fn of_trial(experiment: &Experiment<'_>, trial: &Trial<'_>, violated: &Checked) -> Cause {
+    pub(crate) fn of_trial(experiment: &Experiment<'_>, trial: &Trial<'_>, violated: &Checked) -> Cause {
         let started = Started::new(experiment, trial, &mut Engine::detach_all);
         let of_run = |it: Started| Cause::of_run(experiment, it.sim, it.healed, violated, trial.as_case());
         started.map(of_run).unwrap_or_default()
     }
 
     /// Runs a simulation that violates `violated`, and describes the moment. Everything is repaired at `healed`.
-    pub(super) fn of_run(
+    pub(crate) fn of_run(
         experiment: &Experiment<'_>,
         mut sim: Engine,
         healed: Time,

@@ -1,12 +1,12 @@
 //! Candidates for smaller cases.
 
-use super::{Case, Spell};
 use crate::base::node::NodeId;
 use crate::base::sort::ColdSort;
 use crate::base::sorted::{Map, Set};
 use crate::base::time::{Time, milliseconds, nanoseconds_of, seconds};
 use crate::faults::fault::{Change, Edit, Fault};
 use crate::network::links::Links;
+use crate::run::case::{Case, Spell};
 use std::ops::Range;
 use std::time::Duration;
 

@@ -8,14 +8,16 @@ use super::candidates::{
     with_items, without, without_node, without_operations, without_operations_and_messages,
 };
 use super::retime::retimed;
-use super::{Base, Case, Failure, Heard, Mode, Options, Ran, Shrunk, Size, Spell, Subject};
+use super::{Mode, Options, Ran, Shrunk, Size, Subject};
 use crate::base::node::NodeId;
 use crate::base::sorted::{LargeSet, Map, Set};
 use crate::base::time::{Time, nanoseconds_of};
 use crate::faults::fault::{Change, Edit};
-use crate::judging::blame::record_blame;
-use crate::judging::property::Phase;
 use crate::network::Address;
+use crate::properties::blame::record_blame;
+use crate::properties::property::Phase;
+use crate::run::case::{Base, Case, Failure, Spell};
+use crate::run::heard::Heard;
 use std::ops::Range;
 use std::panic::resume_unwind;
 use std::thread;

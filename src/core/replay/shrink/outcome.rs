@@ -1,6 +1,6 @@
 //! The options and results of shrinking.
 
-use super::{Case, Failure};
+use crate::run::case::{Case, Failure};
 use std::thread;
 
 /// The limits of a search.

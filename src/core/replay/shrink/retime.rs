@@ -3,9 +3,10 @@
 //! A fault that must hit a short window, such as a crash between two writes, pins everything before it: removing any operation
 //! moves the window away. Removing items one by one cannot get past this.
 
-use super::{Base, Case, Heard, Message, Spell};
 use crate::base::sort::ColdSort;
 use crate::base::time::{Duration, Time};
+use crate::run::case::{Base, Case, Spell};
+use crate::run::heard::{Heard, Message};
 
 /// The number of faults that are tried, the latest first.
 const FAULTS: usize = 3;

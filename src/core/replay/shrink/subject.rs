@@ -1,9 +1,10 @@
 //! The scenario that is shrunk, and the events that its runs may take.
 
-use super::{Case, Failure, Heard};
 use crate::base::time::Time;
 use crate::faults::fault::Fault;
-use crate::judging::property::Phase;
+use crate::properties::property::Phase;
+use crate::run::case::{Case, Failure};
+use crate::run::heard::Heard;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::{Mutex, PoisonError};
 

@@ -2,9 +2,15 @@
 
 use super::*;
 use crate::base::clock::Offset;
+use crate::base::node::NodeId;
+use crate::base::sorted::{Map, Set};
 use crate::base::test_sizes::sized;
+use crate::base::time::{Duration, Time};
 use crate::base::time::{milliseconds, seconds};
+use crate::faults::fault::{Edit, Fault, FaultPlan};
 use crate::network::links::Links;
+use crate::run::case::*;
+use crate::run::heard::Heard;
 
 fn at(span: Duration) -> Time {
     Time::ZERO + span
@@ -220,7 +226,7 @@ fn costly_runs_are_saved() {
         if !case.faults.iter().any(restarts) || !case.absent.is_empty() {
             return Ran { heard, ..Ran::default() };
         }
-        crate::judging::blame::blame("p", client);
+        crate::properties::blame::blame("p", client);
         let failure = Failure { property: "p".to_string(), how: String::new(), time: at(seconds(9)) };
         Ran { failure: Some(failure), heard, events: 0 }
     };

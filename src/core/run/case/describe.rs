@@ -4,7 +4,7 @@ use super::{Base, Case, Drawn, Redraw};
 use crate::base::node::{Names, NodeId};
 use crate::base::time::{Time, format_span};
 use crate::faults::fault::Edit;
-use crate::page::Recording;
+use crate::viewer::Recording;
 
 /// The max number of entries that are printed of a list.
 const MAX_ENTRIES: usize = 6;

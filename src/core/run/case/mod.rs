@@ -1,44 +1,20 @@
-//! Shrinking: reducing a failing run to a small [`Case`].
-//!
-//! The run is first made *explicit*. Every lost or duplicated message becomes an [`Edit`], and so does every
-//! delay if necessary. Every fault is paired with its repair, as a [`Spell`]. The workload becomes a list of
-//! operations with their times. The rest of the network is described by a [`Base`], ideally a constant delay.
-//!
-//! Then delta debugging (Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input", TSE 2002) removes
-//! faults, edits, clients, operations and nodes, and rounds times and delays, as long as the run still fails in the
-//! same way: it violates the same property for a similar reason, or panics at the same place. In the result, no single item can be
-//! removed, except perhaps the program that violates the property, which always stays.
-//! A fault that must hit a short window is moved along with the events, so that it does not pin the operations before it.
-//! If more than a few faults and edits remain, small subsets of the original ones are tried, too.
-//!
-//! Random numbers are addressed, so removing one item does not change the others. The seed still determines the random
-//! choices of processes, the duration of syncs and processing, and which unsynced writes survive a crash.
+//! Cases: runs in explicit form, and their text. Shrinking edits a case, and a replay applies it.
 
-mod candidates;
 mod describe;
-mod heard;
 mod line;
-mod minimize;
-mod outcome;
-mod retime;
 mod rust;
-mod subject;
 mod text;
 
-pub use heard::{Heard, Listener, Message};
 pub(crate) use line::as_item;
 #[doc(hidden)]
 pub use line::call_of_case;
-pub(crate) use minimize::shrink;
-pub use outcome::{Options, Progress, Shrinking, Shrunk, Size};
 #[doc(hidden)]
 pub use rust::span;
 #[allow(deprecated)]
 #[doc(hidden)]
 pub use rust::{commands, test};
-pub(crate) use subject::{Budget, Mode, Ran, Subject};
 pub use text::ParseCaseError;
-pub(super) use text::read_line;
+pub(crate) use text::read_line;
 
 use crate::base::distribution::constant;
 use crate::base::node::NodeId;
@@ -46,8 +22,8 @@ use crate::base::sort::ColdSort;
 use crate::base::sorted::{Map, Set};
 use crate::base::time::Time;
 use crate::faults::fault::{Edit, Fault, FaultPlan};
-use crate::judging::judge::NAMES_LIMIT;
 use crate::network::Network;
+use crate::properties::judge::NAMES_LIMIT;
 use crate::simulation::Engine;
 use crate::world::World;
 use std::time::Duration;
@@ -93,7 +69,7 @@ pub struct Redraw {
 impl Redraw {
     /// Marks a case that lists its triggered faults, and so [cancels the triggers](Engine::cancel_triggers): the scenario's own
     /// faults never begin. It is a redraw because [`Case`] is released, and can get no further field.
-    pub(super) const NO_TRIGGERS: Redraw = Redraw { what: Drawn::From(Time::MAX), seed: 0 };
+    pub(crate) const NO_TRIGGERS: Redraw = Redraw { what: Drawn::From(Time::MAX), seed: 0 };
 }
 
 /// A part of what a run draws from its seed.
@@ -236,19 +212,19 @@ impl Case {
     }
 
     /// Returns the time of the last fault or repair, and that of the last operation that it lists.
-    fn last_times(&self) -> [Option<Time>; 2] {
+    pub(crate) fn last_times(&self) -> [Option<Time>; 2] {
         let faults = self.faults.iter().map(|spell| spell.until.unwrap_or(spell.at));
         [faults.max(), self.operations.values().flatten().map(|(_, at)| *at).max()]
     }
 
     /// Returns the case with its faults sorted by when they begin.
-    fn in_order(mut self) -> Case {
+    pub(crate) fn in_order(mut self) -> Case {
         self.faults.cold_sort_by_key(|spell| spell.at);
         self
     }
 
     /// Returns from when on everything is drawn again, and the seed.
-    pub(super) fn redrawn_from(&self) -> Option<(Time, u64)> {
+    pub(crate) fn redrawn_from(&self) -> Option<(Time, u64)> {
         self.redraws.iter().find_map(|redraw| match redraw.what {
             Drawn::From(at) if *redraw != Redraw::NO_TRIGGERS => Some((at, redraw.seed)),
             _ => None,
@@ -316,7 +292,7 @@ impl Case {
     }
 
     /// Checks that the case fits a world.
-    pub(super) fn check(&self, world: &World) -> Result<(), String> {
+    pub(crate) fn check(&self, world: &World) -> Result<(), String> {
         let count = world.ids().count();
         let exists = |node: NodeId, what: &dyn std::fmt::Display| match node.index() < count {
             true => Ok(()),
@@ -344,6 +320,3 @@ impl Case {
         self.operations.keys().try_for_each(|node| exists(*node, &format!("operations of {node}")))
     }
 }
-
-#[cfg(test)]
-mod tests;

@@ -108,7 +108,7 @@ impl FromStr for Case {
     }
 }
 
-pub(in crate::check) fn read_line(case: &mut Case, line: &str) -> Option<()> {
+pub(crate) fn read_line(case: &mut Case, line: &str) -> Option<()> {
     let (word, rest) = line.split_once(' ')?;
     match word {
         "seed" => case.seed = rest.parse().ok()?,

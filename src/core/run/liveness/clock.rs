@@ -1,11 +1,11 @@
 //! How long checks are watched: a finite run must stand for "always" and for "never". `docs/tuning.md` lists these thresholds.
 
 use crate::base::time::{Duration, Time};
-use crate::judging::judge::{Haste, Judge};
+use crate::properties::judge::{Haste, Judge};
 use crate::simulation::Engine;
 
 /// A wait takes this long, unless it has very many or very few events.
-pub(in crate::check) const USUAL_WAIT: Duration = Duration::from_secs(60);
+pub(in crate::run) const USUAL_WAIT: Duration = Duration::from_secs(60);
 const MANY_EVENTS: usize = 100_000;
 const FEW_EVENTS: usize = 5_000;
 /// The wait of a system with few events.

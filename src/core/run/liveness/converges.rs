@@ -4,10 +4,10 @@ use super::clock::{Clock, Moment};
 use super::view::{View, Watcher, inconclusive};
 use crate::base::node::NodeId;
 use crate::base::time::Time;
-use crate::judging::inconclusive::Lack;
-use crate::judging::property::Memory;
-use crate::judging::property::liveness::Decision;
-use crate::judging::relapses::Relapses;
+use crate::properties::inconclusive::Lack;
+use crate::properties::property::Memory;
+use crate::properties::property::liveness::Decision;
+use crate::properties::relapses::Relapses;
 use crate::simulation::operations::Step;
 
 pub(super) struct Converging {

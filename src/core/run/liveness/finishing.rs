@@ -4,10 +4,10 @@ use super::clock::{Moment, USUAL_WAIT};
 use super::view::{View, Watcher, inconclusive};
 use crate::base::node::NodeId;
 use crate::faults::nemesis::table;
-use crate::judging::inconclusive::Lack;
-use crate::judging::property::Memory;
-use crate::judging::property::liveness::{ClientsFinish, Decision};
-use crate::protocol::process::Unfinished;
+use crate::nodes::process::Unfinished;
+use crate::properties::inconclusive::Lack;
+use crate::properties::property::Memory;
+use crate::properties::property::liveness::{ClientsFinish, Decision};
 use crate::world::World;
 use std::ops::ControlFlow::{self, Break, Continue};
 

@@ -3,9 +3,9 @@
 use super::clock::Moment;
 use super::view::{View, Watcher, inconclusive};
 use crate::base::time::Time;
-use crate::judging::inconclusive::Lack;
-use crate::judging::property::Memory;
-use crate::judging::property::liveness::{Decision, LeadsTo, Outstanding};
+use crate::properties::inconclusive::Lack;
+use crate::properties::property::Memory;
+use crate::properties::property::liveness::{Decision, LeadsTo, Outstanding};
 
 pub(super) struct Following<'p> {
     leads_to: &'p LeadsTo<'p>,

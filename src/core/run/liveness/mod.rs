@@ -12,4 +12,4 @@ mod view;
 mod watch;
 
 pub(super) use clock::USUAL_WAIT;
-pub(super) use watch::Watch;
+pub(crate) use watch::Watch;

@@ -6,9 +6,9 @@ use super::clients::{Silence, Wait, operations};
 use super::clock::Moment;
 use super::view::{View, Watcher, inconclusive};
 use crate::base::time::Time;
-use crate::judging::inconclusive::Lack;
-use crate::judging::property::Memory;
-use crate::judging::property::liveness::{Count, Decision};
+use crate::properties::inconclusive::Lack;
+use crate::properties::property::Memory;
+use crate::properties::property::liveness::{Count, Decision};
 use crate::simulation::operations::{Operation, Step};
 use std::collections::{BTreeMap, BTreeSet};
 

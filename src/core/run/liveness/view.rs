@@ -5,12 +5,12 @@ use super::clock::{Clock, Moment};
 use crate::base::node::Names;
 use crate::base::sorted::Set;
 use crate::base::time::{Duration, format_span};
-use crate::judging::inconclusive::Lack;
-use crate::judging::involved::Reason;
-use crate::judging::judge::NAMES_LIMIT;
-use crate::judging::property::liveness::{Decision, Phase};
-use crate::judging::property::{Memory, Property};
 use crate::observe::record::text_up_to;
+use crate::properties::inconclusive::Lack;
+use crate::properties::involved::Reason;
+use crate::properties::judge::NAMES_LIMIT;
+use crate::properties::property::liveness::{Decision, Phase};
+use crate::properties::property::{Memory, Property};
 use crate::simulation::Engine;
 use crate::simulation::operations::{Ended, Operation, Step};
 
@@ -32,7 +32,7 @@ pub(super) trait Watcher {
 }
 
 /// Makes a run without faults, and returns the names of the clients that return in it. `None` in that run itself.
-pub(in crate::check) type Reference<'r> = Option<&'r dyn Fn() -> Set<String>>;
+pub(in crate::run) type Reference<'r> = Option<&'r dyn Fn() -> Set<String>>;
 
 /// One state of a phase, for one check.
 pub(super) struct View<'v> {

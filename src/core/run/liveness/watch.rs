@@ -8,14 +8,14 @@ use super::leads_to::Following;
 use super::progress::{Growing, Serving};
 use super::view::{Reference, View, Watcher, inconclusive};
 use crate::base::time::Time;
-use crate::judging::inconclusive::Lack;
-use crate::judging::judge::{Haste, Judge};
-use crate::judging::property::Property;
-use crate::judging::property::liveness::{Decision, Kind, Phase};
-use crate::judging::stopwatch::Stopwatch;
+use crate::properties::inconclusive::Lack;
+use crate::properties::judge::{Haste, Judge};
+use crate::properties::property::Property;
+use crate::properties::property::liveness::{Decision, Kind, Phase};
+use crate::properties::stopwatch::Stopwatch;
 use crate::simulation::Engine;
 
-pub(in crate::check) struct Watch<'p> {
+pub(crate) struct Watch<'p> {
     clock: Clock,
     clients: Clients,
     /// Whether the faults in force leave a core.
@@ -37,7 +37,7 @@ struct Watched<'p> {
 }
 
 impl<'p> Watch<'p> {
-    pub(in crate::check) fn new(sim: &mut Engine, judge: &Judge<'p>) -> Self {
+    pub(in crate::run) fn new(sim: &mut Engine, judge: &Judge<'p>) -> Self {
         let core = if sim.world().is_whole() { Some(Vec::new()) } else { sim.world().core(&sim.quorums) };
         let clock = Clock::new(sim, judge);
         let clients = Clients::new(sim, core.as_deref().unwrap_or_default(), clock.now);
@@ -45,7 +45,7 @@ impl<'p> Watch<'p> {
     }
 
     /// Begins a phase with the checks that have these indices.
-    pub(in crate::check) fn add(&mut self, sim: &mut Engine, judge: &mut Judge<'p>, indices: &[usize]) {
+    pub(in crate::run) fn add(&mut self, sim: &mut Engine, judge: &mut Judge<'p>, indices: &[usize]) {
         // Checks that were stable under lasting faults only have to show that they survive the repair.
         let is_brief = judge.haste != Haste::None || indices.iter().all(|index| judge.has_held(*index));
         self.clock.begin_phase(sim, is_brief);
@@ -102,7 +102,7 @@ impl<'p> Watch<'p> {
     }
 
     /// Shows the current state to all checks. Returns whether one of them has got its verdict.
-    pub(in crate::check) fn look(
+    pub(in crate::run) fn look(
         &mut self,
         sim: &mut Engine,
         judge: &mut Judge<'p>,
@@ -137,18 +137,18 @@ impl<'p> Watch<'p> {
     }
 
     /// Returns whether all checks hold together.
-    pub(in crate::check) fn is_stable(&self) -> bool {
+    pub(in crate::run) fn is_stable(&self) -> bool {
         self.checks.iter().all(|check| check.holds)
     }
 
     /// Counts an event.
-    pub(in crate::check) fn advance(&mut self, sim: &mut Engine) {
+    pub(in crate::run) fn advance(&mut self, sim: &mut Engine) {
         self.clock.advance(sim);
         self.clients.advance(sim, self.clock.now);
     }
 
     /// Ends a watch that [is stable](Self::is_stable).
-    pub(in crate::check) fn end(self, judge: &mut Judge<'p>, now: Time) {
+    pub(in crate::run) fn end(self, judge: &mut Judge<'p>, now: Time) {
         self.checks.iter().for_each(|check| judge.decide(check.index, Decision::Holds, now));
     }
 }

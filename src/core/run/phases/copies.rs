@@ -3,10 +3,10 @@
 use super::{Cut, IsOver, Purpose, Runner};
 use crate::base::caught::caught;
 use crate::base::time::Time;
-use crate::check::experiment::{Experiment, Stop, Trial};
-use crate::check::run::start::Started;
-use crate::judging::judge::{Haste, Judge};
-use crate::judging::property::liveness::Decision;
+use crate::properties::judge::{Haste, Judge};
+use crate::properties::property::liveness::Decision;
+use crate::run::experiment::{Experiment, Stop, Trial};
+use crate::run::start::Started;
 use crate::simulation::Engine;
 
 /// Decides liveness checks. Their violations have the time of the fixed end.

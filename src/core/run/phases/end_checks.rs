@@ -5,11 +5,11 @@
 
 use super::{Cut, Runner};
 use crate::base::time::{Duration, Time};
-use crate::judging::inconclusive::Lack;
-use crate::judging::judge::Judge;
-use crate::judging::property::Property;
-use crate::judging::property::ending::Quiet;
-use crate::judging::property::liveness::{Decision, Kind, Liveness};
+use crate::properties::inconclusive::Lack;
+use crate::properties::judge::Judge;
+use crate::properties::programs::ending::Quiet;
+use crate::properties::property::Property;
+use crate::properties::property::liveness::{Decision, Kind, Liveness};
 use crate::simulation::Engine;
 
 /// The time between two evaluations. They do not follow events, since a system that hangs has none.

@@ -8,16 +8,16 @@ use super::start::Started;
 use crate::base::caught::caught;
 use crate::base::sorted::Set;
 use crate::base::time::{Duration, Time};
-use crate::check::experiment::{End, Experiment, Faults, Trial};
-use crate::check::liveness::{USUAL_WAIT, Watch};
-use crate::check::pulse::Pulse;
-use crate::check::variables::dry_run;
 use crate::faults::fault::FaultPlan;
 use crate::faults::nemesis::table;
-use crate::judging::inconclusive::Lack;
-use crate::judging::judge::Judge;
-use crate::judging::promise::Promise;
-use crate::judging::property::liveness::{Decision, Phase};
+use crate::properties::inconclusive::Lack;
+use crate::properties::judge::Judge;
+use crate::properties::promise::Promise;
+use crate::properties::property::liveness::{Decision, Phase};
+use crate::run::experiment::{End, Experiment, Faults, Trial};
+use crate::run::liveness::{USUAL_WAIT, Watch};
+use crate::run::pulse::Pulse;
+use crate::run::variables::dry_run;
 use crate::simulation::Engine;
 use std::sync::Arc;
 
@@ -25,14 +25,14 @@ use std::sync::Arc;
 const SPIN_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Asks the judge after an event, and returns whether the run ends early.
-pub(in crate::check) type IsOver<'o> = dyn FnMut(&Engine, &mut Judge<'_>) -> bool + 'o;
+pub(super) type IsOver<'o> = dyn FnMut(&Engine, &mut Judge<'_>) -> bool + 'o;
 
 /// The run has ended before its last phase.
-pub(in crate::check) struct Cut;
+pub(crate) struct Cut;
 
 /// Why a run is made.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(in crate::check) enum Purpose {
+pub(crate) enum Purpose {
     Verdicts,
     /// It repeats a violation for a report, so its observers must see the liveness phase, too.
     Trace,
@@ -41,7 +41,7 @@ pub(in crate::check) enum Purpose {
 }
 
 /// Takes a simulation through the phases of a run.
-pub(in crate::check) struct Runner<'r, 'j> {
+pub(crate) struct Runner<'r, 'j> {
     experiment: &'r Experiment<'r>,
     trial: &'r Trial<'r>,
     sim: &'r mut Engine,
@@ -56,7 +56,7 @@ pub(in crate::check) struct Runner<'r, 'j> {
 }
 
 impl<'r, 'j> Runner<'r, 'j> {
-    pub(in crate::check) fn new(
+    pub(crate) fn new(
         experiment: &'r Experiment<'r>,
         trial: &'r Trial<'r>,
         sim: &'r mut Engine,
@@ -69,7 +69,7 @@ impl<'r, 'j> Runner<'r, 'j> {
     }
 
     /// Runs the simulation to its end. The planned and random faults are repaired at `healed`.
-    pub(in crate::check) fn run(&mut self, healed: Time) -> Result<(), Cut> {
+    pub(super) fn run(&mut self, healed: Time) -> Result<(), Cut> {
         // A trace repeats a run that has ended, and its trial lacks the faults.
         if self.purpose != Purpose::Trace {
             self.pulse = Pulse::of_run(self.sim, self.trial, self.experiment.end.of_faults(self.sim, healed));
@@ -142,7 +142,7 @@ impl<'r, 'j> Runner<'r, 'j> {
         self.ask()
     }
 
-    pub(in crate::check) fn start_up(&mut self, healed: Time) -> Result<(), Cut> {
+    pub(crate) fn start_up(&mut self, healed: Time) -> Result<(), Cut> {
         if self.sim.become_ready() && self.sim.stage.is_none() {
             return Ok(());
         }

@@ -2,8 +2,8 @@
 
 use super::{Cut, Runner};
 use crate::base::time::Time;
-use crate::check::experiment::End;
-use crate::check::script::{Script, Stepper};
+use crate::run::experiment::End;
+use crate::run::script::{Script, Stepper};
 use crate::simulation::Engine;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 

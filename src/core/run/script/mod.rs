@@ -12,13 +12,13 @@ mod requests;
 #[cfg(feature = "plot")]
 pub(crate) use events::Matched;
 pub use faults::Applied;
-pub(super) use report::Listing;
+pub(crate) use report::Listing;
 
 use super::experiment::{End, Experiment};
 use crate::base::node::{Names, NodeId};
 use crate::base::time::{Duration, Time, format_span, seconds};
-use crate::judging::property::Answer;
 use crate::network::Address;
+use crate::properties::property::Answer;
 use crate::simulation::{Engine, Observed};
 use crate::world::World;
 use faults::ReadFaults;

@@ -4,7 +4,7 @@ use super::log::Event;
 use super::{Script, or_fail};
 use crate::base::names::quoted;
 use crate::base::node::NodeId;
-use crate::protocol::process::Process;
+use crate::nodes::process::Process;
 use crate::simulation::pattern::find_nodes;
 use crate::world::World;
 use std::any::type_name;

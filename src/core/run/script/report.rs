@@ -6,9 +6,9 @@ use crate::base::sort::ColdSort;
 use crate::base::sorted::LargeSet;
 use crate::base::time::Time;
 use crate::faults::event::Verb;
+use crate::nodes::process::{AnyValue, Outcome};
 use crate::observe::record::DropReason;
 use crate::observe::trace::shortened;
-use crate::protocol::process::{AnyValue, Outcome};
 use crate::simulation::Engine;
 use crate::simulation::pattern::Pattern;
 

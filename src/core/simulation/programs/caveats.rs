@@ -1,6 +1,6 @@
 //! The limits of the simulation that the nodes of a run have met.
 
-use crate::protocol::effect::Caveat;
+use crate::nodes::effect::Caveat;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
@@ -42,7 +42,7 @@ impl Caveats {
         }
     }
 
-    pub(super) fn add(&mut self, kind: Caveat, what: String, node: &str) {
+    pub(in crate::simulation) fn add(&mut self, kind: Caveat, what: String, node: &str) {
         self.0.entry(kind).or_default().entry(what).or_default().insert(node.to_string());
     }
 }

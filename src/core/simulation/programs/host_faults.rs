@@ -1,27 +1,27 @@
 //! The faults of names, addresses, connections and threads. The engine only lists them: the hosts of real programs carry them out.
 
-use super::Engine;
-use super::pauses::Pauses;
 use crate::base::node::NodeId;
 use crate::base::sorted::LargeMap;
 use crate::base::time::Time;
 use crate::faults::fault::{Fault, FaultKind, ThreadFault};
 use crate::observe::record::What;
+use crate::simulation::Engine;
+use crate::simulation::pauses::Pauses;
 use crate::world::Event;
 
 /// The faults that handlers can ask about. They share one reference, which each event copies.
 #[derive(Clone, Default)]
-pub(super) struct HostFaults {
+pub(in crate::simulation) struct HostFaults {
     /// See [`Context::ip_faults`](crate::process::Context::ip_faults).
-    pub(super) ip: Vec<Fault>,
+    pub(in crate::simulation) ip: Vec<Fault>,
     /// See [`Context::thread_faults`](crate::process::Context::thread_faults). A case can have thousands.
-    pub(super) threads: Vec<(NodeId, ThreadFault)>,
+    pub(in crate::simulation) threads: Vec<(NodeId, ThreadFault)>,
     /// See [`Context::work_clock`](crate::process::Context::work_clock).
-    pub(super) pauses: LargeMap<NodeId, Pauses>,
+    pub(in crate::simulation) pauses: LargeMap<NodeId, Pauses>,
 }
 
 impl Engine {
-    pub(super) fn apply_host_fault(&mut self, fault: &Fault) {
+    pub(in crate::simulation) fn apply_host_fault(&mut self, fault: &Fault) {
         match *fault {
             Fault::Readdress(node) if !self.has_kernel(node) || self.is_finished_job(node) => {}
             Fault::Readdress(node) if self.world.is_up(node) => {

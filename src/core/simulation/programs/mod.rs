@@ -1,19 +1,23 @@
 //! The one interface between the core and real programs. A simulation without them has hooks that do nothing, so callers ask what the
 //! nodes need, and not what they are.
 
+pub(super) mod ambushes;
+pub(super) mod caveats;
+pub(super) mod host_faults;
+
 use super::{Caveats, Checks, Engine};
 use crate::base::node::NodeId;
-use crate::judging::assertions::Assertions;
-use crate::judging::judge::Checked;
-use crate::judging::property::Property;
+use crate::nodes::process::{Caveat, Style};
 use crate::observe::record::Observer;
-use crate::page::Entry;
-use crate::protocol::process::{Caveat, Style};
+use crate::properties::judge::Checked;
+use crate::properties::programs::assertions::Assertions;
+use crate::properties::property::Property;
+use crate::viewer::Entry;
 use crate::world::World;
 use std::any::Any;
 use std::time::Duration;
 
-pub use crate::faults::nemesis::ambush::Moment;
+pub use crate::faults::nemesis::programs::ambush::Moment;
 
 /// The name of the check that comes with a restart policy.
 pub const NO_CRASH_LOOP: &str = "no program is in a crash loop";

@@ -1,13 +1,13 @@
 //! Sweeps that look for a violation, and measure nothing.
 
 use super::{Driver, Event, Job, Remark};
-use crate::check::Way;
-use crate::check::experiment::{Experiment, Run, Stop, Trial};
-use crate::check::search::rounds::Found;
-use crate::check::shrink::Case;
-use crate::check::tally::Tally;
-use crate::judging::judge::Checked;
+use crate::properties::judge::Checked;
+use crate::run::case::Case;
+use crate::run::experiment::{Experiment, Run, Stop, Trial};
 use crate::simulation::Engine;
+use crate::sweep::Way;
+use crate::sweep::search::rounds::Found;
+use crate::sweep::tally::Tally;
 use std::convert::Infallible;
 use std::ops::Range;
 

@@ -7,14 +7,14 @@ mod pace;
 mod time_limit;
 mod turns;
 
-pub use crate::check::search::Remark;
+pub use crate::sweep::search::Remark;
 pub(crate) use find::Counted;
 pub use find::Outcome;
 pub use time_limit::TimeLimit;
 
-use crate::check::experiment::{Experiment, Trial};
-use crate::check::search::rounds::{FIRST_SEEDS, Found, Rounds};
-use crate::check::tally::{Coverage, Tally};
+use crate::run::experiment::{Experiment, Trial};
+use crate::sweep::search::rounds::{FIRST_SEEDS, Found, Rounds};
+use crate::sweep::tally::{Coverage, Tally};
 use std::cell::RefCell;
 use std::ops::Range;
 use turns::Turns;

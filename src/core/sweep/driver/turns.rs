@@ -3,11 +3,11 @@
 use super::pace::Pace;
 use super::{Driver, Ending, Event, FailFast, Job, Phase, Report, RunTrial};
 use crate::base::sorted::Map;
-use crate::check::experiment::Trial;
-use crate::check::search::Watchdog;
-use crate::check::seeds::in_parallel;
-use crate::check::tally::Tally;
-use crate::judging::property::When;
+use crate::properties::property::When;
+use crate::run::experiment::Trial;
+use crate::sweep::search::Watchdog;
+use crate::sweep::seeds::in_parallel;
+use crate::sweep::tally::Tally;
 use std::sync::atomic::Ordering::SeqCst;
 use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::sync::{Mutex, MutexGuard, PoisonError};

@@ -10,16 +10,16 @@ use crate::base::caught::caught;
 use crate::base::node::{Names, NodeId};
 use crate::base::sorted::Set;
 use crate::base::time::Time;
-use crate::check::experiment::{Experiment, NO_PANIC, PANICS};
-use crate::check::pulse::Pulse;
-use crate::check::shrink::{Base, Case};
-use crate::check::timed::{self, Obstacle};
 use crate::explorer::{Cause, Counterexample, Exploration, Explored, Messages, Verdict};
 use crate::faults::fault::{Change, Edit, Fault};
-use crate::judging::judge::Checked;
-use crate::judging::promise::Promise;
-use crate::judging::property::{Property, When};
+use crate::properties::judge::Checked;
+use crate::properties::promise::Promise;
+use crate::properties::property::{Property, When};
+use crate::run::case::{Base, Case};
+use crate::run::experiment::{Experiment, NO_PANIC, PANICS};
+use crate::run::pulse::Pulse;
 use crate::simulation::Engine;
+use crate::sweep::timed::{self, Obstacle};
 
 /// The budgets of one search. The searches share the number of states, so one with smaller budgets gets deeper.
 #[derive(Clone, Copy)]
@@ -330,7 +330,7 @@ fn possible(
 }
 
 /// Returns a timed run that takes the steps of `path` and violates the same property, or the last obstacle.
-pub(in crate::check) fn timed_run(
+pub(crate) fn timed_run(
     experiment: &Experiment<'_>,
     path: &Counterexample,
     goes_on: GoesOn<'_>,

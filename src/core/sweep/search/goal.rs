@@ -1,7 +1,7 @@
 //! The checks that delay perturbation serves, and how they share its effort.
 
-use crate::check::experiment::Experiment;
-use crate::judging::property::When;
+use crate::properties::property::When;
+use crate::run::experiment::Experiment;
 
 /// The lesser goal gets this fraction of the effort. Beside safety, that is liveness: its runs are long, and every seed checks it in
 /// full. Without a check of safety, it is the search for panics.

@@ -1,7 +1,7 @@
 //! The search strategies beside the seeds.
 
 #[cfg(feature = "explorer")]
-pub(super) mod exhaustive;
+pub(crate) mod exhaustive;
 mod goal;
 pub(crate) mod perturbation;
 mod profile;
@@ -12,11 +12,11 @@ mod stalls;
 mod start;
 mod walks;
 
-pub(super) use profile::Habits;
+pub(crate) use profile::Habits;
 pub use profile::fit_nemesis;
 pub use remark::Remark;
 #[cfg(feature = "explorer")]
 pub use remark::Untimed;
-pub(super) use runs::{Watchdog, is_unsafe, violated_by};
-pub(super) use start::faults_after_script;
-pub(super) use walks::{Phases, Walks};
+pub(crate) use runs::{Watchdog, is_unsafe, violated_by};
+pub(crate) use start::faults_after_script;
+pub(crate) use walks::{Phases, Walks};

@@ -6,14 +6,14 @@ use crate::base::caught::caught;
 use crate::base::node::NodeId;
 use crate::base::sorted::{LargeSet, Map};
 use crate::base::time::{Time, nanoseconds_of};
-use crate::check::experiment::{Experiment, Faults, Trial};
-use crate::check::faults::servers;
-use crate::check::shrink::Case;
-use crate::check::variables::dry_run;
 use crate::faults::fault::{Fault, FaultPlan};
 use crate::faults::nemesis::{LONGEST_TIMEOUT, Nemesis};
-use crate::judging::judge::Checked;
 use crate::observe::record::{Observer, Record, What};
+use crate::properties::judge::Checked;
+use crate::run::case::Case;
+use crate::run::experiment::{Experiment, Faults, Trial};
+use crate::run::faults::servers;
+use crate::run::variables::dry_run;
 use crate::simulation::Engine;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
@@ -95,11 +95,7 @@ impl Observer for Habits {
 impl Habits {
     /// Runs a seed without faults until the nemesis ends. Returns `None` without a nemesis, or if the scenario cannot be set up or the
     /// run is interrupted.
-    pub(in crate::check) fn of_seed(
-        experiment: &Experiment<'_>,
-        seed: u64,
-        goes_on: GoesOn<'_>,
-    ) -> Option<Habits> {
+    pub(crate) fn of_seed(experiment: &Experiment<'_>, seed: u64, goes_on: GoesOn<'_>) -> Option<Habits> {
         let limit = experiment.faults.nemesis.as_ref()?.end() / 2;
         Habits::observe(experiment, &caught(|| (experiment.scenario)(seed)).ok()?, limit, goes_on)
     }

@@ -1,7 +1,7 @@
 //! The remarks of the search strategies: what they leave out, and the violations that do not count.
 
 #[cfg(feature = "explorer")]
-use crate::check::timed::Obstacle;
+use crate::sweep::timed::Obstacle;
 use std::fmt;
 
 /// A limit of a search. The first line of its text is a summary.

@@ -11,12 +11,12 @@ use super::runs::{GoesOn, Seen, Watchdog, is_flaky, is_unsafe};
 use super::stalls::Stalls;
 use super::walks::Walks;
 use crate::base::caught::caught;
-use crate::check::Way;
-use crate::check::experiment::{Experiment, Stop, Trial};
-use crate::check::shrink::Case;
-use crate::check::tally::Coverage;
-use crate::judging::judge::Checked;
+use crate::properties::judge::Checked;
+use crate::run::case::Case;
+use crate::run::experiment::{Experiment, Stop, Trial};
 use crate::simulation::Engine;
+use crate::sweep::Way;
+use crate::sweep::tally::Coverage;
 use std::ops::Range;
 
 /// The seeds of the first round have about so many events, and those of the largest so many.

@@ -3,12 +3,12 @@
 use super::remark::Remark;
 use crate::base::caught::caught;
 use crate::base::sorted::Map;
-use crate::check::experiment::{Experiment, NO_PANIC, PANICS, Run, Stop, Trial};
-use crate::check::seeds::first_failing;
-use crate::check::shrink::Case;
-use crate::judging::judge::Checked;
-use crate::judging::property::{Property, When};
+use crate::properties::judge::Checked;
+use crate::properties::property::{Property, When};
+use crate::run::case::Case;
+use crate::run::experiment::{Experiment, NO_PANIC, PANICS, Run, Stop, Trial};
 use crate::simulation::Engine;
+use crate::sweep::seeds::first_failing;
 use std::ops::Range;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};

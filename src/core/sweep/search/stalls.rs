@@ -6,9 +6,9 @@ use crate::base::caught::caught;
 use crate::base::node::NodeId;
 use crate::base::random::Random;
 use crate::base::time::Time;
-use crate::check::experiment::{End, Experiment, Stop, Trial};
-use crate::check::shrink::Case;
 use crate::faults::nemesis::{self, Drawn, table};
+use crate::run::case::Case;
+use crate::run::experiment::{End, Experiment, Stop, Trial};
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 

@@ -3,11 +3,11 @@
 use super::runs::{GoesOn, Watchdog};
 use crate::base::caught::caught;
 use crate::base::time::Time;
-use crate::check::experiment::{Experiment, Trial};
-use crate::check::run::{Purpose, Runner, Started};
-use crate::check::shrink::Case;
 use crate::faults::fault::FaultPlan;
-use crate::judging::judge::Judge;
+use crate::properties::judge::Judge;
+use crate::run::case::Case;
+use crate::run::experiment::{Experiment, Trial};
+use crate::run::{Purpose, Runner, Started};
 use crate::simulation::Engine;
 
 /// A simulation before the first fault of a strategy.
@@ -33,7 +33,7 @@ impl Start {
 }
 
 /// Returns the faults that are in force where the script of a seed ends, in words.
-pub(in crate::check) fn faults_after_script(experiment: &Experiment<'_>, seed: u64) -> Option<String> {
+pub(crate) fn faults_after_script(experiment: &Experiment<'_>, seed: u64) -> Option<String> {
     Start::of(experiment, seed, &|| true)?.sim.world().lasting_faults()
 }
 

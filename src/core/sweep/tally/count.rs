@@ -2,13 +2,13 @@
 
 use super::requests::RequestObserver;
 use super::{CheckTally, Coverage, Tally, Unjudged};
-use crate::check::experiment::{End, Experiment, Reporting, Run, Trial};
 use crate::faults::nemesis::Drawn;
-use crate::judging::inconclusive::Inconclusive;
-use crate::judging::judge::Checked;
-use crate::judging::property::When;
 use crate::observe::impact::Impact;
 use crate::observe::kinds::Kinds;
+use crate::properties::inconclusive::Inconclusive;
+use crate::properties::judge::Checked;
+use crate::properties::property::When;
+use crate::run::experiment::{End, Experiment, Reporting, Run, Trial};
 use crate::simulation::Engine;
 
 impl Tally {

@@ -8,7 +8,7 @@ mod policy;
 mod requests;
 mod verdicts;
 
-pub use crate::judging::inconclusive::Lack;
+pub use crate::properties::inconclusive::Lack;
 pub use coverage::Coverage;
 pub(crate) use policy::Targets;
 pub use policy::{Count, Counter, Policy};
@@ -16,12 +16,12 @@ pub use requests::Requests;
 pub use verdicts::{Allowed, Extent, Gap, Status, Verdict, Verdicts};
 
 use crate::base::sorted::{Map, Set};
-use crate::check::experiment::{Experiment, is_built_in};
 use crate::faults::nemesis::Nemesis;
-use crate::judging::assertions::Assertions;
-use crate::judging::judge::Checked;
-use crate::judging::promise::Promise;
-use crate::judging::property::When;
+use crate::properties::judge::Checked;
+use crate::properties::programs::assertions::Assertions;
+use crate::properties::promise::Promise;
+use crate::properties::property::When;
+use crate::run::experiment::{Experiment, is_built_in};
 use crate::simulation::Caveats;
 use std::collections::BTreeMap;
 

@@ -1,9 +1,9 @@
 //! The evidence that a pass needs, and how runs give it.
 
 use super::{Allowed, Lack, Tally, Unjudged};
-use crate::check::experiment::Run;
 use crate::faults::nemesis::table::SEEDS_FOR_ALL_KINDS;
 use crate::observe::impact::Impact;
+use crate::run::experiment::Run;
 use crate::simulation::Engine;
 
 /// The evidence that a pass needs. By default, some run must exercise each check and each kind of fault.

@@ -3,9 +3,9 @@
 use crate::base::node::NodeId;
 use crate::base::sorted::{LargeMap, Map};
 use crate::base::time::Time;
+use crate::nodes::effect::Outcome;
+use crate::nodes::process::AnyValue;
 use crate::observe::record::{Observer, Record, What, kind_of};
-use crate::protocol::effect::Outcome;
-use crate::protocol::process::AnyValue;
 use crate::simulation::programs::{Contact, Programs, Reach};
 use crate::world::World;
 use std::collections::BTreeMap;

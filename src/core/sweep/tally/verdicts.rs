@@ -2,7 +2,7 @@
 
 use super::{CheckTally, Lack, Policy, Tally, Unjudged};
 use crate::faults::nemesis::table::SEEDS_FOR_ALL_KINDS;
-use crate::judging::assertions;
+use crate::properties::programs::assertions;
 use std::fmt;
 
 /// A kind of [`Gap`] that the user accepts.

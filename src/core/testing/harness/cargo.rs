@@ -17,10 +17,10 @@ const KINDS: [(&str, &str); 5] = [
 ];
 
 /// A target that was built as a test.
-pub(in crate::check) struct Target {
+pub(crate) struct Target {
     pub(super) package: String,
-    pub(in crate::check) kind: &'static str,
-    pub(in crate::check) name: String,
+    pub(in crate::testing) kind: &'static str,
+    pub(in crate::testing) name: String,
     /// The name of the directory of its profile.
     profile: String,
     features: Vec<String>,
@@ -28,7 +28,7 @@ pub(in crate::check) struct Target {
 }
 
 impl Target {
-    pub(in crate::check) fn current() -> Option<&'static Target> {
+    pub(in crate::testing) fn current() -> Option<&'static Target> {
         static CURRENT: LazyLock<Option<Target>> = LazyLock::new(|| Target::of(&executable()));
         CURRENT.as_ref()
     }

@@ -3,7 +3,7 @@
 mod cargo;
 mod shell;
 
-pub(super) use cargo::Target;
+pub(crate) use cargo::Target;
 pub(super) use shell::Variable;
 
 use shell::Shell;

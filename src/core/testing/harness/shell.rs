@@ -1,7 +1,7 @@
 //! Writes a command with environment variables for the shell of the platform.
 
 /// The name and the value of an environment variable.
-pub(in crate::check) type Variable = (&'static str, String);
+pub(in crate::testing) type Variable = (&'static str, String);
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Shell {

@@ -1,26 +1,29 @@
 //! The released methods of an experiment. Each passes the call on to the part that does the work.
 
 use crate::base::time::Time;
-use crate::check::Scene;
-use crate::check::driver::Driver;
-use crate::check::experiment::{Experiment, Trial};
-use crate::check::explain::{
-    Causes, Comparison, Decided, Effort, Explained, Explainer, SingleFault, SingleFaults,
-};
-use crate::check::memo::Memo;
-use crate::check::report::Cause;
-use crate::check::reproduce::Reproduction;
-use crate::check::search::perturbation::Spread;
-use crate::check::search::rounds::Found;
-use crate::check::search::{Habits, Phases, Walks};
-use crate::check::shrink::{Case, Failure, Options, Progress, Shrinking, Shrunk};
-use crate::check::twice::Difference;
-#[cfg(feature = "explorer")]
-use crate::check::{search::exhaustive, timed::Obstacle};
 #[cfg(feature = "explorer")]
 use crate::explorer::Counterexample;
-use crate::judging::judge::Checked;
+use crate::properties::judge::Checked;
+use crate::replay::explain::{
+    Causes, Comparison, Decided, Effort, Explained, Explainer, SingleFault, SingleFaults,
+};
+use crate::replay::programs::memo::Memo;
+use crate::replay::report::Cause;
+use crate::replay::reproduce::Reproduction;
+use crate::replay::scene::Scene;
+use crate::replay::shrink::{Options, Progress, Shrinking, Shrunk};
+use crate::run::case::{Case, Failure};
+use crate::run::experiment::{Experiment, Trial};
+use crate::run::twice::Difference;
 use crate::simulation::Engine;
+use crate::sweep::driver::Driver;
+#[cfg(feature = "explorer")]
+use crate::sweep::search::exhaustive;
+use crate::sweep::search::perturbation::Spread;
+use crate::sweep::search::rounds::Found;
+use crate::sweep::search::{Habits, Phases, Walks};
+#[cfg(feature = "explorer")]
+use crate::sweep::timed::Obstacle;
 use std::ops::Range;
 
 impl Experiment<'_> {

@@ -3,17 +3,20 @@
 use crate::faults::nemesis::table::SEEDS_FOR_ALL_KINDS;
 mod methods;
 
-use super::finding::Finding;
+use super::Sweep;
 use super::harness::{self, is_test};
-use super::shrink::{Case, Failure, Shrinking, Shrunk};
 use super::sweep::replay::Replay;
 use super::sweep::{Swept, describe_stuck};
-use super::tally::{Extent, Gap};
-use super::variables::KEEP;
-use super::{Scene, Sweep};
 use crate::base::time::Time;
 use crate::faults::fault::{FaultPlan, PlannedFault};
+use crate::replay::finding::Finding;
+use crate::replay::scene::Scene;
+use crate::replay::shrink::{Shrinking, Shrunk};
+use crate::run::case::{Case, Failure};
+use crate::run::variables::KEEP;
 use crate::simulation::Engine;
+use crate::sweep::Way;
+use crate::sweep::tally::{Extent, Gap};
 use std::fmt;
 use std::path::PathBuf;
 
@@ -31,31 +34,6 @@ pub struct Report {
     /// The [kinds of faults](crate::nemesis::Nemesis::kinds) that made no difference under any seed. Empty if
     /// there is a violation.
     pub inert: Vec<String>,
-}
-
-/// How a violation was found.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Way {
-    /// Under a seed.
-    Seed,
-    /// By exhaustive search of the first events.
-    Search,
-    /// By a random walk: a short run with many faults, which follow events.
-    Walk,
-    /// By a run in which single messages or links are slow, by up to three times the timeouts of the nodes, or in
-    /// which threads of programs are stalled.
-    Spread,
-}
-
-impl fmt::Display for Way {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Way::Seed => "under a seed",
-            Way::Search => "by exhaustive search",
-            Way::Walk => "by a random walk",
-            Way::Spread => "by delay perturbation",
-        })
-    }
 }
 
 /// The failure of one seed. Its `Display` output explains the failure and how to reproduce it.
@@ -133,7 +111,7 @@ impl Sweep<'_> {
     }
 
     /// Shrinks the failure of `seed`. Returns `None` if the seed does not fail or shrinking is disabled. See
-    /// [`shrink`](mod@super::shrink).
+    /// [`shrink`](mod@crate::run::case).
     pub fn shrink(&self, seed: u64) -> Option<Small> {
         let experiment = &self.experiment;
         let run = self.run_seed(seed, &mut Engine::detach_all).ok()?;
@@ -251,14 +229,4 @@ fn planned(plan: &FaultPlan, end: Time) -> String {
         happened.add(*at, fault.clone());
     }
     if happened.is_empty() { "no faults".to_string() } else { happened.to_string() }
-}
-
-/// The released path of these items.
-pub mod opening {
-    pub use crate::check::search::rounds::Found;
-}
-
-/// The released path of this item.
-pub mod spread {
-    pub use crate::check::search::perturbation::Spread;
 }

@@ -1,9 +1,10 @@
 //! Looks for async nodes that escape the simulation, since a sweep of them passes without testing what it claims to.
 
-use crate::check::experiment::Trial;
-use crate::check::report::{Document, terminal};
-use crate::check::{Sweep, twice};
+use crate::replay::report::{Document, terminal};
+use crate::run::experiment::Trial;
+use crate::run::twice;
 use crate::simulation::Engine;
+use crate::testing::Sweep;
 
 /// The number of seeds that are repeated. Memory that survives only shows if a crash comes at the right moment, so it takes more.
 const SEEDS: u64 = 2;

@@ -2,10 +2,10 @@
 
 use super::place::Place;
 use crate::base::names::quoted;
-use crate::check::Sweep;
-use crate::check::driver::Driver;
-use crate::check::finding::headline;
-use crate::check::report::terminal;
+use crate::replay::finding::headline;
+use crate::replay::report::terminal;
+use crate::sweep::driver::Driver;
+use crate::testing::Sweep;
 use std::panic::Location;
 
 /// Fails a test that is dropped before it has run.

@@ -4,18 +4,19 @@ use super::once;
 use super::place::Place;
 use super::replay::{Replay, Reported};
 use crate::base::time::{Duration, Time};
-use crate::check::driver::TimeLimit;
-use crate::check::experiment::Trial;
-use crate::check::faults::FaultSchedule;
-use crate::check::finding::{Finding, Trace};
-use crate::check::regressions::with_triggers;
-use crate::check::report::{Document, ProgressLog, terminal};
-use crate::check::run::healed;
-use crate::check::shrink::{Case, Failure, Options, Progress, Shrinking, call_of_case};
-use crate::check::variables::{KEEP, is_set};
-use crate::check::{Sweep, harness};
 use crate::faults::nemesis::Drawn;
-use crate::judging::property::When;
+use crate::properties::property::When;
+use crate::replay::finding::{Finding, Trace};
+use crate::replay::regressions::with_triggers;
+use crate::replay::report::{Document, ProgressLog, terminal};
+use crate::replay::shrink::{Options, Progress, Shrinking};
+use crate::run::case::{Case, Failure, call_of_case};
+use crate::run::experiment::Trial;
+use crate::run::faults::FaultSchedule;
+use crate::run::healed;
+use crate::run::variables::{KEEP, is_set};
+use crate::sweep::driver::TimeLimit;
+use crate::testing::{Sweep, harness};
 use std::fs;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 
@@ -73,7 +74,7 @@ impl Sweep<'_> {
     }
 
     /// Returns the call that makes a copy of this sweep run only a case.
-    pub(in crate::check) fn as_test(&self, case: &Case, failure: &Failure) -> String {
+    pub(in crate::testing) fn as_test(&self, case: &Case, failure: &Failure) -> String {
         let case = &with_triggers(&self.experiment, case, &failure.property);
         call_of_case(case, &failure.property, None).join("\n") + "\n"
     }
@@ -116,7 +117,7 @@ impl Sweep<'_> {
         finding.shrink(&self.experiment, &shrinking);
     }
 
-    pub(in crate::check) fn shrinking(&self) -> Options {
+    pub(in crate::testing) fn shrinking(&self) -> Options {
         Options { runs: self.budgets.shrink_runs, threads: self.threads }
     }
 
@@ -140,7 +141,7 @@ impl Sweep<'_> {
     }
 
     /// Returns the length of the first phase of a case.
-    pub(in crate::check) fn first_phase(&self, case: &Case) -> Duration {
+    pub(in crate::testing) fn first_phase(&self, case: &Case) -> Duration {
         healed(&self.experiment, &case.plan(), &Drawn::default(), &Trial::case(case)) - Time::ZERO
     }
 

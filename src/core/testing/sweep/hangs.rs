@@ -5,14 +5,14 @@ use super::place::current_sweep;
 use super::replay::{Replay, Reported};
 use crate::base::time::Time;
 use crate::base::warning::say_uncaptured;
-use crate::check::harness::{self, Test};
-use crate::check::pulse::{OnHang, SECONDS, Subject};
+use crate::run::pulse::{OnHang, SECONDS, Subject};
+use crate::testing::harness::{self, Test};
 use std::fs::File;
 use std::io::Write;
 use std::sync::Once;
 
 /// Returns a function that reports the first hang of a sweep of the current test.
-pub(in crate::check) fn hang_reporter() -> OnHang {
+pub(in crate::testing) fn hang_reporter() -> OnHang {
     let test = Test::current();
     let first = Once::new();
     Box::new(move |subject, time| {

@@ -3,10 +3,10 @@
 use super::kept::{UNNAMED, prefix, set_up};
 use super::place::Place;
 use crate::base::warning::warn;
-use crate::check::finding::Finding;
-use crate::check::regressions::{Kept, lines, one_line};
-use crate::check::shrink::{Case, Failure};
-use crate::check::{Sweep, harness};
+use crate::replay::finding::Finding;
+use crate::replay::regressions::{Kept, lines, one_line};
+use crate::run::case::{Case, Failure};
+use crate::testing::{Sweep, harness};
 use std::fs::{self, File};
 use std::io::{self, ErrorKind, Write};
 use std::path::{Path, PathBuf};

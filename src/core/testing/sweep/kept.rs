@@ -1,4 +1,4 @@
-//! The files of [kept failures](crate::check::regressions): in a directory `regressions` next to a test, and run before its seeds.
+//! The files of [kept failures](crate::replay::regressions): in a directory `regressions` next to a test, and run before its seeds.
 //!
 //! The failure files of the command have another format: they contain the scenario, which a Rust test has only as code.
 //!
@@ -10,16 +10,16 @@ use super::replay::{Reported, is_generated};
 use crate::base::caught::caught;
 use crate::base::sorted::Set;
 use crate::base::warning::warn;
-use crate::check::Sweep;
-use crate::check::experiment::Experiment;
-use crate::check::finding::{Finding, headline_with};
-use crate::check::harness;
-use crate::check::regressions::{Again, Kept, Misfit, field, lines, one_line};
-use crate::check::report::{Document, terminal};
-use crate::check::tally::Extent;
-use crate::check::variables::{CASE, KEEP, is_set};
 use crate::faults::fault::NESTS_FROM_ENGINE;
+use crate::replay::finding::{Finding, headline_with};
+use crate::replay::regressions::{Again, Kept, Misfit, field, lines, one_line};
+use crate::replay::report::{Document, terminal};
+use crate::run::experiment::Experiment;
+use crate::run::variables::{CASE, KEEP, is_set};
 use crate::simulation::Engine;
+use crate::sweep::tally::Extent;
+use crate::testing::Sweep;
+use crate::testing::harness;
 use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};

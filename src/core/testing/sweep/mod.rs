@@ -1,7 +1,7 @@
 //! Runs a [`Sweep`] as a Rust test.
 
 mod escapes;
-pub(super) mod expected;
+pub(crate) mod expected;
 mod failure;
 mod hangs;
 mod keep;
@@ -11,21 +11,21 @@ mod page;
 mod place;
 #[cfg(feature = "checker")]
 mod promises;
-pub(super) mod replay;
-pub(super) mod script;
+pub(crate) mod replay;
+pub(crate) mod script;
 mod seeds;
 mod summary;
 mod warnings;
 
 use crate::base::warning::warn;
-use crate::check::Sweep;
-use crate::check::driver::{Driver, FailFast, TimeLimit};
-use crate::check::finding::Finding;
-use crate::check::report::{Document, terminal};
-use crate::check::seeds::Part;
-use crate::check::tally::{Allowed, Extent, Gap, Tally, Verdicts};
-use crate::check::variables::is_single_run;
 use crate::observe::early_timers::EarlyTimer;
+use crate::replay::finding::Finding;
+use crate::replay::report::{Document, terminal};
+use crate::run::variables::is_single_run;
+use crate::sweep::driver::{Driver, FailFast, TimeLimit};
+use crate::sweep::seeds::Part;
+use crate::sweep::tally::{Allowed, Extent, Gap, Tally, Verdicts};
+use crate::testing::Sweep;
 pub(super) use hangs::hang_reporter;
 use place::Place;
 use replay::{Replay, Requested};

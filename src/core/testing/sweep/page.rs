@@ -1,13 +1,13 @@
 //! The page of a failure, on which one can step through it.
 
 use super::place::Place;
-use crate::check::experiment::{Run, Stop, Trial};
-use crate::check::finding::Finding;
-use crate::check::shrink::Case;
-use crate::check::tally::Tally;
-use crate::check::{Sweep, harness};
-use crate::page::{self, Page, Recording};
+use crate::replay::finding::Finding;
+use crate::run::case::Case;
+use crate::run::experiment::{Run, Stop, Trial};
 use crate::simulation::Observed;
+use crate::sweep::tally::Tally;
+use crate::testing::{Sweep, harness};
+use crate::viewer::{self, Page, Recording};
 use std::fs;
 use std::path::PathBuf;
 
@@ -17,12 +17,12 @@ impl Sweep<'_> {
         let shrunk = finding
             .shrunk
             .as_ref()
-            .and_then(|_| Some(page::Run { test, ..self.record("Shrunk", &finding.up_to_violation())? }));
+            .and_then(|_| Some(viewer::Run { test, ..self.record("Shrunk", &finding.up_to_violation())? }));
         let whole = self.record("The whole run", &Trial { stop: Stop::AtFirst, ..finding.original() });
         write(finding, shrunk.into_iter().chain(whole).collect(), place, "")
     }
 
-    fn record(&self, name: &str, trial: &Trial<'_>) -> Option<page::Run> {
+    fn record(&self, name: &str, trial: &Trial<'_>) -> Option<viewer::Run> {
         let mut recording = None;
         let run = Tally::of_trial(&self.experiment, trial, &mut |sim| {
             sim.detach_all();
@@ -39,23 +39,23 @@ pub(super) fn recorded(
     run: &Run,
     tally: &Tally,
     recording: Observed<Recording>,
-) -> page::Run {
+) -> viewer::Run {
     let mut recording = run.sim.observer(recording).clone();
     recording.set_inconclusive(tally.reasons());
-    page::Run {
+    viewer::Run {
         name: name.to_string(),
         seed: trial.seed,
         case: trial.as_case().map_or_else(|| Case::new(trial.seed, &run.plan, &[]), Case::clone).to_string(),
         checks: run.checks.clone(),
         recording,
-        ..page::Run::default()
+        ..viewer::Run::default()
     }
 }
 
 /// Writes a page whose first run is the smallest of a finding. `suffix` ends the name of the file.
 pub(super) fn write(
     finding: &Finding,
-    mut runs: Vec<page::Run>,
+    mut runs: Vec<viewer::Run>,
     place: &Place,
     suffix: &str,
 ) -> Option<PathBuf> {

@@ -1,6 +1,6 @@
 //! Where a sweep is: its source file, and its place in its test.
 
-use crate::check::harness::{self, Target, Test};
+use crate::testing::harness::{self, Target, Test};
 use std::env;
 use std::panic::Location;
 use std::path::{Path, PathBuf};

@@ -1,12 +1,12 @@
 //! Promises about the consistency of histories, as methods of [`Sweep`].
 
-use crate::check::Sweep;
 use crate::consistency::checker::convergence::Convergence;
 use crate::consistency::checker::sessions::Guarantee;
 use crate::consistency::checker::transactions::Isolation;
 use crate::consistency::checker::{MapCalls, Specification};
-use crate::judging::promise::Promise;
-use crate::protocol::process::Value;
+use crate::nodes::process::Value;
+use crate::properties::promise::Promise;
+use crate::testing::Sweep;
 
 impl<'a> Sweep<'a> {
     /// Promises that the history is linearizable; see [`Promise::linearizable`]. (Feature `checker`.)

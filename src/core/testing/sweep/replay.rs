@@ -2,11 +2,11 @@
 
 use crate::base::fingerprint::fingerprint;
 use crate::base::time::{Duration, parse_span};
-use crate::check::harness::{self, Generated, Test, Variable, is_test};
-use crate::check::regressions::field;
-use crate::check::report::Document;
-use crate::check::shrink::Case;
-use crate::check::variables::{CASE, PLAN, SEED, is_single_run, value};
+use crate::replay::regressions::field;
+use crate::replay::report::Document;
+use crate::run::case::Case;
+use crate::run::variables::{CASE, PLAN, SEED, is_single_run, value};
+use crate::testing::harness::{self, Generated, Test, Variable, is_test};
 use std::io::{IsTerminal, stderr};
 use std::ops::Range;
 use std::path::PathBuf;
@@ -30,14 +30,14 @@ pub(super) enum Requested {
 
 /// A single run of a sweep.
 #[derive(Clone)]
-pub(in crate::check) enum Replay {
+pub(in crate::testing) enum Replay {
     Seed(u64),
     Case(Box<Reported>),
 }
 
 /// The case of a report, with what its run needs of the sweep.
 #[derive(Clone)]
-pub(in crate::check) struct Reported {
+pub(in crate::testing) struct Reported {
     pub(super) case: Case,
     /// The place of the sweep in its test.
     pub(super) sweep: u64,
@@ -79,7 +79,7 @@ fn find_file(path: &str) -> PathBuf {
 
 impl Replay {
     /// Returns the end of a report, which says how to replay it. `trace` is a further variable.
-    pub(in crate::check) fn document(&self, trace: Option<Variable>) -> Document {
+    pub(in crate::testing) fn document(&self, trace: Option<Variable>) -> Document {
         let mut document = Document::default();
         let file = self.save_if_longer(MAX_INLINE);
         if let (Some(_), Replay::Case(reported)) = (&file, self) {
@@ -173,7 +173,7 @@ impl fmt::Display for Reported {
 }
 
 /// Returns `false` if the only run is that of a case, which says all that its nemesis would.
-pub(in crate::check) fn needs_nemesis() -> bool {
+pub(in crate::testing) fn needs_nemesis() -> bool {
     let is_complete =
         |it| matches!(it, Requested::Replay(Replay::Case(reported)) if reported.duration.is_some());
     !is_single_run() || !Requested::of_environment().is_some_and(is_complete)
@@ -200,8 +200,8 @@ pub(crate) fn seeds(seeds: Range<u64>) -> Range<u64> {
 
 /// Notes a plan that proptest has generated, after replacing it by the plan to replay.
 #[cfg(feature = "proptest")]
-pub(crate) fn generated_plan(mut plan: crate::fault::FaultPlan) -> crate::fault::FaultPlan {
-    use crate::check::shrink::Spell;
+pub(crate) fn generated_plan(mut plan: crate::faults::fault::FaultPlan) -> crate::faults::fault::FaultPlan {
+    use crate::run::case::Spell;
     if let Some(text) = value(PLAN) {
         let case = format!("seed 0\n{}", text.replace(';', "\n")).parse::<Case>();
         plan = case.unwrap_or_else(|error| panic!("{PLAN}: {}", error.problem)).plan();

@@ -2,9 +2,9 @@
 
 use super::replay::Requested;
 use crate::base::time::Duration;
-use crate::check::Sweep;
-use crate::check::experiment::Experiment;
-use crate::check::script::Script;
+use crate::run::experiment::Experiment;
+use crate::run::script::Script;
+use crate::testing::Sweep;
 use std::fmt;
 use std::sync::Arc;
 

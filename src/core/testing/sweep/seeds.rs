@@ -2,18 +2,19 @@
 
 use crate::base::caught::caught;
 use crate::base::sorted::Set;
-use crate::check::driver::{Counted, Driver, Ending, Event, FailFast, Job, Outcome, Remark};
-use crate::check::experiment::{Run, Stop, Trial};
-use crate::check::faults::FaultSchedule;
-use crate::check::finding::{Finding, Signature};
-use crate::check::report::{ProgressLog, terminal};
-use crate::check::search::rounds::Found;
-use crate::check::tally::Tally;
-use crate::check::{Sweep, harness, twice};
 use crate::faults::nemesis::Nemesis;
-use crate::judging::judge::Checked;
 use crate::observe::impact::Impact;
+use crate::properties::judge::Checked;
+use crate::replay::finding::{Finding, Signature};
+use crate::replay::report::{ProgressLog, terminal};
+use crate::run::experiment::{Run, Stop, Trial};
+use crate::run::faults::FaultSchedule;
+use crate::run::twice;
 use crate::simulation::Engine;
+use crate::sweep::driver::{Counted, Driver, Ending, Event, FailFast, Job, Outcome, Remark};
+use crate::sweep::search::rounds::Found;
+use crate::sweep::tally::Tally;
+use crate::testing::{Sweep, harness};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 
 /// The results of a sweep.

@@ -4,15 +4,15 @@ use super::replay::Replay;
 use crate::base::names::quoted;
 use crate::base::node::NodeId;
 use crate::base::sorted::Set;
-use crate::check::Sweep;
-use crate::check::driver::Remark;
-use crate::check::report::Document;
-use crate::check::search::faults_after_script;
-use crate::check::search::rounds::FIRST_SEEDS;
-use crate::check::tally::{Gap, Lack, Tally, Unjudged, Verdict};
 use crate::faults::nemesis::table::{SEEDS_FOR_ALL_KINDS, next_long};
 use crate::observe::record::{Observer, Record, What, kind_of};
+use crate::replay::report::Document;
 use crate::simulation::Engine;
+use crate::sweep::driver::Remark;
+use crate::sweep::search::faults_after_script;
+use crate::sweep::search::rounds::FIRST_SEEDS;
+use crate::sweep::tally::{Gap, Lack, Tally, Unjudged, Verdict};
+use crate::testing::Sweep;
 use crate::world::World;
 
 /// Observes the kinds of operations that each node invokes.

@@ -4,12 +4,12 @@ use super::escapes::SEEDS_PER_REPEAT;
 use crate::base::caught::caught;
 use crate::base::names::quoted;
 use crate::base::sorted::Set;
-use crate::check::Sweep;
-use crate::check::faults::servers;
-use crate::check::tally::{Allowed, Extent, Gap, Tally, Verdict};
 use crate::faults::nemesis::table::{self, SEEDS_FOR_ALL_KINDS};
-use crate::judging::property::liveness::{Kind, Phase};
+use crate::properties::property::liveness::{Kind, Phase};
+use crate::run::faults::servers;
 use crate::simulation::Engine;
+use crate::sweep::tally::{Allowed, Extent, Gap, Tally, Verdict};
+use crate::testing::Sweep;
 
 /// A check gets a warning if less than one of so many seeds exercises it.
 const FEW_SEEDS: u64 = 10;

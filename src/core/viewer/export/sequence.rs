@@ -6,10 +6,10 @@ use crate::base::sorted::{Map, Set};
 use crate::base::time::{Duration, Time};
 use crate::faults::fault::Fault;
 use crate::network::links::Links;
+use crate::nodes::process::Status;
 use crate::observe::record::DropReason;
 use crate::observe::state::labelled;
 use crate::observe::trace::{Kind, Row, Trace};
-use crate::protocol::process::Status;
 use std::ops::{Range, RangeInclusive};
 
 /// An interval of a run.

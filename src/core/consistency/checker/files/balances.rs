@@ -5,7 +5,7 @@ use super::{KeyedHistory, meaning, read};
 use crate::consistency::checker::specifications::{Bank, BankOperation, BankResponse, Keyed};
 use crate::consistency::checker::{Budget, Verdict, is_linearizable, linearizable};
 use crate::consistency::history::Datum;
-use crate::protocol::process::Outcome;
+use crate::nodes::process::Outcome;
 use std::collections::BTreeMap;
 
 type Balances = BTreeMap<Datum, i64>;

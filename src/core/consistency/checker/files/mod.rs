@@ -57,7 +57,7 @@ use crate::consistency::checker::Specification;
 use crate::consistency::checker::specifications::{Keyed, OnKey};
 use crate::consistency::history::recorded::{HistoryError, Kind, Recorded, RecordedHistory};
 use crate::consistency::history::{ClientId, Datum, History};
-use crate::protocol::process::Outcome;
+use crate::nodes::process::Outcome;
 
 /// The meaning of `:fail` in a file.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]

@@ -4,7 +4,7 @@ use super::calls;
 use crate::consistency::checker::transactions::{Action, Step, TransactionHistory};
 use crate::consistency::history::recorded::{HistoryError, Kind, RecordedHistory};
 use crate::consistency::history::{Datum, History};
-use crate::protocol::process::Outcome;
+use crate::nodes::process::Outcome;
 
 /// Returns the history of transactions in a file.
 pub(super) fn read_transactions(file: &RecordedHistory) -> Result<TransactionHistory, HistoryError> {

@@ -1,14 +1,14 @@
-//! The key-value store that the [client](crate::protocol::client) uses.
+//! The key-value store that the [client](crate::nodes::client) uses.
 
 use super::placed::Judgement;
 use super::register::{RegisterAccess, explain_read, judge_unique_writes};
 use crate::base::node::prints_names;
 use crate::consistency::checker::{EntryOf, Specification};
-use crate::protocol::client::{KeyValueOperation, KeyValueResponse, RequestId};
+use crate::nodes::client::{KeyValueOperation, KeyValueResponse, RequestId};
 use KeyValueOperation::{Read, Write};
 
 /// A register for each key, initially empty, for the operations of
-/// [`KeyValueWorkload`](crate::protocol::client::KeyValueWorkload).
+/// [`KeyValueWorkload`](crate::nodes::client::KeyValueWorkload).
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Store;
 

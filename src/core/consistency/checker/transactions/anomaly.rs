@@ -6,7 +6,7 @@ use crate::consistency::checker::object::{LABEL, SHOWN};
 use crate::consistency::checker::text::shortened;
 use crate::consistency::checker::verdict::Verdict;
 use crate::consistency::checker::witness::{Bar, Witness};
-use crate::protocol::process::Outcome;
+use crate::nodes::process::Outcome;
 
 /// A violation of an isolation level that all weaker levels allow.
 pub(super) struct Anomaly {

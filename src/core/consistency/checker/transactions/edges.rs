@@ -5,7 +5,7 @@ use super::anomaly::Anomaly;
 use super::numbered::Numbered;
 use super::versions::{Touch, Use, Versions};
 use crate::consistency::checker::object::SHOWN;
-use crate::protocol::process::Outcome;
+use crate::nodes::process::Outcome;
 
 /// Why one transaction comes before another.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

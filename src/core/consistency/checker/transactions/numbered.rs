@@ -3,7 +3,7 @@
 use super::{Action, Step, TransactionHistory};
 use crate::consistency::checker::intern::Interner;
 use crate::consistency::history::Datum;
-use crate::protocol::process::Outcome;
+use crate::nodes::process::Outcome;
 
 /// A history with numbers in place of keys and written values. The number of a transaction is its index.
 pub(super) struct Numbered<'h> {

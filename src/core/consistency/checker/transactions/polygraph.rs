@@ -4,7 +4,7 @@ use super::Isolation;
 use super::edges::{Dependency, Edges};
 use super::numbered::Numbered;
 use super::versions::Versions;
-use crate::protocol::process::Outcome;
+use crate::nodes::process::Outcome;
 
 /// Versions of a key that follow each other directly, because each writer has read the version before its own.
 pub(super) struct Chain {

@@ -4,7 +4,7 @@ use super::anomaly::Anomaly;
 use super::numbered::Numbered;
 use super::{Action, Isolation, Step};
 use crate::consistency::history::Datum;
-use crate::protocol::process::Outcome;
+use crate::nodes::process::Outcome;
 
 /// A version, which is a state of a key.
 pub(super) struct Version {

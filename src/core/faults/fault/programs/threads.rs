@@ -45,7 +45,7 @@ pub struct Stall {
 }
 
 impl ThreadFault {
-    pub(super) fn flaw(self) -> Option<String> {
+    pub(in crate::faults::fault) fn flaw(self) -> Option<String> {
         let is_invalid = matches!(self, ThreadFault::Cpus(count) if !(1..=MAX_CPUS).contains(&count));
         is_invalid.then(|| format!("a node can have 1 to {MAX_CPUS} CPUs"))
     }

@@ -1,16 +1,16 @@
-//! Ambushes: faults of [`for_programs`](super::for_programs) that adapt to the run.
+//! Ambushes: faults of [`for_programs`](crate::faults::nemesis::for_programs) that adapt to the run.
 //!
 //! An ambush is drawn like any other fault, with its kind, nodes, time and duration. It strikes before that time if it meets a moment
 //! that it aims at, so it keeps all limits of the nemesis. If its kind cannot affect its nodes, a substitute strikes in its place.
 //! All random numbers are drawn before the run, and nothing is learnt from other seeds.
 
-use super::kind::{AnyKind, magnitude, one_of};
-use super::{Action, Drawn};
 use crate::base::node::NodeId;
 use crate::base::random::Stream;
 use crate::base::sorted::Map;
 use crate::base::time::{Duration, Time, nanoseconds_of};
 use crate::faults::fault::{Fault, FaultKind, FaultPlan};
+use crate::faults::nemesis::kind::{AnyKind, magnitude, one_of};
+use crate::faults::nemesis::{Action, Drawn};
 
 /// The moments of a request and its response: each is sent and received.
 const EXCHANGE: u64 = 4;
@@ -59,9 +59,9 @@ pub(crate) type Seen = Map<(NodeId, Moment), Time>;
 /// Faults that begin and end together.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Strike {
-    pub(super) action: Action,
-    pub(super) faults: Vec<Fault>,
-    pub(super) lasting: Duration,
+    pub(in crate::faults::nemesis) action: Action,
+    pub(in crate::faults::nemesis) faults: Vec<Fault>,
+    pub(in crate::faults::nemesis) lasting: Duration,
 }
 
 impl Strike {
@@ -167,7 +167,7 @@ pub(crate) struct Ambush {
 
 impl Ambush {
     /// Draws the aims of a fault that is due `at`. Returns `None` if the fault does not depend on the run.
-    pub(super) fn draw(
+    pub(in crate::faults::nemesis) fn draw(
         strike: Strike,
         substitute: Option<Strike>,
         at: Time,

@@ -1,15 +1,15 @@
 //! The nemesis for real programs, whose runs are expensive: few faults in each, and every kind within a few seeds.
 
-use super::Victims;
 use super::ambush::{Ambush, Strike};
-use super::kind::{AnyKind, Kind, magnitude, one_of};
-use super::table::{self, Use};
-use super::{Action, Drawn, Group, Nemesis, SHORTEST};
 use crate::base::node::NodeId;
 use crate::base::random::{Random, Stream};
 use crate::base::sort::ColdSort;
 use crate::base::time::{Duration, Time, nanoseconds_of};
 use crate::faults::fault::{Fault, FaultKind};
+use crate::faults::nemesis::Victims;
+use crate::faults::nemesis::kind::{AnyKind, Kind, magnitude, one_of};
+use crate::faults::nemesis::table::{self, Use};
+use crate::faults::nemesis::{Action, Drawn, Group, Nemesis, SHORTEST};
 
 const MILLISECOND: u64 = 1_000_000;
 const SECOND: u64 = 1_000 * MILLISECOND;
@@ -25,7 +25,7 @@ const SECOND_BREAKS: usize = 3;
 /// The kinds are kills, crashes, terminations, pauses, partitions, resets, slow links, throttles and slow disks. Each seed favours one of
 /// them, in turn. Some kills and crashes hit all servers at once. Clients keep their processes and disks, and get all other faults.
 /// In two of three seeds, the links of one node are also 2 to 64 ms slower throughout. The others have [`stalls`](super::stalls).
-/// In half of the seeds, a killed or crashed node has [no name](super::missing_names) until it restarts.
+/// In half of the seeds, a killed or crashed node has [no name](crate::faults::nemesis::missing_names) until it restarts.
 ///
 /// Some faults are [aimed](crate::guide::program_faults#aimed-faults) at reconnects, requests, renames and syncs, and a kind that
 /// cannot affect a node yields to another.
@@ -43,7 +43,7 @@ pub fn for_programs(servers: &[NodeId], clients: &[NodeId]) -> Nemesis {
 }
 
 /// Gives the kinds of [`programs`] their nodes, unless they have some.
-pub(super) fn aim(actions: &mut [Action], servers: &[NodeId], all: &[NodeId]) {
+pub(in crate::faults::nemesis) fn aim(actions: &mut [Action], servers: &[NodeId], all: &[NodeId]) {
     for action in actions.iter_mut().filter(|action| action.weight().is_some() && action.victims.is_none()) {
         let hits_clients =
             table::PROGRAMS.iter().any(|(kind, _, hits_clients)| *kind == action.kind && *hits_clients);
@@ -53,7 +53,7 @@ pub(super) fn aim(actions: &mut [Action], servers: &[NodeId], all: &[NodeId]) {
 }
 
 /// Adds the faults of those `actions` that have a weight. All are repaired after `whole` nanoseconds.
-pub(super) fn draw(actions: &[Action], random: &Random, whole: u64, drawn: &mut Drawn) {
+pub(in crate::faults::nemesis) fn draw(actions: &[Action], random: &Random, whole: u64, drawn: &mut Drawn) {
     let weight = |action: &Action| action.weight().filter(|_| has_victims(action)).unwrap_or(0);
     // The heavier kinds come first, for short sweeps.
     let rounds = 0..actions.iter().map(weight).max().unwrap_or(0);

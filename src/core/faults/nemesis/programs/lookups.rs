@@ -3,13 +3,13 @@
 //! Docker's name server forwards the name of a stopped container to the host's, which refuses it, is slow or does not answer. Clients
 //! reconnect just then, so these faults also accompany kills and crashes.
 
-use super::kind::{AnyKind, one_of};
-use super::table::Use;
-use super::{Action, Drawn, Nemesis, Victims};
 use crate::base::node::NodeId;
 use crate::base::random::Random;
 use crate::base::time::Time;
 use crate::faults::fault::{DnsFault, Fault, FaultKind};
+use crate::faults::nemesis::kind::{AnyKind, one_of};
+use crate::faults::nemesis::table::Use;
+use crate::faults::nemesis::{Action, Drawn, Nemesis, Victims};
 use std::borrow::Cow;
 
 /// Repeatedly removes the DNS records of a random node. In half of the seeds, this also hits each node that the nemesis has killed or
@@ -30,13 +30,16 @@ pub fn unanswered_lookups() -> Nemesis {
 
 /// A fault of DNS that lasts while a node is down.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Companion {
+pub(in crate::faults::nemesis) struct Companion {
     action: Box<Action>,
     fault: DnsFault,
 }
 
 /// Returns the actions of a seed. In half of the seeds, kills and crashes get one of the kinds of DNS faults as their companion.
-pub(super) fn with_companions<'a>(actions: &'a [Action], random: &Random) -> Cow<'a, [Action]> {
+pub(in crate::faults::nemesis) fn with_companions<'a>(
+    actions: &'a [Action],
+    random: &Random,
+) -> Cow<'a, [Action]> {
     let kinds = Vec::from_iter(actions.iter().filter(|it| it.kind.fault() == FaultKind::Dns));
     let stream = &mut Use::Companions.stream(random);
     if kinds.is_empty() || stream.below(2) == 0 {
@@ -55,7 +58,7 @@ pub(super) fn with_companions<'a>(actions: &'a [Action], random: &Random) -> Cow
 
 impl Companion {
     /// Adds the fault for a node that is down from `at` to `restart`.
-    pub(super) fn add(&self, node: NodeId, at: Time, restart: Time, drawn: &mut Drawn) {
+    pub(in crate::faults::nemesis) fn add(&self, node: NodeId, at: Time, restart: Time, drawn: &mut Drawn) {
         // Nodes that restart together must find each other's names in their first turn.
         let until = Time::from_nanoseconds(restart.as_nanoseconds().saturating_sub(1));
         let is_victim = |it: &Victims| it.nodes.contains(&node) && it.all.len() > 1;

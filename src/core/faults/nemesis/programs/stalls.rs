@@ -1,12 +1,12 @@
 //! Random stalls of threads. A seed has them throughout or not at all, since nobody knows beforehand when a program is busy.
 
-use super::kind::AnyKind;
-use super::table::{self, Use};
-use super::{Action, Drawn, Nemesis};
 use crate::base::node::NodeId;
 use crate::base::random::Random;
 use crate::base::time::{Duration, Time};
 use crate::faults::fault::{Fault, ThreadFault};
+use crate::faults::nemesis::kind::AnyKind;
+use crate::faults::nemesis::table::{self, Use};
+use crate::faults::nemesis::{Action, Drawn, Nemesis};
 
 /// The numbers of CPUs that seeds with stalls choose from.
 const CPUS: [u32; 4] = [1, 1, 2, 4];
@@ -17,7 +17,7 @@ pub fn stalls() -> Nemesis {
     Nemesis::of_any(AnyKind::Stalls)
 }
 
-pub(super) fn draw(
+pub(in crate::faults::nemesis) fn draw(
     action: &Action,
     random: &Random,
     servers: &[NodeId],
@@ -29,7 +29,7 @@ pub(super) fn draw(
     }
 
     let stream = &mut Use::Faults(table::place(AnyKind::Stalls, 0)).stream(random);
-    let cpus = super::one_of(&CPUS, stream);
+    let cpus = crate::faults::nemesis::one_of(&CPUS, stream);
     for &node in action.nodes(servers) {
         let fault = ThreadFault::RandomStalls { lasting, seed: stream.below(1_000_000) };
         drawn.add(Time::ZERO, Time::ZERO + lasting, &Fault::Threads { node, fault }, action);

@@ -6,11 +6,11 @@
 use super::{Fold, Folded, Frame, Wanted};
 use crate::base::node::NodeId;
 use crate::base::time::{Duration, Time};
+use crate::nodes::client::RequestId;
+use crate::nodes::process::{AnyValue, Mark};
+use crate::nodes::timing::Timing;
 use crate::observe::metrics::Metrics;
 use crate::observe::record::{Observer, Record};
-use crate::protocol::client::RequestId;
-use crate::protocol::process::{AnyValue, Mark};
-use crate::protocol::timing::Timing;
 use crate::simulation::{Engine, Observed};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};

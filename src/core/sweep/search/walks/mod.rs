@@ -13,10 +13,10 @@ use super::runs::{GoesOn, Sampler, Seen, Timeless, Watchdog, violated_by};
 use crate::base::random::Random;
 use crate::base::sorted::LargeMap;
 use crate::base::time::nanoseconds_of;
-use crate::check::experiment::Experiment;
-use crate::check::tally::Coverage;
 use crate::faults::nemesis::table::{self, Use};
 use crate::faults::nemesis::{AllowedFaults, Style};
+use crate::run::experiment::Experiment;
+use crate::sweep::tally::Coverage;
 use std::collections::BTreeSet;
 use std::ops::Range;
 use std::sync::{Mutex, PoisonError};
@@ -79,11 +79,7 @@ pub(crate) struct Walks<'e> {
 
 impl<'e> Walks<'e> {
     /// Returns `None` without a nemesis, and for programs, which take too long to start.
-    pub(in crate::check) fn new(
-        experiment: &'e Experiment<'e>,
-        habits: &Habits,
-        phases: Phases,
-    ) -> Option<Self> {
+    pub(crate) fn new(experiment: &'e Experiment<'e>, habits: &Habits, phases: Phases) -> Option<Self> {
         if habits.is_costly {
             return None;
         }
@@ -193,12 +189,7 @@ impl<'e> Walks<'e> {
     }
 
     /// Takes the walks with these numbers, and returns the first violation.
-    pub(in crate::check) fn search(
-        &self,
-        walks: Range<u64>,
-        threads: usize,
-        goes_on: GoesOn<'_>,
-    ) -> Option<Seen> {
+    pub(crate) fn search(&self, walks: Range<u64>, threads: usize, goes_on: GoesOn<'_>) -> Option<Seen> {
         self.first_violation(walks, threads, goes_on, &|why| eprintln!("netsplit: {why}"))
     }
 }

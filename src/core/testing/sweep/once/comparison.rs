@@ -3,11 +3,11 @@
 //! Only events are compared. A new field or a new line of a log changes nothing.
 
 use crate::base::fingerprint::fingerprint;
-use crate::check::experiment::{Experiment, Trial};
-use crate::check::harness;
-use crate::check::sweep::place::Place;
-use crate::check::sweep::replay::Replay;
 use crate::observe::trace::{Detail, TEMPLATES, Trace};
+use crate::run::experiment::{Experiment, Trial};
+use crate::testing::harness;
+use crate::testing::sweep::place::Place;
+use crate::testing::sweep::replay::Replay;
 use std::fs;
 use std::path::PathBuf;
 
@@ -34,7 +34,7 @@ fn path(replay: &Replay, place: &Place) -> PathBuf {
 }
 
 /// Runs a failure, and saves its events for its replay.
-pub(in crate::check::sweep) fn record(
+pub(in crate::testing::sweep) fn record(
     experiment: &Experiment<'_>,
     trial: &Trial<'_>,
     replay: &Replay,

@@ -3,15 +3,15 @@
 use super::stale;
 use crate::base::names::quoted;
 use crate::base::warning::warn;
-use crate::check::Sweep;
-use crate::check::experiment::{Run, Stop, Trial, is_built_in};
-use crate::check::shrink::{Case, Failure};
-use crate::check::sweep::place::Place;
-use crate::check::sweep::replay::Reported;
-use crate::check::tally::{Allowed, Extent, Tally};
-use crate::judging::judge::{Checked, first_violated, violation_of};
-use crate::judging::property::When;
+use crate::properties::judge::{Checked, first_violated, violation_of};
+use crate::properties::property::When;
+use crate::run::case::{Case, Failure};
+use crate::run::experiment::{Run, Stop, Trial, is_built_in};
 use crate::simulation::Engine;
+use crate::sweep::tally::{Allowed, Extent, Tally};
+use crate::testing::Sweep;
+use crate::testing::sweep::place::Place;
+use crate::testing::sweep::replay::Reported;
 
 impl Sweep<'_> {
     /// Runs only this case, in place of the seeds and their faults. The text is that of `NETSPLIT_CASE` in a replay line.
@@ -29,7 +29,7 @@ impl Sweep<'_> {
     }
 
     #[track_caller]
-    pub(in crate::check::sweep) fn run_given(mut self, reported: &Reported, place: &Place) {
+    pub(in crate::testing::sweep) fn run_given(mut self, reported: &Reported, place: &Place) {
         assert!(self.expected.is_none(), "a case cannot expect a violation; use `#[should_panic]`");
         self.budgets.shrink_runs = 0;
         self = self.adapted_to(reported);

@@ -3,10 +3,10 @@
 use super::selection::{SHORT, Selection, TRACE};
 use crate::base::node::{Names, NodeId};
 use crate::base::time::Time;
-use crate::check::finding::MAX_STATE_BYTES;
+use crate::nodes::process::AnyValue;
 use crate::observe::record::{Observer, Record, What};
 use crate::observe::trace::{Detail, Trace};
-use crate::protocol::process::AnyValue;
+use crate::replay::finding::MAX_STATE_BYTES;
 use std::env;
 use std::io::{self, Write};
 

@@ -3,13 +3,13 @@
 use super::printer::Printer;
 use crate::base::caught::{caught, showing_panics};
 use crate::base::node::Names;
-use crate::check::experiment::{Experiment, OnEvent, Reporting, Run, Stop, Trial};
-use crate::check::scene::observe_parts;
-use crate::check::tally::Tally;
-use crate::judging::judge::{Checked, Judge};
-use crate::judging::property::Memory;
-use crate::page::Recording;
+use crate::properties::judge::{Checked, Judge};
+use crate::properties::property::Memory;
+use crate::replay::scene::observe_parts;
+use crate::run::experiment::{Experiment, OnEvent, Reporting, Run, Stop, Trial};
 use crate::simulation::{Engine, Observed};
+use crate::sweep::tally::Tally;
+use crate::viewer::Recording;
 use std::cell::{OnceCell, RefCell};
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 

@@ -4,7 +4,7 @@ use crate::base::names::{quoted, role_of};
 use crate::base::node::{Names, NodeId};
 use crate::base::sorted::Set;
 use crate::base::time::{Time, parse_span};
-use crate::check::harness::Variable;
+use crate::testing::harness::Variable;
 use std::ops::RangeInclusive;
 
 // Environment: `NETSPLIT_TRACE` chooses the events that a replay prints: `all`, numbers as in `100..200`, times as in `1s..2s`, nodes or roles, separated by commas.
@@ -86,12 +86,12 @@ fn nodes(name: &str, names: &Names) -> Result<Vec<NodeId>, String> {
 }
 
 /// Returns the variable that prints a short trace up to a little after an event, unless the default does.
-pub(in crate::check::sweep) fn trace_up_to(event: u64) -> Option<Variable> {
+pub(in crate::testing::sweep) fn trace_up_to(event: u64) -> Option<Variable> {
     let last = event + SHORT / 10;
     (event > SHORT).then(|| (TRACE, format!("{}..{last}", last - SHORT + 1)))
 }
 
 /// Returns the variable that prints the events from this time on.
-pub(in crate::check) fn trace_from(time: Time) -> Variable {
+pub(in crate::testing) fn trace_from(time: Time) -> Variable {
     (TRACE, format!("{time}.."))
 }

@@ -4,14 +4,15 @@ use super::Reported;
 use crate::base::clock::Offset;
 use crate::base::test_sizes::sized;
 use crate::base::time::Time;
-use crate::check::Sweep;
-use crate::check::experiment::{Run, Stop, Trial};
-use crate::check::finding::Finding;
-use crate::check::regressions::Kept;
-use crate::check::shrink::{Base, Case, Drawn, Options, Redraw, Shrinking, Spell};
 use crate::faults::fault::{DiskFault, Edit, Fault, LinkFault};
 use crate::network::links::Links;
 use crate::prelude::*;
+use crate::replay::finding::Finding;
+use crate::replay::regressions::Kept;
+use crate::replay::shrink::{Options, Shrinking};
+use crate::run::case::{Base, Case, Drawn, Redraw, Spell};
+use crate::run::experiment::{Run, Stop, Trial};
+use crate::testing::Sweep;
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
@@ -57,7 +58,7 @@ fn sweep() -> Sweep<'static> {
         sim.edit(Edit::duplicate("n1>n0#1", milliseconds(30)));
         sim
     };
-    crate::check(peers).duration(seconds(2)).always_of_each("few", |peer: &Peer| peer.pongs < 15)
+    crate::testing::check(peers).duration(seconds(2)).always_of_each("few", |peer: &Peer| peer.pongs < 15)
 }
 
 fn fault(random: &mut ChaCha8Rng) -> Fault {

@@ -1,4 +1,4 @@
-// Changes to a case: the lines of text from which a run follows. `src/core/check/shrink/text.rs` reads them.
+// Changes to a case: the lines of text from which a run follows. `src/core/run/case/text.rs` reads them.
 
 import { exact, nanoseconds } from "../run/format.js";
 

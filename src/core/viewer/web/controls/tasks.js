@@ -6,7 +6,7 @@ import { counted, duration } from "../run/format.js";
 /** @import { Changes } from "./changes.js" */
 
 /**
- * A task as the page contains it. `src/core/page/mod.rs` describes it.
+ * A task as the page contains it. `src/core/viewer/format.md` describes it.
  * @typedef {object} Task
  * @property {string} text
  * @property {string[] | null} controls those that a solution may use, or null for all

@@ -6,7 +6,7 @@ import { ROW } from "./recording.js";
 /** @import { Run, RunJson } from "./run.js" */
 
 /**
- * A caption as the page contains it. `src/core/page/mod.rs` describes it.
+ * A caption as the page contains it. `src/core/viewer/format.md` describes it.
  * @typedef {{rows: number, text: string, states: {node: number, text: string}[], question: string, choices: string[],
  *   answer: string}} CaptionJson
  */

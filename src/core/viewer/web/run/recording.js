@@ -46,7 +46,7 @@ const CAUSED = new Set([ROW.delivered, ROW.dropped, ROW.fired, ROW.synced]);
  */
 
 /**
- * The recording as the page contains it. `src/core/page/mod.rs` describes it.
+ * The recording as the page contains it. `src/core/viewer/format.md` describes it.
  * @typedef {object} RecordingJson
  * @property {number} end
  * @property {number | null} [full]

@@ -63,7 +63,7 @@ import { stationOf } from "./station.js";
  */
 
 /**
- * The events and states that explain a violation. `src/core/check/scene/choice.rs` chooses them.
+ * The events and states that explain a violation. `src/core/replay/scene/choice.rs` chooses them.
  * @typedef {object} Cause
  * @property {string} check
  * @property {string[][]} ids the ids in the message of a panic, each with a name
@@ -80,7 +80,7 @@ import { stationOf } from "./station.js";
  */
 
 /**
- * A run as the page contains it. `src/core/page/mod.rs` describes it.
+ * A run as the page contains it. `src/core/viewer/format.md` describes it.
  * @typedef {object} RunJson
  * @property {string} name
  * @property {string} seed

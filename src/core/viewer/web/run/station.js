@@ -5,7 +5,7 @@ import { countWhile } from "./recording.js";
 /** @import { RunJson } from "./run.js" */
 
 /**
- * `src/core/page/mod.rs` describes it.
+ * `src/core/viewer/format.md` describes it.
  * @typedef {object} StationJson
  * @property {number} servers
  * @property {[work: number, done: number, arrived: number, ended?: number, outcome?: number][]} jobs

@@ -1,0 +1,6 @@
+//! The properties that only real programs have.
+
+#[doc(hidden)]
+pub mod assertions;
+#[doc(hidden)]
+pub mod ending;

@@ -1,0 +1,14 @@
+//! The shrinker: delta debugging of a failing case. [`crate::check::shrink`] describes the method.
+
+mod candidates;
+mod minimize;
+mod outcome;
+mod retime;
+mod subject;
+
+pub(crate) use minimize::shrink;
+pub use outcome::{Options, Progress, Shrinking, Shrunk, Size};
+pub(crate) use subject::{Budget, Mode, Ran, Subject};
+
+#[cfg(test)]
+mod tests;
