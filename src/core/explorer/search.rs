@@ -75,7 +75,7 @@ impl<'s> StateSearch<'s> {
         let (histories, properties) = (&options.history_properties, &options.properties);
         let rules = Rules { most_outcomes: options.max_states.max(FEW_OUTCOMES), ..options.rules.clone() };
         let mut space = StateSpace::new(world, mail, rules, histories, properties);
-        space.label = options.start.label;
+        space.label = options.start.detail.label;
         StateSearch {
             options,
             space: Arc::new(space),

@@ -197,7 +197,7 @@ impl<'a> Experiment<'a> {
     /// Makes a simulation keep the facts about operations, if a liveness check needs them.
     pub(super) fn follow_operations(&self, sim: &mut Engine) {
         if self.properties.iter().any(|property| property.liveness.is_some()) {
-            sim.operations.get_or_insert_default();
+            sim.checking.operations.get_or_insert_default();
         }
     }
 }

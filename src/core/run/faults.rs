@@ -102,7 +102,7 @@ impl FaultSchedule {
         let servers = servers(sim.world());
         let mut nemesis = nemesis.with_clients(sim.world().ids(), &servers, false);
         nemesis.lengthen_in(seed);
-        nemesis.draw_lasting(seed, &servers, &sim.quorums, victim)
+        nemesis.draw_lasting(seed, &servers, &sim.checking.quorums, victim)
     }
 
     /// Draws the faults of a seed, with their repairs. Those that are aimed at a target hit `target`.

@@ -35,7 +35,7 @@ pub(crate) struct Evidence {
 
 /// Attaches the observers of the promises, and returns their indices.
 pub(crate) fn observe_promises(experiment: &Experiment<'_>, sim: &mut Engine) -> Vec<usize> {
-    sim.has_partial_history = sim.has_invoked;
+    sim.checking.has_partial_history = sim.checking.has_invoked;
     experiment.promises.iter().map(|promise| sim.observe_any(promise.observer())).collect()
 }
 
@@ -108,7 +108,7 @@ impl Judgement {
         let panic = caught(|| runner.run(healed)).err();
         let spinner = runner.spinner.take();
         drop(runner);
-        if panic.is_some() && sim.wants_states {
+        if panic.is_some() && sim.detail.wants_states {
             _ = caught(|| sim.record_states());
         }
 
@@ -256,7 +256,7 @@ fn judge_promise(
                 if promise.is_optional { &promise.needs } else { "finished operation for it to compare" };
             (verdict(None), Some(Lack::Operations.because(format!("the history has no {needs}"))))
         }
-        Ok(Some(_)) if sim.has_partial_history => unjudged(Lack::Readable.because(
+        Ok(Some(_)) if sim.checking.has_partial_history => unjudged(Lack::Readable.because(
             "the history lacks the operations of the set-up, and is inconsistent without them; let clients begin after the set-up, \
              or wait with `set_ready_when`",
         )),

@@ -122,7 +122,7 @@ impl Pulse {
 }
 
 fn on_hang_of(sim: &Engine) -> Option<Arc<OnHang>> {
-    let on_hang = sim.on_hang.clone()?;
+    let on_hang = sim.checking.attachment.clone()?;
     // The turns of programs may take long, and their kernel ends those that spin.
     if sim.programs().are_costly {
         return None;

@@ -39,7 +39,7 @@ impl Started {
             trial.seed
         );
 
-        sim.is_swept = true;
+        sim.silence_missed_events();
         observe(&mut sim);
         experiment.follow_operations(&mut sim);
 
@@ -75,7 +75,7 @@ impl End {
     pub(super) fn for_promises(self, sim: &Engine, healed: Time) -> Time {
         match (self, sim.world().ready_at()) {
             (End::Settled { .. }, Some(ready)) if sim.now() >= healed => {
-                sim.last_fault_change.max(ready).max(sim.last_cued().unwrap_or(ready).min(sim.now()))
+                sim.faults.last_change.max(ready).max(sim.last_cued().unwrap_or(ready).min(sim.now()))
             }
             _ => healed,
         }

@@ -120,11 +120,11 @@ fn trace(
 ) -> Result<Trace, Checked> {
     let Started { mut sim, healed, .. } = Started::new(experiment, trial, &mut Engine::detach_all)?;
     change(&mut sim);
-    sim.is_compared = in_detail;
+    sim.detail.is_compared = in_detail;
     // The first comparison is the verdict, which names must not affect.
     let names = if in_detail { Names::of(sim.world()) } else { Names::default() };
     // Labels leave out fields.
-    sim.label = None;
+    sim.detail.label = None;
     let trace = sim.observe(Trace::whole(names));
     sim.record_states();
 

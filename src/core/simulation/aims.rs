@@ -50,32 +50,32 @@ impl Engine {
     ) {
         let target = format!("the condition of `schedule_when` at {}", Location::caller());
         let find = Box::new(move |world: &World| find(world).into_iter().collect());
-        self.triggers.push(Trigger { target, caller: Location::caller(), lasting, find });
+        self.faults.triggers.push(Trigger { target, caller: Location::caller(), lasting, find });
     }
 
     /// Cancels the faults that [`schedule_aimed`](Self::schedule_aimed), [`schedule_when`](Self::schedule_when) and
     /// [`schedule_at_event`](Self::schedule_at_event) still wait for. A shrunk failure lists those that it needs instead.
     pub fn cancel_triggers(&mut self) {
-        self.triggers.clear();
-        self.aimed.iter_mut().for_each(|aimed| aimed.resolve = None);
+        self.faults.triggers.clear();
+        self.faults.aimed.iter_mut().for_each(|aimed| aimed.resolve = None);
         self.cues.cancel_faults();
     }
 
     /// Returns whether the set-up has scheduled faults that depend on the run.
     pub(crate) fn has_triggers(&self) -> bool {
-        !self.triggers.is_empty() || !self.aimed.is_empty() || self.cues.have_faults()
+        !self.faults.triggers.is_empty() || !self.faults.aimed.is_empty() || self.cues.have_faults()
     }
 
     /// Like [`resolved`](Self::resolved), with only the aimed faults, whether or not a case lists them.
     pub(crate) fn into_triggered(mut self) -> FaultPlan {
-        self.replayed.clear();
+        self.checking.replayed.clear();
         self.with_resolved(FaultPlan::default())
     }
 
     /// Calls all triggers after an event, and schedules the faults that they return.
     pub(super) fn check_triggers(&mut self) {
         let mut due = Vec::new();
-        self.triggers.retain_mut(|Trigger { target, lasting, find, .. }| {
+        self.faults.triggers.retain_mut(|Trigger { target, lasting, find, .. }| {
             let faults = find(&self.world);
             let stays = faults.is_empty();
             if !stays {
@@ -104,8 +104,14 @@ impl Engine {
 
         let at = self.now + after;
         let until = lasting.map(|span| at + span);
-        let number = self.aimed.len();
-        self.aimed.push(AimedFaults { target, at, until, resolve: Some(resolve), resolved: Vec::new() });
+        let number = self.faults.aimed.len();
+        self.faults.aimed.push(AimedFaults {
+            target,
+            at,
+            until,
+            resolve: Some(resolve),
+            resolved: Vec::new(),
+        });
         // Schedule the repair now, so that it comes in the same order as in a plan.
         for time in [at].into_iter().chain(until) {
             self.scheduler.plan(time, Pending::Aim(number));
@@ -114,18 +120,20 @@ impl Engine {
 
     #[doc(hidden)]
     pub fn add_target(&mut self, name: &str, find: Finder) {
-        self.finders.push((name.to_string(), find));
+        self.checking.finders.push((name.to_string(), find));
     }
 
     pub(crate) fn target_names(&self) -> impl Iterator<Item = &str> {
-        self.finders.iter().map(|(name, _)| name.as_str())
+        self.checking.finders.iter().map(|(name, _)| name.as_str())
     }
 
     /// Returns the target with this name, from `targets` or from those that were [added](Self::add_target).
     pub(crate) fn target(&self, name: &str, targets: &[(String, Target)]) -> Option<Finder> {
         match targets.iter().find(|(other, _)| other == name) {
             Some(&(_, find)) => Some(Arc::new(find)),
-            None => self.finders.iter().find(|(other, _)| other == name).map(|(_, find)| find.clone()),
+            None => {
+                self.checking.finders.iter().find(|(other, _)| other == name).map(|(_, find)| find.clone())
+            }
         }
     }
 
@@ -148,15 +156,15 @@ impl Engine {
 
     /// Returns a description of each target and each condition of faults, and whether it has matched so far.
     pub(crate) fn targets(&self) -> impl Iterator<Item = (String, bool)> {
-        let aimed = self.aimed.iter().map(|aimed| (aimed.target.clone(), !aimed.resolved.is_empty()));
+        let aimed = self.faults.aimed.iter().map(|aimed| (aimed.target.clone(), !aimed.resolved.is_empty()));
         aimed
-            .chain(self.triggers.iter().map(|trigger| (trigger.target.clone(), false)))
+            .chain(self.faults.triggers.iter().map(|trigger| (trigger.target.clone(), false)))
             .chain(self.cues.targets())
     }
 
     /// Returns whether a fault or an edit has been scheduled.
     pub(crate) fn has_faults(&self) -> bool {
-        !self.planned.is_empty() || !self.edits.is_empty() || self.cues.are_waiting()
+        !self.faults.planned.is_empty() || !self.edits.waiting.is_empty() || self.cues.are_waiting()
     }
 
     /// Returns the aimed faults that have happened so far, and those that count from the end of the start-up, as a plan, with their repairs. Scheduling this plan
@@ -168,8 +176,9 @@ impl Engine {
     }
 
     fn with_resolved(&self, mut plan: FaultPlan) -> FaultPlan {
-        for AimedFaults { at, until, resolved, .. } in &self.aimed {
-            for fault in resolved.iter().filter(|it| !self.replayed.contains(&(*at, *until, it.normalized())))
+        for AimedFaults { at, until, resolved, .. } in &self.faults.aimed {
+            for fault in
+                resolved.iter().filter(|it| !self.checking.replayed.contains(&(*at, *until, it.normalized())))
             {
                 plan.add(*at, fault.clone());
                 if let (Some(until), Some(repair)) = (until, fault.repair()) {
@@ -183,19 +192,21 @@ impl Engine {
     /// Notes the faults of a case. Those that the set-up aims are in the case, too.
     pub(crate) fn set_replayed(&mut self, faults: impl Iterator<Item = (Time, Option<Time>, Fault)>) {
         if self.targets().next().is_some() {
-            self.replayed = faults.collect();
+            self.checking.replayed = faults.collect();
         }
     }
 
     /// Applies aimed faults when their time has come, or their repairs.
     pub(super) fn apply_aimed(&mut self, number: usize) {
-        let AimedFaults { at, until, resolve, resolved, .. } = &mut self.aimed[number];
+        let AimedFaults { at, until, resolve, resolved, .. } = &mut self.faults.aimed[number];
         let begins = resolve.is_some();
         if let Some(resolve) = resolve.take() {
             *resolved = resolve(&self.world);
         }
 
-        let own = resolved.iter().filter(|fault| !self.replayed.contains(&(*at, *until, fault.normalized())));
+        let own = resolved
+            .iter()
+            .filter(|fault| !self.checking.replayed.contains(&(*at, *until, fault.normalized())));
         let faults: Vec<Fault> =
             if begins { own.cloned().collect() } else { own.filter_map(Fault::repair).collect() };
         for fault in &faults {

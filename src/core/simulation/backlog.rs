@@ -4,6 +4,7 @@ use super::environment::NextDraw;
 use super::pending::{Message, Pending};
 use crate::base::distribution::Distribution;
 use crate::base::node::NodeId;
+use crate::base::sorted::Map;
 use crate::scheduler::EventHandle;
 use std::collections::VecDeque;
 
@@ -19,6 +20,8 @@ pub(super) struct Backlogs {
     released: VecDeque<NodeId>,
     /// The next random numbers of the first [`FEW`] nodes.
     next_draws: Vec<NextDraw>,
+    /// The processing times of roles, for nodes that are added later.
+    pub(super) processing_of_roles: Map<String, Distribution>,
 }
 
 /// Random numbers are drawn ahead for this many nodes. Beyond, drawing is cheaper than a cache miss.
@@ -52,7 +55,14 @@ pub(super) struct Backlog {
 impl Backlogs {
     pub(super) fn new() -> Self {
         let (nodes, next_draws, released) = (Vec::new(), Vec::new(), VecDeque::new());
-        Backlogs { nodes, has_backlog: false, deferred: 0, released, next_draws }
+        Backlogs {
+            nodes,
+            has_backlog: false,
+            deferred: 0,
+            released,
+            next_draws,
+            processing_of_roles: Map::new(),
+        }
     }
 
     /// Reserves space for more nodes.

@@ -8,7 +8,7 @@ use crate::base::sorted::Map;
 use crate::nodes::process::AnyValue;
 use crate::observe::record::kind_of;
 
-/// Bounds on what is pending.
+/// Bounds on what is pending, and on the events that are handled.
 #[derive(Clone, Copy)]
 pub(super) struct Bounds {
     /// The number of events that may be pending, plus some for each node. An event takes about 150 bytes.
@@ -17,13 +17,26 @@ pub(super) struct Bounds {
     most_bytes: u64,
     /// Both bounds are checked when more events than this are pending.
     check_above: usize,
+    /// See [`Engine::set_step_limit`].
+    pub(super) step_limit: u64,
+    /// The number of events at the current instant.
+    pub(super) events_now: u64,
 }
 
 impl Default for Bounds {
     fn default() -> Self {
-        Bounds { most_events: 5_000_000, most_bytes: 1 << 30, check_above: 10_000 }
+        Bounds {
+            most_events: 5_000_000,
+            most_bytes: 1 << 30,
+            check_above: 10_000,
+            step_limit: STEP_LIMIT,
+            events_now: 0,
+        }
     }
 }
+
+/// The number of events after which [`Engine::run`] gives up.
+const STEP_LIMIT: u64 = 10_000_000;
 
 /// The number of events that may happen at one instant, plus some for each node.
 pub(super) const MOST_NOW: u64 = 1_000_000;
@@ -38,7 +51,7 @@ const LISTED: usize = 5;
 impl Engine {
     #[cold]
     pub(super) fn check_progress(&self) {
-        let (events, now) = (self.events_now, self.now);
+        let (events, now) = (self.bounds.events_now, self.now);
         let most = MOST_NOW + (MORE_PER_NODE * self.backlogs.len()) as u64;
         let pending = || self.describe_pending();
         assert!(events <= most, "{events} events at {now}: time stands still; pending: {}", pending());
@@ -164,7 +177,7 @@ mod tests {
 
     fn overload(delay: Duration, processing: Duration, size: usize) {
         let mut sim = Simulation::new(1);
-        sim.bounds = Bounds { most_events: 800, most_bytes: 100_000, check_above: 0 };
+        sim.bounds = Bounds { most_events: 800, most_bytes: 100_000, check_above: 0, ..Bounds::default() };
         sim.set_delay(delay);
         let sink = sim.add_mailbox("sink");
         sim.set_processing_time(sink, processing);

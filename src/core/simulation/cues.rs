@@ -2,7 +2,6 @@
 
 use super::Engine;
 use super::pattern::{MAX_NAMES, Pattern, names_of};
-use super::programs::ambushes::Ambushes;
 use crate::base::names::quoted;
 use crate::base::node::NodeId;
 use crate::base::sorted::Set;
@@ -139,19 +138,16 @@ pub(super) struct Cues {
     all: Vec<Cue>,
     /// The number of those that still wait for their event.
     waiting: usize,
-    pub(super) ambushes: Ambushes,
     /// The time of the last fault or repair of cues and ambushes so far.
     last: Option<Time>,
+    /// See [`Engine::silence_missed_events`].
+    is_silent: bool,
 }
 
 impl Cues {
     #[inline(always)]
     pub(super) fn are_waiting(&self) -> bool {
         self.waiting > 0
-    }
-
-    pub(super) fn need_events(&self) -> bool {
-        self.are_waiting() || self.ambushes.are_waiting()
     }
 
     /// Notes that a fault or a repair has been scheduled.
@@ -171,7 +167,6 @@ impl Cues {
     /// Ignores all later events.
     pub(super) fn close(&mut self) {
         self.waiting = 0;
-        self.ambushes.close();
     }
 
     /// Returns the event of each cue, and whether it has occurred.
@@ -260,7 +255,7 @@ impl Engine {
             Reaction::Faults { .. } => None,
         };
         let cues = self.cues.all.iter().filter_map(describe);
-        let edits = self.edits.values().map(Edit::describe);
+        let edits = self.edits.waiting.values().map(Edit::describe);
         cues.chain(edits).map(|text| format!("in every run: {text}")).collect()
     }
 
@@ -269,21 +264,34 @@ impl Engine {
         self.cues.all.iter().find(|cue| describe(&cue.text) == target)?.due().err()
     }
 
+    /// Returns whether a cue or an ambush waits for an event.
+    pub(super) fn awaits_events(&self) -> bool {
+        self.cues.are_waiting() || self.programs.ambushes.are_waiting()
+    }
+
+    /// Turns off the warnings about scripted events that never come, for a caller that reports these itself.
+    pub(crate) fn silence_missed_events(&mut self) {
+        self.cues.is_silent = true;
+    }
+
     pub(super) fn warn_of_missed_events(&self) {
+        if self.cues.is_silent {
+            return;
+        }
         for cue in &self.cues.all {
             if let (Some(caller), Err(why)) = (cue.caller, cue.due()) {
                 warn_once(caller, &format!("the fault at \"{}\" has not happened: {why}", cue.text));
             }
         }
         for edit in self.inert_edits() {
-            if let Some(caller) = self.edit_callers.get(&edit.address) {
+            if let Some(caller) = self.edits.callers.get(&edit.address) {
                 warn_once(
                     caller,
                     &format!("`{edit}` has no effect: no such message is sent, or it is lost anyway"),
                 );
             }
         }
-        for trigger in &self.triggers {
+        for trigger in &self.faults.triggers {
             warn_once(
                 trigger.caller,
                 "the fault of `schedule_when` has not happened: its condition never holds",
@@ -298,7 +306,7 @@ impl Engine {
     }
 
     pub(super) fn keep_cues_informed(&mut self) {
-        if self.cues.need_events() && self.observers.is_empty() {
+        if self.awaits_events() && self.observers.is_empty() {
             self.observers.push(Box::new(Placeholder));
         }
     }
@@ -311,8 +319,8 @@ impl Engine {
         let kinds = names_of(self.mail.message(letter));
 
         if let Some(change) = self.cue(node, verb, peer, &kinds) {
-            let replaced = self.edits.insert(address, Edit { address, kind: None, change });
-            self.inert_edits.extend(replaced);
+            let replaced = self.edits.waiting.insert(address, Edit { address, kind: None, change });
+            self.edits.inert.extend(replaced);
         }
     }
 

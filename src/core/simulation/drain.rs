@@ -35,7 +35,7 @@ impl Engine {
         metrics.regions = self.regions_of_nodes();
         let mut count = metrics.operations().len();
 
-        self.cues.close();
+        self.close_cues();
         let others = std::mem::take(&mut self.observers);
         self.observers.push(Box::new(metrics));
         let ran = caught(|| {

@@ -34,9 +34,10 @@ impl Engine {
         let (observed, next_draw) = (!self.observers.is_empty(), self.backlogs.next_draw(node));
         let mut environment =
             NodeEnvironment::new(node, self.now, &self.world, &self.random, &self.disks, next_draw, observed);
-        environment.compared = self.is_compared;
-        environment.traced = self.wants_states;
-        environment.host_faults = Some(&self.host_faults);
+        environment.compared = self.detail.is_compared;
+        environment.traced = self.detail.wants_states;
+        environment.host_faults = Some(&self.programs.faults);
+        environment.pauses = Some(&self.faults.pauses);
         {
             #[cfg(feature = "tracing")]
             let _capture = super::logs::Capture::begin(&mut self.observers, node, self.now);
@@ -47,7 +48,7 @@ impl Engine {
             environment.draw_ahead(next_draw);
         }
         let (count, misled) = (environment.draws, environment.misled.get());
-        if self.wants_states {
+        if self.detail.wants_states {
             self.record_state(node);
         }
         if observed && count > draws {
@@ -106,7 +107,9 @@ impl Engine {
                     self.cue_local(Verb::Writes, node, record.unwrap_or("log").to_string());
                 }
             }
-            Other::Caveat(kind, ref what) => self.caveats.add(kind, what.clone(), self.world.name(node)),
+            Other::Caveat(kind, ref what) => {
+                self.programs.caveats.add(kind, what.clone(), self.world.name(node))
+            }
             Other::Resume => unreachable!("the world resumes processes"),
             Other::Disk(event) => self.record_disk(node, event),
             Other::Note(ref text) => self.record(What::Noted { node, text }),
@@ -120,7 +123,7 @@ impl Engine {
                 if let Some(stage) = &mut self.stage {
                     stage.facts.push(fact.clone());
                 }
-                if self.cues.ambushes.are_waiting()
+                if self.programs.ambushes.are_waiting()
                     && let Some(moment) = fact.downcast_ref()
                 {
                     self.sight(node, *moment);
@@ -128,7 +131,7 @@ impl Engine {
             }
             Other::Gauge { name, value } => self.record(What::Gauge { node, name, value }),
             Other::Mark(operation, mark) => {
-                if let (Some(operations), Mark::Refused) = (&mut self.operations, mark) {
+                if let (Some(operations), Mark::Refused) = (&mut self.checking.operations, mark) {
                     operations.refuse((operation.client, operation.operation));
                 }
                 self.observers
@@ -137,16 +140,16 @@ impl Engine {
             }
             Other::Timeout(timeout) => self.record_fact(node, &timeout),
             Other::Invoke { operation, ref value } => {
-                self.has_invoked = true;
+                self.checking.has_invoked = true;
                 self.number_write(&**value);
                 self.record(What::Invoked { client: node, operation, value: &**value });
-                if let Some(operations) = &mut self.operations {
+                if let Some(operations) = &mut self.checking.operations {
                     operations.invoke((node, operation), value.clone(), self.now);
                 }
             }
             Other::Respond { operation, outcome, ref value } => {
                 self.record(What::Responded { client: node, operation, outcome, value: &**value });
-                if let Some(operations) = &mut self.operations {
+                if let Some(operations) = &mut self.checking.operations {
                     operations.respond((node, operation), outcome, value.clone(), &self.world);
                 }
             }
@@ -154,7 +157,7 @@ impl Engine {
     }
 
     fn record_disk(&mut self, node: NodeId, event: DiskEvent) {
-        if event == DiskEvent::Sync && self.cues.ambushes.are_waiting() {
+        if event == DiskEvent::Sync && self.programs.ambushes.are_waiting() {
             self.sight(node, Moment::Sync);
         }
         // A sync that is ignored does not wait for a slow disk.
@@ -187,7 +190,7 @@ impl Engine {
             }
         }
         self.timers_set += 1;
-        if self.wants_states
+        if self.detail.wants_states
             && let Some(timer) = self.world.timer(node, slot)
         {
             let what = What::Set { node, timer, after };

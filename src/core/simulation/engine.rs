@@ -2,124 +2,73 @@
 
 use super::backlog::Backlogs;
 use super::bounds::Bounds;
+use super::checking::Checking;
 use super::cues::Cues;
 use super::disks::Disks;
-use super::failures::Failing;
-use super::kinds::KindDelays;
-use super::operations::Operations;
-use super::order::Order;
-use super::parts::{CheckedPart, Finder};
-use super::pending::{AimedFaults, Pending, Trigger};
+use super::edits::Edits;
+use super::faults::Faults;
+use super::observers::Detail;
+use super::pending::Pending;
+use super::programs::ProgramState;
 use super::programs::caveats::Caveats;
-use super::programs::host_faults::HostFaults;
 use super::stage::Stage;
 use super::start_up::StartUp;
-use super::transmission::Filter;
+use super::transmission::Transmission;
 use crate::base::distribution::Distribution;
 use crate::base::node::{Handle, NodeId, Nodes};
 use crate::base::random::Random;
 use crate::base::sort::ColdSort;
-use crate::base::sorted::Map;
 use crate::base::time::Time;
-use crate::faults::fault::{Edit, Fault, Nesting};
-use crate::faults::nemesis::Mishaps;
-use crate::faults::quorum::Quorum;
-use crate::network::{Address, Counters, Link, Network, Probability};
+use crate::network::{Link, Network, Probability};
 use crate::nodes::effect::Effect;
-use crate::nodes::mail::{AnyMail, Letter};
+use crate::nodes::mail::AnyMail;
 use crate::nodes::process::Process;
 use crate::observe::record::Observer;
 use crate::observe::story::Story;
-use crate::observe::trace::Label;
 use crate::scheduler::Scheduler;
 use crate::world::{InitialProcesses, World};
-use std::any::Any;
-use std::collections::BTreeMap;
 use std::fmt;
 use std::ops::Index;
-use std::panic::Location;
-use std::sync::Arc;
 use std::time::Duration;
 
 /// The part of a simulation that does not depend on the type of its messages: the network, faults, time and observers.
 ///
 /// A [`Simulation`](super::Simulation) dereferences to its engine, so all of these methods can be called on it.
 pub struct Engine {
+    // The simulated system.
     pub(super) random: Random,
     pub(super) mail: Box<dyn AnyMail>,
     pub(super) world: World,
     pub(super) network: Network,
+    pub(super) transmission: Transmission,
     pub(super) disks: Disks,
-    pub(super) host_faults: HostFaults,
-    pub(super) caveats: Caveats,
+
+    // Time, and the events that wait for it or for their node.
+    pub(super) now: Time,
     pub(super) scheduler: Scheduler<Pending>,
     pub(super) backlogs: Backlogs,
-    pub(super) counters: Counters,
     /// The number of timers that were set.
     pub(super) timers_set: u64,
-    pub(super) edits: BTreeMap<Address, Edit>,
-    /// The line of Rust that has made each edit.
-    pub(super) edit_callers: BTreeMap<Address, &'static Location<'static>>,
-    /// Makes further edits during a random walk. Only asked if there are observers, so that other runs pay nothing.
-    pub(crate) mishaps: Option<Box<Mishaps>>,
-    /// Edits that changed nothing.
-    pub(super) inert_edits: Vec<Edit>,
-    /// All faults that were ever scheduled.
-    pub(super) planned: Vec<Fault>,
-    pub(super) aimed: Vec<AimedFaults>,
-    pub(super) triggers: Vec<Trigger>,
-    /// The targets of a sweep, by name.
-    pub(super) finders: Vec<(String, Finder)>,
-    pub(super) cues: Cues,
-    pub(super) nesting: Nesting,
-    /// The faults of a case, each with its beginning and end. An aimed fault may be one of them, and must not happen twice.
-    pub(super) replayed: Vec<(Time, Option<Time>, Fault)>,
-    pub(super) order: Order,
-    /// Whether some links keep order, or a fault alters their messages.
-    pub(super) has_unusual_links: bool,
-    /// The end of the latest grace period of each node.
-    pub(super) graces: Map<NodeId, Time>,
-    pub(super) failing: Failing,
-    /// See [`lose_messages_if`](Self::lose_messages_if).
-    pub(super) filter: Option<Filter>,
-    pub(crate) quorums: Vec<Quorum>,
-    /// See [`keep_in_shrinking`](Self::keep_in_shrinking).
-    pub(crate) kept_in_shrinking: Vec<NodeId>,
-    /// See [`leave_out`](Self::leave_out).
-    pub(crate) left_out: Vec<NodeId>,
-    /// Whether any node has invoked an operation.
-    pub(crate) has_invoked: bool,
-    /// Whether one had when the checks of histories began to observe.
-    pub(crate) has_partial_history: bool,
-    /// Whether a sweep or a scenario runs it. These report the scripted events that never come, over all their seeds.
-    pub(crate) is_swept: bool,
-    /// Reports a handler that does not return, in a Rust test. Its type, `OnHang`, belongs to a later layer.
-    pub(crate) on_hang: Option<Arc<dyn Any + Send + Sync>>,
-    /// Kept only for liveness properties.
-    pub(crate) operations: Option<Box<Operations>>,
-    /// The last time at which a fault began or ended, or zero.
-    pub(crate) last_fault_change: Time,
-    pub(super) start_up: StartUp,
-    pub(crate) stage: Option<Box<Stage>>,
-    pub(super) parts: Vec<CheckedPart>,
-    /// The processing times of roles, for nodes that are added later.
-    pub(super) processing: Map<String, Distribution>,
-    pub(super) kind_delays: KindDelays,
-    /// Copies of the messages that were sent before the first step.
-    pub(super) sent_before: Vec<(NodeId, NodeId, Letter)>,
-    pub(super) now: Time,
-    /// The number of events at the current instant.
-    pub(super) events_now: u64,
     pub(crate) stepped: bool,
     pub(super) bounds: Bounds,
-    pub(super) step_limit: u64,
+
+    // Faults, and what they wait for.
+    pub(crate) faults: Faults,
+    pub(super) edits: Edits,
+    pub(super) cues: Cues,
+    pub(super) start_up: StartUp,
+
+    // The readers of records.
     pub(super) observers: Vec<Box<dyn Observer>>,
-    pub(crate) wants_states: bool,
-    pub(crate) label: Option<Label>,
-    /// See [`Context::is_compared`](crate::process::Context::is_compared).
-    pub(crate) is_compared: bool,
+    pub(crate) detail: Detail,
+
+    // Only runs under checks, scripts and real programs need these, one each.
+    pub(crate) checking: Checking,
+    pub(crate) stage: Option<Box<Stage>>,
+    pub(super) programs: ProgramState,
+
+    // Buffers: for the effects of a handler, and for the nodes of the next events.
     pub(super) effects: Vec<Effect>,
-    /// A buffer for the nodes of the next events.
     pub(super) next_nodes: Vec<NodeId>,
 }
 
@@ -128,9 +77,6 @@ impl fmt::Debug for Engine {
         self.debug_as("Engine", f)
     }
 }
-
-/// The number of events after which [`Engine::run`] gives up.
-const STEP_LIMIT: u64 = 10_000_000;
 
 impl Engine {
     pub(super) fn debug_as(&self, name: &str, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -148,57 +94,27 @@ impl Engine {
         super::logs::install();
 
         let mut sim = Engine {
-            mail,
             random: Random::new(seed),
+            mail,
             world: World::new(),
             network: Network::default(),
+            transmission: Transmission::default(),
             disks: Disks::new(),
-            host_faults: HostFaults::default(),
-            caveats: Caveats::default(),
+            now: Time::ZERO,
             scheduler: Scheduler::new(),
             backlogs: Backlogs::new(),
-            counters: Counters::default(),
             timers_set: 0,
-            edits: BTreeMap::new(),
-            edit_callers: BTreeMap::new(),
-            mishaps: None,
-            inert_edits: Vec::new(),
-            planned: Vec::new(),
-            aimed: Vec::new(),
-            triggers: Vec::new(),
-            finders: Vec::new(),
-            cues: Cues::default(),
-            nesting: Nesting::default(),
-            replayed: Vec::new(),
-            order: Order::default(),
-            has_unusual_links: false,
-            graces: Map::new(),
-            failing: Failing::default(),
-            filter: None,
-            quorums: Vec::new(),
-            kept_in_shrinking: Vec::new(),
-            left_out: Vec::new(),
-            has_invoked: false,
-            has_partial_history: false,
-            is_swept: false,
-            on_hang: None,
-            operations: None,
-            last_fault_change: Time::ZERO,
-            start_up: StartUp::default(),
-            stage: None,
-            parts: Vec::new(),
-            processing: Map::new(),
-            kind_delays: KindDelays::default(),
-            sent_before: Vec::new(),
-            now: Time::ZERO,
-            events_now: 0,
             stepped: false,
             bounds: Bounds::default(),
-            step_limit: STEP_LIMIT,
+            faults: Faults::default(),
+            edits: Edits::default(),
+            cues: Cues::default(),
+            start_up: StartUp::default(),
             observers: Vec::new(),
-            wants_states: false,
-            label: None,
-            is_compared: false,
+            detail: Detail::default(),
+            checking: Checking::default(),
+            stage: None,
+            programs: ProgramState::default(),
             effects: Vec::new(),
             next_nodes: Vec::new(),
         };
@@ -224,7 +140,7 @@ impl Engine {
 
     /// Returns the limits of the simulation that nodes have met so far, such as system calls that are not simulated.
     pub fn caveats(&self) -> &Caveats {
-        &self.caveats
+        &self.programs.caveats
     }
 
     pub(super) fn add_processes(
@@ -240,10 +156,10 @@ impl Engine {
         for (index, id) in (before..).zip(self.world.add(role, client, single, processes)) {
             self.world.prepare(id, &*self.mail);
             self.network.add(id, role, index);
-            self.counters.add();
+            self.transmission.counters.add();
             let start = self.scheduler.schedule(self.now, Pending::Start(id));
             self.backlogs.add(start);
-            if let Some(processing) = self.processing.get(role) {
+            if let Some(processing) = self.backlogs.processing_of_roles.get(role) {
                 self.backlogs.of(id).processing = Some(processing.clone());
             }
             if !self.observers.is_empty() {
@@ -358,38 +274,12 @@ impl Engine {
         for id in self.world.ids().filter(|id| self.world.role_of(*id) == role) {
             self.backlogs.of(id).processing.get_or_insert_with(|| time.clone());
         }
-        self.processing.insert(role.to_string(), time);
+        self.backlogs.processing_of_roles.insert(role.to_string(), time);
     }
 
     /// See [`World::isolate_memory`].
     pub(crate) fn isolate_memory(&mut self, twin: &dyn Fn() -> Engine, is_volatile: bool) {
         self.world.isolate_memory(&|| twin().world.clone(), is_volatile, &*self.mail);
-    }
-
-    /// Overrides the fate of a message that has not been sent yet.
-    ///
-    /// # Panics
-    /// Panics if there is already an edit of this message.
-    #[track_caller]
-    pub fn edit(&mut self, edit: Edit) {
-        let address = edit.address;
-        assert!(self.edits.insert(address, edit).is_none(), "there is an edit of {address} already");
-        self.edit_callers.insert(address, Location::caller());
-    }
-
-    /// Like [`edit`](Self::edit), for the edit of a case. It is inert if the scenario edits the same message.
-    pub(crate) fn edit_unless_edited(&mut self, edit: Edit) {
-        if self.edits.contains_key(&edit.address) {
-            self.inert_edits.push(edit);
-        } else {
-            self.replace_edit(edit);
-        }
-    }
-
-    /// Returns the edits that changed nothing: their message was of another kind, was lost anyway, or has not
-    /// been sent.
-    pub fn inert_edits(&self) -> impl Iterator<Item = &Edit> {
-        self.inert_edits.iter().chain(self.edits.values())
     }
 
     // ---- Running ----
@@ -406,7 +296,7 @@ impl Engine {
     /// never come to rest: use [`run_for`](Self::run_for) or [`run_until`](Self::run_until) with them.
     #[track_caller]
     pub fn run(&mut self) {
-        for _ in 0..self.step_limit {
+        for _ in 0..self.bounds.step_limit {
             if !self.step() {
                 return;
             }
@@ -414,7 +304,7 @@ impl Engine {
         panic!(
             "run() handled {} events, up to {}, and more are pending: {}. Use run_for or run_until for \
              processes that always set another timer.",
-            self.step_limit,
+            self.bounds.step_limit,
             self.now,
             self.describe_pending()
         );
@@ -443,7 +333,7 @@ impl Engine {
     /// Panics if nothing is pending and there is no value, or after ten million events.
     #[track_caller]
     pub fn run_until_some<T>(&mut self, find: impl Fn(&World) -> Option<T>) -> T {
-        for _ in 0..self.step_limit {
+        for _ in 0..self.bounds.step_limit {
             if let Some(found) = find(&self.world) {
                 return found;
             }
@@ -457,7 +347,7 @@ impl Engine {
         }
         panic!(
             "run_until: the condition does not hold after {} events, at {}; pending: {}{}",
-            self.step_limit,
+            self.bounds.step_limit,
             self.now,
             self.describe_pending(),
             self.world.waiting_tasks().map(|list| format!("\n{list}")).unwrap_or_default()
@@ -466,7 +356,7 @@ impl Engine {
 
     /// Sets the number of events after which [`run`](Self::run) and [`run_until`](Self::run_until) panic.
     pub fn set_step_limit(&mut self, limit: u64) {
-        self.step_limit = limit;
+        self.bounds.step_limit = limit;
     }
 
     /// Returns the number of pending events: messages in flight, timers, and scheduled faults.
@@ -505,7 +395,7 @@ impl<P: Process> Index<Handle<P>> for Engine {
 /// Warns of scripted events that never came. Prints the seed, the time and the last events if a test panics.
 impl Drop for Engine {
     fn drop(&mut self) {
-        if self.stepped && !self.is_swept {
+        if self.stepped {
             self.warn_of_missed_events();
         }
         if std::thread::panicking() && !crate::base::caught::is_catching() {

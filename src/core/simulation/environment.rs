@@ -1,11 +1,13 @@
 //! The environment that handlers see in simulation: clocks and random numbers.
 
 use super::disks::Disks;
+use super::pauses::Pauses;
 use super::programs::host_faults::HostFaults;
 use crate::base::clock::Offset;
 use crate::base::distribution::Distribution;
 use crate::base::node::{NodeId, NodeKey};
 use crate::base::random::{Domain, Random, scale};
+use crate::base::sorted::LargeMap;
 use crate::base::time::Time;
 use crate::faults::fault::{Fault, ThreadFault};
 use crate::nodes::disk::Disk;
@@ -28,6 +30,7 @@ pub(super) struct NodeEnvironment<'a> {
     random: &'a Random,
     disks: &'a Disks,
     pub(super) host_faults: Option<&'a HostFaults>,
+    pub(super) pauses: Option<&'a LargeMap<NodeId, Pauses>>,
     key: NodeKey,
     /// The number of random numbers that the node has drawn.
     pub(super) draws: u64,
@@ -69,6 +72,7 @@ impl<'a> NodeEnvironment<'a> {
             wall_offset,
             disks,
             host_faults: None,
+            pauses: None,
             monotonic_clock,
             gain,
             misled,
@@ -93,6 +97,7 @@ impl<'a> NodeEnvironment<'a> {
             monotonic_clock: now,
             disks,
             host_faults: None,
+            pauses: None,
             gain: Offset::default(),
             misled,
             random,
@@ -157,7 +162,7 @@ impl Environment for NodeEnvironment<'_> {
         Some(self.gain.added_to(self.monotonic_clock))
     }
     fn paused(&self) -> Duration {
-        let pauses = self.host_faults.and_then(|faults| faults.pauses.get(&self.node));
+        let pauses = self.pauses.and_then(|pauses| pauses.get(&self.node));
         pauses.map_or(Duration::ZERO, |pauses| pauses.total)
     }
     fn choose(&mut self, bound: u32) -> u32 {

@@ -15,7 +15,7 @@ impl Engine {
     pub(crate) fn step_before(&mut self, end: Time) -> bool {
         if !self.stepped {
             self.stepped = true;
-            self.sent_before.drain(..).for_each(|(_, _, letter)| self.mail.discard(letter));
+            self.transmission.sent_before.drain(..).for_each(|(_, _, letter)| self.mail.discard(letter));
         }
         // Deferred events of nodes that became ready are due before those in the scheduler.
         let pending = if let Some(pending) = self.next_deferred() {
@@ -23,7 +23,7 @@ impl Engine {
         } else {
             let Some((time, pending)) = self.scheduler.next_until(end) else { return false };
             if time > self.now {
-                self.events_now = 0;
+                self.bounds.events_now = 0;
             }
             self.now = time;
             self.world.set_now(time);
@@ -36,11 +36,11 @@ impl Engine {
             return true;
         }
         self.dispatch(pending);
-        self.events_now += 1;
-        if self.events_now > MOST_NOW {
+        self.bounds.events_now += 1;
+        if self.bounds.events_now > MOST_NOW {
             self.check_progress();
         }
-        if !self.triggers.is_empty() {
+        if !self.faults.triggers.is_empty() {
             self.check_triggers();
         }
         true
@@ -91,7 +91,7 @@ impl Engine {
             Pending::Message(message) => self.arrive(message),
             Pending::Fire { node, slot, order, .. } => self.fire(node, slot, order),
             Pending::Fault(number) => {
-                let fault = self.planned[number].clone();
+                let fault = self.faults.planned[number].clone();
                 self.apply(&fault);
             }
             Pending::Aim(number) => self.apply_aimed(number),
@@ -118,7 +118,7 @@ impl Engine {
             return self.defer(node, Pending::Fire { node, slot, order, is_work: false });
         }
         *self.world.alarm(node, slot) = None;
-        if let Some(operations) = &mut self.operations {
+        if let Some(operations) = &mut self.checking.operations {
             operations.wake(node);
         }
         if !self.observers.is_empty() {
@@ -164,7 +164,7 @@ impl Engine {
         if is_paused {
             self.record(What::Waits { node });
         }
-        if self.wants_states
+        if self.detail.wants_states
             && let Pending::Message(Message { address, is_copy, .. }) = pending
         {
             self.record_fact(node, &Deferred { address, is_copy, is_paused });

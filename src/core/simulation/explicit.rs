@@ -16,7 +16,7 @@ impl Engine {
     ///
     /// `sim.keep_in_shrinking(&replicas)`
     pub fn keep_in_shrinking(&mut self, nodes: impl Nodes) {
-        self.kept_in_shrinking.extend(nodes.ids());
+        self.checking.kept_in_shrinking.extend(nodes.ids());
     }
 
     /// Keeps a node down for the whole run: it never starts, and no repair or restart applies to it. Shrinking does so with the
@@ -28,7 +28,7 @@ impl Engine {
     pub fn leave_out(&mut self, node: impl Into<NodeId>) {
         let node = node.into();
         self.schedule(Duration::ZERO, Fault::Crash(node));
-        self.left_out.push(node);
+        self.faults.left_out.push(node);
     }
 
     /// Restricts a client to these operations, given by their numbers and times since the start.
@@ -120,7 +120,7 @@ impl Engine {
         self.random.reseed(seed);
         self.backlogs.forget_draws();
         let world = &self.world;
-        self.counters.redraw(&self.random, |from, to| world.key(from).link(world.key(to)));
+        self.transmission.counters.redraw(&self.random, |from, to| world.key(from).link(world.key(to)));
     }
 
     /// Returns the fate that the network draws for a message, before slow links and edits.

@@ -37,25 +37,25 @@ impl Engine {
 
         let end = self.now + duration;
         self.schedule_plan(&failures.sample(&self.random, &|node| self.world.key(node), self.now, end));
-        self.failing.until = self.failing.until.max(failures.can_occur().then_some(end));
+        self.faults.failing.until = self.faults.failing.until.max(failures.can_occur().then_some(end));
     }
 
     /// Declares failures that an experiment adds to the plan of a seed, so that they are saved and shrunk like other faults.
     #[doc(hidden)]
     pub fn declare_failures(&mut self, name: &str, failures: &Failures, duration: Duration) {
         if failures.can_occur() {
-            self.failing.declared.push((name.to_string(), failures.clone(), duration));
-            self.failing.until = Some(Time::MAX);
+            self.faults.failing.declared.push((name.to_string(), failures.clone(), duration));
+            self.faults.failing.until = Some(Time::MAX);
         }
     }
 
     /// Samples the declared failures from `seed`.
     pub(crate) fn sample_failures(&mut self, seed: u64) -> FaultPlan {
         let mut all = FaultPlan::default();
-        for (name, failures, duration) in &self.failing.declared {
+        for (name, failures, duration) in &self.faults.failing.declared {
             let key = |node| self.world.key(node);
             let plan = failures.sample(&Random::new(seed), &key, Time::ZERO, Time::ZERO + *duration);
-            self.failing.origins.extend(plan.iter().filter_map(|planned| {
+            self.faults.failing.origins.extend(plan.iter().filter_map(|planned| {
                 let (kind, fault) = (planned.fault.kind()?, Some(planned.fault.clone()));
                 Some(Origin { name: name.clone(), at: planned.at, kind, fault })
             }));
@@ -67,11 +67,15 @@ impl Engine {
     /// Returns the faults of [`sample_failures`](Self::sample_failures), at their times in the run.
     pub(crate) fn sampled_failures(&self) -> impl Iterator<Item = Origin> {
         let start_up = self.world.ready_at().unwrap_or(self.now) - Time::ZERO;
-        self.failing.origins.iter().map(move |origin| Origin { at: origin.at + start_up, ..origin.clone() })
+        self.faults
+            .failing
+            .origins
+            .iter()
+            .map(move |origin| Origin { at: origin.at + start_up, ..origin.clone() })
     }
 
     /// Returns whether independent failures go on, so that the system may have had no time to recover.
     pub(crate) fn keeps_failing(&self) -> bool {
-        self.failing.until.is_some_and(|until| self.now <= until)
+        self.faults.failing.until.is_some_and(|until| self.now <= until)
     }
 }

@@ -1,10 +1,13 @@
 //! Faults: applied now, or scheduled.
 
 use super::Engine;
-use super::pending::Pending;
+use super::failures::Failing;
+use super::pauses::Pauses;
+use super::pending::{AimedFaults, Pending, Trigger};
 use crate::base::clock::Offset;
 use crate::base::node::{NodeId, Nodes};
 use crate::base::random::{Domain, scale};
+use crate::base::sorted::{LargeMap, Map};
 use crate::base::time::Time;
 use crate::faults::fault::{Fault, FaultKind, FaultPlan, LinkFault, Nesting};
 use crate::network::links::Links;
@@ -13,6 +16,45 @@ use crate::observe::record::{DropReason, What};
 use crate::observe::trace::Stopped;
 use crate::world::Event;
 use std::time::Duration;
+
+/// The faults of a run: those that are to come, and the state of those in force.
+#[derive(Default)]
+pub(crate) struct Faults {
+    /// All faults that were ever scheduled.
+    pub(super) planned: Vec<Fault>,
+    pub(super) aimed: Vec<AimedFaults>,
+    pub(super) triggers: Vec<Trigger>,
+    pub(super) failing: Failing,
+    pub(super) nesting: Nesting,
+    /// See [`Context::work_clock`](crate::process::Context::work_clock).
+    pub(super) pauses: LargeMap<NodeId, Pauses>,
+    /// The end of the latest grace period of each node.
+    pub(super) graces: Map<NodeId, Time>,
+    /// See [`Engine::leave_out`].
+    pub(crate) left_out: Vec<NodeId>,
+    /// The last time at which a fault began or ended, or zero.
+    pub(crate) last_change: Time,
+}
+
+impl Faults {
+    /// Returns a copy, or `None` if a closure still has to aim or trigger a fault.
+    pub(super) fn fork(&self) -> Option<Faults> {
+        if !self.triggers.is_empty() {
+            return None;
+        }
+        Some(Faults {
+            planned: self.planned.clone(),
+            aimed: self.aimed.iter().map(AimedFaults::fork).collect::<Option<_>>()?,
+            triggers: Vec::new(),
+            failing: self.failing.clone(),
+            nesting: self.nesting.clone(),
+            pauses: self.pauses.clone(),
+            graces: self.graces.clone(),
+            left_out: self.left_out.clone(),
+            last_change: self.last_change,
+        })
+    }
+}
 
 impl Engine {
     /// Cuts all links between the nodes in `a` and those in `b`, in both directions, until [`heal`](Self::heal).
@@ -177,7 +219,7 @@ impl Engine {
         for id in nodes.ids() {
             self.assert_exists(id);
             assert!(can(self, id), "{}: {id} ({}) is {otherwise}", fault(id), self.world.name(id));
-            (0..self.nesting.depth(&fault(id)).max(1)).for_each(|_| self.apply(&fault(id)));
+            (0..self.faults.nesting.depth(&fault(id)).max(1)).for_each(|_| self.apply(&fault(id)));
         }
     }
 
@@ -192,8 +234,8 @@ impl Engine {
     #[track_caller]
     pub fn schedule(&mut self, after: Duration, fault: Fault) {
         self.check_fault(&fault);
-        self.scheduler.plan(self.now + after, Pending::Fault(self.planned.len()));
-        self.planned.push(fault);
+        self.scheduler.plan(self.now + after, Pending::Fault(self.faults.planned.len()));
+        self.faults.planned.push(fault);
     }
 
     /// Schedules all faults of `plan`. For faults that you write yourself, [`schedule`](Self::schedule) is simpler.
@@ -216,7 +258,7 @@ impl Engine {
     #[track_caller]
     pub fn apply(&mut self, fault: &Fault) {
         self.check_fault(fault);
-        if !self.nesting.admit(fault) {
+        if !self.faults.nesting.admit(fault) {
             return;
         }
 
@@ -294,7 +336,7 @@ impl Engine {
                 lost_state = !self.observers.is_empty() && self.world.has_state(node);
                 Event::Kill(node)
             }
-            Fault::Restart(node) if !self.world.is_up(node) && !self.left_out.contains(&node) => {
+            Fault::Restart(node) if !self.world.is_up(node) && !self.faults.left_out.contains(&node) => {
                 Event::Restart(node)
             }
             Fault::Pause(node) if self.world.is_up(node) && !self.world.is_paused(node) => Event::Pause(node),
@@ -313,7 +355,7 @@ impl Engine {
             self.world.begin_fault(self.now);
         }
         if fault.kind().is_some() || !self.world.is_whole() || matches!(fault, Fault::SetClock(_)) {
-            self.last_fault_change = self.now;
+            self.faults.last_change = self.now;
         }
         // A fault of links disturbs only through the messages that it hits.
         if fault.links().is_none() && *fault != Fault::Heal {
@@ -350,10 +392,10 @@ impl Engine {
             }
             _ => self.transition(event),
         }
-        self.has_unusual_links = self.has_ordered_links()
+        self.transmission.has_unusual_links = self.has_ordered_links()
             || self.world.alters_messages()
-            || self.filter.is_some()
-            || !self.kind_delays.is_empty();
+            || self.transmission.filter.is_some()
+            || !self.transmission.kind_delays.is_empty();
         if was_throttled || self.world.has_throttles() {
             self.tell_bandwidths();
         }
@@ -361,8 +403,8 @@ impl Engine {
 
     /// Schedules repairs of all links, clocks, disks, names and nodes at the current time. The loss rate of the network stays.
     pub(crate) fn schedule_repairs(&mut self) {
-        self.cues.close();
-        self.nesting = Nesting::default();
+        self.close_cues();
+        self.faults.nesting = Nesting::default();
         self.schedule(Duration::ZERO, Fault::Heal);
         for node in self.world.faulty_clocks().collect::<Vec<_>>() {
             self.schedule(Duration::ZERO, Fault::SetClock(node));
@@ -370,7 +412,7 @@ impl Engine {
         for (node, fault) in self.disks.faults.clone() {
             self.schedule(Duration::ZERO, Fault::RepairDisk { node, fault });
         }
-        for repair in Vec::from_iter(self.host_faults.ip.iter().filter_map(Fault::repair)) {
+        for repair in Vec::from_iter(self.programs.faults.ip.iter().filter_map(Fault::repair)) {
             self.schedule(Duration::ZERO, repair);
         }
         for node in self.world.ids() {
@@ -408,7 +450,7 @@ impl Engine {
         if let Some(stage) = &mut self.stage {
             stage.unstarted.retain(|other| *other != node);
         }
-        self.operations.iter_mut().for_each(|operations| operations.abandon(node));
+        self.checking.operations.iter_mut().for_each(|operations| operations.abandon(node));
         let timers = self.world.alarms(node).into_iter().filter_map(Option::take);
         let awaited = [self.backlogs.awaited(node).take(), self.backlogs.of(node).sync.take()];
         for handle in timers.filter_map(|alarm| alarm.handle).chain(awaited.into_iter().flatten()) {

@@ -24,22 +24,23 @@ impl Engine {
     /// Gives the messages of one kind their own delay, in place of that of their link or regions. The kind of a message is the first word
     /// of its `Debug` output: `sim.set_delay_of_kind("Put", exponential(milliseconds(10)))`.
     pub fn set_delay_of_kind(&mut self, kind: &str, delay: impl Into<Distribution>) {
-        self.kind_delays.by_kind.insert(kind.to_string(), delay.into());
-        self.has_unusual_links = true;
+        self.transmission.kind_delays.by_kind.insert(kind.to_string(), delay.into());
+        self.transmission.has_unusual_links = true;
     }
 
     /// Remembers a message that is being sent, if its kind has a delay.
     pub(super) fn note_kind(&mut self, address: Address, letter: Letter) {
-        if !self.kind_delays.is_empty()
-            && let Some(delay) = self.kind_delays.by_kind.get(&kind_of(self.mail.message(letter)))
+        if !self.transmission.kind_delays.is_empty()
+            && let Some(delay) =
+                self.transmission.kind_delays.by_kind.get(&kind_of(self.mail.message(letter)))
         {
-            self.kind_delays.sent.insert(address, delay.clone());
+            self.transmission.kind_delays.sent.insert(address, delay.clone());
         }
     }
 
     /// Returns the delay of a message or of its copy, if its kind has one.
     pub(super) fn delay_of_kind(&self, address: Address, block: Block) -> Option<u64> {
-        let delay = self.kind_delays.sent.get(&address)?;
+        let delay = self.transmission.kind_delays.sent.get(&address)?;
         let link = self.world.key(address.from).link(self.world.key(address.to));
         Some(delay.nanoseconds(drawn(&self.random, link, address.number, block)[1]))
     }

@@ -22,26 +22,27 @@ impl Engine {
 
         for node in &nodes {
             self.assert_exists(*node);
-            let is_taken = self.quorums.iter().any(|quorum| quorum.has(*node));
+            let is_taken = self.checking.quorums.iter().any(|quorum| quorum.has(*node));
             assert!(!is_taken, "add_quorum: {} already is in a quorum", self.world.name(*node));
         }
-        self.quorums.push(Quorum { nodes, size });
+        self.checking.quorums.push(Quorum { nodes, size });
     }
 
     /// Ends the faults that have no repair: random losses, random duplicates, and waiting for the event of a fault.
     pub(crate) fn end_random_faults(&mut self) {
-        self.cues.close();
+        self.close_cues();
         self.network.end_random_faults();
     }
 
     /// Keeps later events from causing faults.
     pub(crate) fn close_cues(&mut self) {
         self.cues.close();
+        self.programs.ambushes.close();
     }
 
     /// Returns a copy for running on, if the simulation can be copied. No later event causes a fault, in either of them.
     pub(crate) fn fork_at_end(&mut self) -> Option<Engine> {
-        self.cues.close();
+        self.close_cues();
         self.fork()
     }
 

@@ -69,7 +69,7 @@ impl Engine {
         alarm.due = due;
 
         self.world.begin_fault(self.now);
-        self.last_fault_change = self.now;
+        self.faults.last_change = self.now;
         self.record(What::Fault { fault, lost_writes: 0, lost_state: false });
     }
 }

@@ -31,11 +31,13 @@ mod aims;
 mod backlog;
 mod bounds;
 mod caller;
+mod checking;
 #[doc(hidden)]
 #[allow(missing_debug_implementations, reason = "internal")]
 pub mod cues;
 mod disks;
 mod drain;
+mod edits;
 mod effects;
 mod engine;
 mod environment;

@@ -11,13 +11,13 @@ use std::time::Duration;
 
 impl Engine {
     pub(super) fn begin_grace(&mut self, node: NodeId, grace: Duration) {
-        self.graces.insert(node, self.now + grace);
+        self.faults.graces.insert(node, self.now + grace);
         self.scheduler.schedule(self.now + grace, Pending::GraceEnds(node));
     }
 
     /// Kills a terminated node, unless the grace period was that of an earlier process.
     pub(super) fn end_grace(&mut self, node: NodeId) {
-        if self.world.is_terminating(node) && self.graces.get(&node) == Some(&self.now) {
+        if self.world.is_terminating(node) && self.faults.graces.get(&node) == Some(&self.now) {
             self.record(What::Noted { node, text: "its grace period ends" });
             self.kill_terminated(node);
         }

@@ -15,6 +15,15 @@ use std::any::Any;
 use std::fmt;
 use std::marker::PhantomData;
 
+/// The detail that observers need, beyond the records of every run.
+#[derive(Default)]
+pub(crate) struct Detail {
+    pub(crate) wants_states: bool,
+    pub(crate) label: Option<Label>,
+    /// See [`Context::is_compared`](crate::process::Context::is_compared).
+    pub(crate) is_compared: bool,
+}
+
 /// A handle to an attached observer; see [`Engine::observer`].
 pub struct Observed<O> {
     index: usize,
@@ -72,7 +81,7 @@ impl Engine {
         if !self.world.prefixes().0.is_empty() {
             observer.observe_fact(self.now, NodeId::new(0), self.world.prefixes());
         }
-        if let Some(label) = &self.label {
+        if let Some(label) = &self.detail.label {
             observer.observe_fact(self.now, NodeId::new(0), label);
         }
         self.attach(observer)
@@ -104,7 +113,7 @@ impl Engine {
     /// Gives messages these texts in all views.
     #[doc(hidden)]
     pub fn label_messages(&mut self, label: Label) {
-        self.label = Some(label);
+        self.detail.label = Some(label);
     }
 
     pub(crate) fn record_fact(&mut self, node: NodeId, fact: &dyn AnyValue) {
@@ -136,7 +145,7 @@ impl Engine {
 
     /// Attaches an observer that knows the run so far.
     pub(crate) fn attach(&mut self, observer: Box<dyn Observer>) -> usize {
-        self.wants_states |= observer.wants_states();
+        self.detail.wants_states |= observer.wants_states();
         self.observers.push(observer);
         self.observers.len() - 1
     }
@@ -151,7 +160,7 @@ impl Engine {
     #[doc(hidden)]
     pub fn detach_all(&mut self) {
         self.observers.clear();
-        self.wants_states = false;
+        self.detail.wants_states = false;
         self.keep_cues_informed();
     }
 

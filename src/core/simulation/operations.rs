@@ -250,7 +250,7 @@ impl super::Engine {
     /// Notes that a fault or a loss has an effect up to this time.
     #[inline]
     pub(super) fn disturb_until(&mut self, time: Time) {
-        if let Some(operations) = &mut self.operations {
+        if let Some(operations) = &mut self.checking.operations {
             operations.disturbed_until = operations.disturbed_until.max(Some(time));
         }
     }

@@ -34,18 +34,21 @@ impl Engine {
     /// Makes all links deliver their messages in the order of sending: a message waits for slower ones before it. Messages can
     /// still be lost or duplicated.
     pub fn keep_order(&mut self) {
-        self.order.is_everywhere = true;
-        self.has_unusual_links = true;
+        self.transmission.order.is_everywhere = true;
+        self.transmission.has_unusual_links = true;
     }
 
     /// Like [`keep_order`](Self::keep_order), for the links from each node in `from` to each node in `to`.
     pub fn keep_order_of(&mut self, from: impl Nodes, to: impl Nodes) {
-        self.order.links.push(Links { from: from.ids(), to: to.ids(), one_way: true }.normalized());
-        self.has_unusual_links = true;
+        self.transmission
+            .order
+            .links
+            .push(Links { from: from.ids(), to: to.ids(), one_way: true }.normalized());
+        self.transmission.has_unusual_links = true;
     }
 
     #[doc(hidden)]
     pub fn has_ordered_links(&self) -> bool {
-        self.order.is_everywhere || !self.order.links.is_empty()
+        self.transmission.order.is_everywhere || !self.transmission.order.links.is_empty()
     }
 }

@@ -96,7 +96,7 @@ impl Engine {
         assert!(is_free, "there is a part `{name}` already: expected another name");
 
         let (name, kind) = (name.to_string(), TypeId::of::<F>());
-        self.parts.push(CheckedPart { name, nodes, kind, checks: Arc::new(checks) });
+        self.checking.parts.push(CheckedPart { name, nodes, kind, checks: Arc::new(checks) });
     }
 
     /// Like [`declare_part`](Self::declare_part), for checks that look at all nodes of a type.
@@ -106,7 +106,7 @@ impl Engine {
     #[doc(hidden)]
     #[track_caller]
     pub fn add_checks<F: Fn() -> Checks + 'static>(&mut self, name: &str, checks: F) {
-        if let Some(other) = self.parts.iter().find(|other| other.kind == TypeId::of::<F>()) {
+        if let Some(other) = self.checking.parts.iter().find(|other| other.kind == TypeId::of::<F>()) {
             panic!(
                 "`{}` and `{name}` are parts of the same kind, which their checks cannot tell apart",
                 other.name
@@ -117,17 +117,21 @@ impl Engine {
 
     /// Returns the name and the nodes of each part that has declared them.
     pub(crate) fn parts(&self) -> impl Iterator<Item = (&str, &[NodeId])> {
-        self.parts.iter().filter(|part| !part.nodes.is_empty()).map(|part| (&*part.name, &*part.nodes))
+        self.checking
+            .parts
+            .iter()
+            .filter(|part| !part.nodes.is_empty())
+            .map(|part| (&*part.name, &*part.nodes))
     }
 
     /// Returns the checks of all parts.
     #[doc(hidden)]
     pub fn checks(&self) -> Checks {
-        let unprefixed: Vec<Checks> = self.parts.iter().map(|part| (part.checks)()).collect();
+        let unprefixed: Vec<Checks> = self.checking.parts.iter().map(|part| (part.checks)()).collect();
         let is_shared = |check: &str| unprefixed.iter().filter(|checks| checks.has(check)).count() > 1;
 
         let mut all = Checks::default();
-        for CheckedPart { name, checks, .. } in &self.parts {
+        for CheckedPart { name, checks, .. } in &self.checking.parts {
             let Checks { mut properties, mut promises, targets, finders } = checks();
             let labels = properties.iter_mut().map(|it| (&mut it.name, &mut it.part));
             for (check, part) in labels.chain(promises.iter_mut().map(|it| (&mut it.name, &mut it.part))) {

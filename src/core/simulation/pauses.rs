@@ -30,7 +30,7 @@ impl Engine {
 
         // This replaces the work of a pause that a crash has ended.
         let since = self.monotonic(node);
-        let pauses = self.host_faults.pauses.entry(node).or_default();
+        let pauses = self.faults.pauses.entry(node).or_default();
         pauses.since = since;
         pauses.suspended = suspended;
     }
@@ -68,7 +68,7 @@ impl Engine {
     /// Schedules the rest of the work that a pause has suspended.
     pub(super) fn resume_work(&mut self, node: NodeId) {
         let now = self.monotonic(node);
-        let pauses = self.host_faults.pauses.entry(node).or_default();
+        let pauses = self.faults.pauses.entry(node).or_default();
         pauses.total += now.since(pauses.since);
 
         let clock = self.world.clock(node);

@@ -37,9 +37,9 @@ pub(super) enum Pending {
     Synced(NodeId),
     /// The node has finished processing a message.
     Processed(NodeId),
-    /// An index into `Engine::planned`.
+    /// An index into `Faults::planned`.
     Fault(usize),
-    /// An aimed fault happens or is repaired. An index into `Engine::aimed`.
+    /// An aimed fault happens or is repaired. An index into `Faults::aimed`.
     Aim(usize),
     /// The ambush with this number stops waiting.
     Ambush(usize),
@@ -86,6 +86,18 @@ pub(super) struct AimedFaults {
     /// `None` once the faults have happened.
     pub(super) resolve: Option<Resolve>,
     pub(super) resolved: Vec<Fault>,
+}
+
+impl AimedFaults {
+    /// Returns a copy, or `None` if the faults have not happened yet.
+    pub(super) fn fork(&self) -> Option<AimedFaults> {
+        if self.resolve.is_some() {
+            return None;
+        }
+        let target = self.target.clone();
+        let resolved = self.resolved.clone();
+        Some(AimedFaults { target, at: self.at, until: self.until, resolve: None, resolved })
+    }
 }
 
 type Find = Box<dyn FnMut(&World) -> Vec<Fault>>;

@@ -22,7 +22,7 @@ impl Engine {
     /// Returns whether a fault is still to come, which a search does not allow.
     pub(crate) fn schedules_faults(&self) -> bool {
         let is_fault = |pending: &Pending| matches!(pending, Pending::Fault(_) | Pending::Aim(_));
-        !self.triggers.is_empty() || self.scheduler.pending().into_iter().any(is_fault)
+        !self.faults.triggers.is_empty() || self.scheduler.pending().into_iter().any(is_fault)
     }
 
     /// Returns the state in which an exhaustive search begins.
@@ -31,11 +31,11 @@ impl Engine {
     /// Panics if a node is paused. Before the first step, also panics if a node is down or a fault is scheduled.
     #[track_caller]
     pub(crate) fn search_start(&self) -> SearchStart<'_> {
-        assert!(self.triggers.is_empty(), "explore: `schedule_when` was called; set a budget instead");
+        assert!(self.faults.triggers.is_empty(), "explore: `schedule_when` was called; set a budget instead");
         for pending in self.scheduler.pending() {
             match pending {
                 Pending::Fault(number) => {
-                    let fault = &self.planned[*number];
+                    let fault = &self.faults.planned[*number];
                     panic!("explore: `{fault}` is scheduled; set a budget instead");
                 }
                 Pending::Aim(_) => panic!("explore: an aimed fault is scheduled; set a budget instead"),
@@ -49,7 +49,7 @@ impl Engine {
                 "explore: {id} ({name}) is down or paused"
             );
         }
-        let (world, mail, in_flight) = (&self.world, &*self.mail, &self.sent_before);
+        let (world, mail, in_flight) = (&self.world, &*self.mail, &self.transmission.sent_before);
         SearchStart { world, mail, in_flight, has_started: self.stepped }
     }
 
@@ -78,9 +78,9 @@ impl Engine {
         // Links that deliver in order do so in the order of sending.
         in_flight.cold_sort_by_key(|message| (message.address, message.is_copy));
         let envelope = |Message { address, letter, .. }: Message| (address.from, address.to, letter);
-        self.sent_before = in_flight.into_iter().map(envelope).collect();
+        self.transmission.sent_before = in_flight.into_iter().map(envelope).collect();
         self.scheduler = Scheduler::new();
-        self.triggers.clear();
+        self.faults.triggers.clear();
         self
     }
 }

@@ -186,7 +186,7 @@ impl Engine {
 
     /// Returns whether the fault that was scheduled last has yet to happen.
     pub(crate) fn is_last_fault_pending(&self) -> bool {
-        let last = self.planned.len().wrapping_sub(1);
+        let last = self.faults.planned.len().wrapping_sub(1);
         self.all_pending().any(|pending| matches!(pending, Pending::Fault(number) if *number == last))
     }
 

@@ -2,13 +2,15 @@
 //! process there.
 
 use super::Engine;
+use super::kinds::KindDelays;
+use super::order::Order;
 use super::pending::{Message, Pending};
 use crate::base::node::NodeId;
 use crate::base::random::Domain;
 use crate::base::time::nanoseconds_of;
 use crate::faults::event::Verb;
 use crate::faults::fault::{Change, FaultKind, LinkFault};
-use crate::network::{Address, Block, Fate, Probability, drawn};
+use crate::network::{Address, Block, Counters, Fate, Probability, drawn};
 use crate::nodes::mail::{Letter, Mail};
 use crate::nodes::process::{AnyMessage, Value};
 use crate::observe::kinds::write_class;
@@ -21,6 +23,20 @@ use std::sync::Arc;
 
 /// Returns whether a message is lost.
 pub(super) type Filter = Arc<dyn Fn(&dyn Debug) -> bool>;
+
+/// The state of sending. It is apart from the network, whose settings a shrunk case replaces.
+#[derive(Clone, Default)]
+pub(super) struct Transmission {
+    pub(super) counters: Counters,
+    pub(super) order: Order,
+    pub(super) kind_delays: KindDelays,
+    /// See [`Engine::lose_messages_if`].
+    pub(super) filter: Option<Filter>,
+    /// Whether some links keep order, or a fault alters their messages.
+    pub(super) has_unusual_links: bool,
+    /// Copies of the messages that were sent before the first step.
+    pub(super) sent_before: Vec<(NodeId, NodeId, Letter)>,
+}
 
 impl Engine {
     // ---- Sending ----
@@ -40,7 +56,7 @@ impl Engine {
         self.assert_exists(from);
         self.assert_exists(to);
         if !self.stepped {
-            self.sent_before.push((from, to, self.mail.copy(letter)));
+            self.transmission.sent_before.push((from, to, self.mail.copy(letter)));
         }
         self.transmit(from, to, letter);
     }
@@ -53,7 +69,7 @@ impl Engine {
         if !self.observers.is_empty() {
             let what = What::Sent { address, message: self.mail.message(letter) };
             Self::notify(&mut self.observers, Record { time: self.now, what });
-            if self.mishaps.as_ref().is_some_and(|it| it.style.has_edits()) {
+            if self.checking.mishaps.as_ref().is_some_and(|it| it.style.has_edits()) {
                 self.draw_mishap(address, letter);
             }
             if self.cues.are_waiting() {
@@ -65,7 +81,7 @@ impl Engine {
             return self.drop_message(message, DropReason::Partition);
         }
         match self.network.plain_delay(first) {
-            Some(after) if !self.has_unusual_links && self.edits.is_empty() => {
+            Some(after) if !self.transmission.has_unusual_links && self.edits.waiting.is_empty() => {
                 self.schedule_arrival(message, after);
             }
             _ => self.transmit_unusual(message, link, first),
@@ -77,26 +93,26 @@ impl Engine {
     pub(super) fn next_number(&mut self, from: NodeId, to: NodeId) -> (u64, u64, [u64; 2]) {
         let link = self.world.own_key(from).link(self.world.key(to));
         let sent = &mut self.world.counters_mut(from).sent;
-        let (number, first) = self.counters.next(from, to, sent, &self.random, link);
+        let (number, first) = self.transmission.counters.next(from, to, sent, &self.random, link);
         (number, link, first)
     }
 
     /// Returns the number that the next message of a link follows.
     pub(crate) fn last_number(&self, from: NodeId, to: NodeId) -> u64 {
-        self.counters.last(from, to, self.world.counters(from).sent)
+        self.transmission.counters.last(from, to, self.world.counters(from).sent)
     }
 
     /// Adds an edit for a message that is about to be transmitted, if it has a mishap.
     #[inline(never)]
     fn draw_mishap(&mut self, address: Address, letter: Letter) {
         // The scenario's own edit stays.
-        if self.edits.contains_key(&address) {
+        if self.edits.waiting.contains_key(&address) {
             return;
         }
         if !self.may_deliver(address.from, address.to) {
             return;
         }
-        let Some(mut mishaps) = self.mishaps.take() else { return };
+        let Some(mut mishaps) = self.checking.mishaps.take() else { return };
         self.note_kind(address, letter);
         let message = self.mail.message(letter);
         let mut class = String::new();
@@ -106,7 +122,7 @@ impl Engine {
         {
             self.replace_edit(edit);
         }
-        self.mishaps = Some(mishaps);
+        self.checking.mishaps = Some(mishaps);
     }
 
     // ---- In the network ----
@@ -114,8 +130,8 @@ impl Engine {
     /// Loses all messages that `is_lost` selects. It is no fault and has no repair, so it shows whether checks notice a broken protocol.
     #[doc(hidden)]
     pub fn lose_messages_if(&mut self, is_lost: impl Fn(&dyn Debug) -> bool + 'static) {
-        self.filter = Some(Arc::new(is_lost));
-        self.has_unusual_links = true;
+        self.transmission.filter = Some(Arc::new(is_lost));
+        self.transmission.has_unusual_links = true;
     }
 
     /// Transmits a message that may be lost, duplicated, edited or slowed down.
@@ -124,8 +140,8 @@ impl Engine {
         let Message { address, letter, .. } = message;
         let Address { from, to, number } = address;
         let drawn = self.network.fate(from, to, first, || drawn(&self.random, link, number, Block::Second));
-        let (fate, reason) = if self.has_unusual_links {
-            if self.filter.as_ref().is_some_and(|is_lost| is_lost(self.mail.message(letter))) {
+        let (fate, reason) = if self.transmission.has_unusual_links {
+            if self.transmission.filter.as_ref().is_some_and(|is_lost| is_lost(self.mail.message(letter))) {
                 return self.drop_message(message, DropReason::Loss);
             }
             self.note_kind(address, letter);
@@ -136,7 +152,7 @@ impl Engine {
             }
             let (edited, reason) = self.apply_edit(address, letter, faulty);
             self.note_delay(drawn, edited);
-            (self.order.apply(address, self.now, edited), reason)
+            (self.transmission.order.apply(address, self.now, edited), reason)
         } else {
             let (edited, reason) = self.apply_edit(address, letter, drawn);
             self.note_delay(drawn, edited);
@@ -164,7 +180,7 @@ impl Engine {
     #[inline]
     fn note_delay(&mut self, drawn: Fate, changed: Fate) {
         if let Fate::Arrives { after, .. } = changed
-            && self.operations.is_some()
+            && self.checking.operations.is_some()
             && changed != drawn
         {
             self.disturb_until(self.now.after(after));
@@ -218,12 +234,12 @@ impl Engine {
 
     /// Applies the edit of a message to its fate, unless the edit is meant for another kind of message.
     fn apply_edit(&mut self, address: Address, letter: Letter, drawn: Fate) -> (Fate, DropReason) {
-        let Some(edit) = self.edits.remove(&address) else { return (drawn, DropReason::Loss) };
+        let Some(edit) = self.edits.waiting.remove(&address) else { return (drawn, DropReason::Loss) };
         let message = self.mail.message(letter);
         let is_other = |kind: &String| *kind != kind_of(message) && *kind != kind_of(message.unlabelled());
         let stale = edit.kind.as_ref().is_some_and(is_other);
         if stale || edit.change == Change::Drop && drawn == Fate::Lost {
-            self.inert_edits.push(edit);
+            self.edits.inert.push(edit);
             return (drawn, DropReason::Loss);
         }
         let fate = match (edit.change, drawn) {
@@ -288,7 +304,7 @@ impl Engine {
     #[inline(always)]
     pub(super) fn deliver(&mut self, message: Message) {
         let Message { address, letter, is_copy: copy, .. } = message;
-        if !self.observers.is_empty() || self.operations.is_some() {
+        if !self.observers.is_empty() || self.checking.operations.is_some() {
             self.note_delivery(address, letter, copy);
         }
         let Address { from, to, .. } = address;
@@ -297,7 +313,7 @@ impl Engine {
 
     #[inline(never)]
     fn note_delivery(&mut self, address: Address, letter: Letter, copy: bool) {
-        if let Some(operations) = &mut self.operations {
+        if let Some(operations) = &mut self.checking.operations {
             operations.deliver(address.to);
         }
         if !self.observers.is_empty() {

@@ -152,8 +152,8 @@ impl<'a> Sweep<'a> {
         experiment.scenario = Box::new(move |seed| {
             let _pulse = pulse::Pulse::of_set_up(on_hang.clone(), seed);
             let mut sim = set_up(seed);
-            sim.is_swept = true;
-            sim.on_hang = Some(on_hang.clone());
+            sim.silence_missed_events();
+            sim.checking.attachment = Some(on_hang.clone());
             if sim.stepped {
                 warn_once(caller, UNCHECKED_SET_UP);
             }

@@ -101,7 +101,8 @@ impl<'r> Reproduction<'r> {
         let programs = sim.programs();
         // A node that has run in the set-up or in a script cannot be left out.
         let has_run = sim.stepped || sim.stage.is_some();
-        let kept = &if has_run { sim.world().ids().collect() } else { sim.kept_in_shrinking.clone() };
+        let kept =
+            &if has_run { sim.world().ids().collect() } else { sim.checking.kept_in_shrinking.clone() };
         let removed = removed_for_good(case, kept);
 
         // A fault that moves into the start-up may cause another failure. The first run, of the whole case, shows when that ends.

@@ -69,7 +69,7 @@ impl Wait {
 
 impl Clients {
     pub(super) fn new(sim: &mut Engine, core: &[NodeId], start: Moment) -> Self {
-        let operations = sim.operations.get_or_insert_default();
+        let operations = sim.checking.operations.get_or_insert_default();
         operations.take_news();
         let callers: Set<NodeId> = operations.callers().collect();
 
@@ -94,7 +94,7 @@ impl Clients {
 
     /// Reads the steps of an event.
     pub(super) fn advance(&mut self, sim: &mut Engine, now: Moment) {
-        self.news = sim.operations.get_or_insert_default().take_news();
+        self.news = sim.checking.operations.get_or_insert_default().take_news();
         self.news.retain(|(_, operation)| self.counted.contains(&operation.client));
 
         for (step, operation) in &self.news {
@@ -202,5 +202,5 @@ impl Clients {
 }
 
 pub(super) fn operations(sim: &Engine) -> &Operations {
-    sim.operations.as_ref().expect("`Clients::new` has turned them on")
+    sim.checking.operations.as_ref().expect("`Clients::new` has turned them on")
 }

@@ -38,7 +38,8 @@ struct Watched<'p> {
 
 impl<'p> Watch<'p> {
     pub(in crate::run) fn new(sim: &mut Engine, judge: &Judge<'p>) -> Self {
-        let core = if sim.world().is_whole() { Some(Vec::new()) } else { sim.world().core(&sim.quorums) };
+        let core =
+            if sim.world().is_whole() { Some(Vec::new()) } else { sim.world().core(&sim.checking.quorums) };
         let clock = Clock::new(sim, judge);
         let clients = Clients::new(sim, core.as_deref().unwrap_or_default(), clock.now);
         Watch { clock, clients, has_core: core.is_some(), last_fault: None, checks: Vec::new() }
@@ -88,13 +89,13 @@ impl<'p> Watch<'p> {
 
     /// Returns why a property cannot be decided from this state on.
     fn obstacle(&self, property: &Property<'_>, sim: &Engine) -> Option<Decision> {
-        let tolerates_faults = property.phase() == Some(Phase::Faults) && !sim.quorums.is_empty();
+        let tolerates_faults = property.phase() == Some(Phase::Faults) && !sim.checking.quorums.is_empty();
         match sim.world().lasting_faults() {
             // The last assertions of clients must run in any case.
             _ if property.awaits_clients() => None,
             Some(faults) if !tolerates_faults => Some(inconclusive(Lack::Repair, faults)),
             Some(faults) if !self.has_core => {
-                let why = sim.world().why_no_core(&sim.quorums);
+                let why = sim.world().why_no_core(&sim.checking.quorums);
                 Some(inconclusive(Lack::Repair, format!("{faults}, and {why}")))
             }
             _ => property.unmet_precondition(sim.world()).map(|why| inconclusive(Lack::Precondition, why)),

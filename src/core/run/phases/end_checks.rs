@@ -43,7 +43,7 @@ pub(super) fn run(runner: &mut Runner<'_, '_>) -> Result<(), Cut> {
 /// Returns whether all properties are decided. One that holds stays open while another is pending, since it may cease to hold.
 fn evaluate(sim: &Engine, judge: &mut Judge<'_>, end: Time) -> bool {
     let world = sim.world();
-    let since = sim.last_fault_change.max(world.ready_at().unwrap_or(Time::ZERO));
+    let since = sim.faults.last_change.max(world.ready_at().unwrap_or(Time::ZERO));
     let (mut holding, mut is_pending) = (Vec::new(), false);
 
     for index in judge.undecided_among(|it| it.is_at_end()) {

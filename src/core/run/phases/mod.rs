@@ -183,7 +183,7 @@ impl<'r, 'j> Runner<'r, 'j> {
         if self.has_fixed_end() || self.sim.world().is_whole() {
             return Ok(());
         }
-        if self.sim.world().core(&self.sim.quorums).is_none() {
+        if self.sim.world().core(&self.sim.checking.quorums).is_none() {
             return Ok(());
         }
 
@@ -205,7 +205,7 @@ impl<'r, 'j> Runner<'r, 'j> {
         let for_promises = self.experiment.promises.iter().map(Promise::watch).max().unwrap_or_default();
 
         // Without all its nodes, a system never settles.
-        if !self.sim.left_out.is_empty() {
+        if !self.sim.faults.left_out.is_empty() {
             within = within.min(for_promises);
         }
 

@@ -43,8 +43,8 @@ enum Ending {
 
 /// Plays the script without checks, up to its first request of one of `producers`.
 fn dry_run(mut sim: Engine, producers: &[NodeId]) -> Ending {
-    // A simulation that is not swept prints warnings when it is dropped.
-    sim.is_swept = true;
+    // Otherwise, the simulation prints warnings when it is dropped.
+    sim.silence_missed_events();
 
     let requested = sim.observe(Requested::default());
     let mut probe = Probe { sim, producers, requested };

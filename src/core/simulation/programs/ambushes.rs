@@ -29,7 +29,7 @@ impl Ambushes {
 impl Engine {
     /// Sets the ambushes, before the first step. They wait for the end of the start-up.
     pub(crate) fn set_ambushes(&mut self, ambushes: Vec<Ambush>) {
-        self.cues.ambushes.waiting = ambushes.into_iter().enumerate().collect();
+        self.programs.ambushes.waiting = ambushes.into_iter().enumerate().collect();
         self.keep_cues_informed();
         self.schedule_ambushes();
     }
@@ -37,24 +37,24 @@ impl Engine {
     /// Schedules the end of each wait, if the start-up has ended.
     pub(in crate::simulation) fn schedule_ambushes(&mut self) {
         let Some(ready) = self.world.ready else { return };
-        for (number, ambush) in &self.cues.ambushes.waiting {
+        for (number, ambush) in &self.programs.ambushes.waiting {
             self.scheduler.plan(ready + (ambush.latest - Time::ZERO), Pending::Ambush(*number));
         }
     }
 
     /// Returns the faults of the ambushes that have struck.
     pub(crate) fn ambushed(&self) -> &Drawn {
-        &self.cues.ambushes.struck
+        &self.programs.ambushes.struck
     }
 
     /// Notes a moment of `node`. At most one ambush strikes at it.
     #[cold]
     pub(in crate::simulation) fn sight(&mut self, node: NodeId, moment: Moment) {
-        let Ambushes { waiting, seen, .. } = &mut self.cues.ambushes;
+        let Ambushes { waiting, seen, .. } = &mut self.programs.ambushes;
         let previous = seen.insert((node, moment), self.now);
         let Some(ready) = self.world.ready.filter(|ready| *ready <= self.now) else { return };
 
-        let is_first_since_fault = self.last_fault_change > previous.unwrap_or(ready).max(ready);
+        let is_first_since_fault = self.faults.last_change > previous.unwrap_or(ready).max(ready);
         let is_reconnect = matches!(moment, Moment::Connect(_)) && is_first_since_fault;
         let sighting = Sighting { node, moment, is_reconnect };
         // No fault can fall between the packets of one turn, and those to a node that is down are no exchange.
@@ -74,15 +74,16 @@ impl Engine {
     /// Ends the wait of an ambush, unless it has struck already.
     #[cold]
     pub(in crate::simulation) fn end_ambush(&mut self, number: usize) {
-        if let Some(ambush) = self.cues.ambushes.waiting.remove(&number).filter(|ambush| ambush.is_timed) {
+        if let Some(ambush) = self.programs.ambushes.waiting.remove(&number).filter(|ambush| ambush.is_timed)
+        {
             self.strike(&ambush, Duration::ZERO);
         }
     }
 
     fn strike(&mut self, ambush: &Ambush, delay: Duration) {
-        let drawn = ambush.strike(&self.cues.ambushes.seen).at(self.now + delay);
+        let drawn = ambush.strike(&self.programs.ambushes.seen).at(self.now + delay);
         self.schedule_plan(&drawn.plan);
         drawn.plan.iter().for_each(|planned| self.cues.expect_fault(planned.at));
-        self.cues.ambushes.struck.extend(drawn);
+        self.programs.ambushes.struck.extend(drawn);
     }
 }

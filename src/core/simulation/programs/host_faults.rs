@@ -1,12 +1,10 @@
 //! The faults of names, addresses, connections and threads. The engine only lists them: the hosts of real programs carry them out.
 
 use crate::base::node::NodeId;
-use crate::base::sorted::LargeMap;
 use crate::base::time::Time;
 use crate::faults::fault::{Fault, FaultKind, ThreadFault};
 use crate::observe::record::What;
 use crate::simulation::Engine;
-use crate::simulation::pauses::Pauses;
 use crate::world::Event;
 
 /// The faults that handlers can ask about. They share one reference, which each event copies.
@@ -16,8 +14,6 @@ pub(in crate::simulation) struct HostFaults {
     pub(in crate::simulation) ip: Vec<Fault>,
     /// See [`Context::thread_faults`](crate::process::Context::thread_faults). A case can have thousands.
     pub(in crate::simulation) threads: Vec<(NodeId, ThreadFault)>,
-    /// See [`Context::work_clock`](crate::process::Context::work_clock).
-    pub(in crate::simulation) pauses: LargeMap<NodeId, Pauses>,
 }
 
 impl Engine {
@@ -31,9 +27,9 @@ impl Engine {
             }
             Fault::RepairDns { node, .. } => {
                 let is_repaired = |other: &Fault| other.repair().as_ref() == Some(fault);
-                let Some(place) = self.host_faults.ip.iter().position(is_repaired) else { return };
+                let Some(place) = self.programs.faults.ip.iter().position(is_repaired) else { return };
                 self.record_fault(fault, 0, false);
-                self.host_faults.ip.remove(place);
+                self.programs.faults.ip.remove(place);
                 self.transition(Event::Repair(node, FaultKind::Dns));
             }
             // Nothing needs to recover from these, so the quiet phase does not begin anew.
@@ -42,11 +38,11 @@ impl Engine {
                     *lasting = (self.now + *lasting).since(Time::ZERO);
                 }
                 self.record(What::Fault { fault, lost_writes: 0, lost_state: false });
-                self.host_faults.threads.push((node, listed));
+                self.programs.faults.threads.push((node, listed));
             }
             _ => {
                 self.record_fault(fault, 0, false);
-                self.host_faults.ip.push(fault.clone());
+                self.programs.faults.ip.push(fault.clone());
                 if let Fault::Dns { node, .. } = *fault {
                     self.transition(Event::Impair(node, FaultKind::Dns));
                 }

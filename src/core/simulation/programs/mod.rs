@@ -14,6 +14,8 @@ use crate::properties::programs::assertions::Assertions;
 use crate::properties::property::Property;
 use crate::viewer::Entry;
 use crate::world::World;
+use ambushes::Ambushes;
+use host_faults::HostFaults;
 use std::any::Any;
 use std::time::Duration;
 
@@ -52,6 +54,14 @@ pub struct Programs {
     pub account: fn(&Violated<'_>) -> Vec<Entry>,
     /// Returns whether all programs were stopped from outside.
     pub is_cancelled: fn() -> bool,
+}
+
+/// The part of a simulation that only real programs need.
+#[derive(Clone, Default)]
+pub(super) struct ProgramState {
+    pub(super) faults: HostFaults,
+    pub(super) ambushes: Ambushes,
+    pub(super) caveats: Caveats,
 }
 
 /// A run up to a violation.

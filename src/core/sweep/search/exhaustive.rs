@@ -268,7 +268,7 @@ fn search(
     goes_on: GoesOn<'_>,
 ) -> Explored {
     // The histories of the search would lack the operations of the set-up.
-    let promises = if sim.has_invoked { &[][..] } else { &experiment.promises };
+    let promises = if sim.checking.has_invoked { &[][..] } else { &experiment.promises };
     exploration(experiment, budget, sim, states, goes_on)
         .threads(threads)
         .properties(timeless(experiment, sim).into_iter().map(Property::borrowed))

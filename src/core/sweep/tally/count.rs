@@ -57,6 +57,7 @@ impl Tally {
             assertions: run.sim.assertions(),
             ends_in_errors: run
                 .sim
+                .checking
                 .operations
                 .as_ref()
                 .is_some_and(|it| it.ends_in_errors())

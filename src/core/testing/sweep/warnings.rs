@@ -129,9 +129,10 @@ impl Sweep<'_> {
         let servers = servers(sim.world());
         let roles: Set<&str> = servers.iter().map(|node| sim.world().role_of(*node)).collect();
         let mut seeds = self.seeds.clone().take(tally.seeds as usize);
-        let why = if sim.quorums.is_empty() && roles.len() < servers.len() {
+        let why = if sim.checking.quorums.is_empty() && roles.len() < servers.len() {
             "`sim.add_quorum` says how many servers the system needs"
-        } else if !sim.quorums.is_empty() && !seeds.any(|seed| table::has_lasting_faults(seed, true)) {
+        } else if !sim.checking.quorums.is_empty() && !seeds.any(|seed| table::has_lasting_faults(seed, true))
+        {
             "five seeds in succession have one that does"
         } else {
             return None;
@@ -143,7 +144,7 @@ impl Sweep<'_> {
     fn untested_quorum(&self, sim: &Engine) -> Option<String> {
         self.experiment.faults.nemesis.as_ref()?;
         let properties = &self.experiment.properties;
-        if sim.quorums.is_empty() || properties.iter().any(|it| it.phase() == Some(Phase::Faults)) {
+        if sim.checking.quorums.is_empty() || properties.iter().any(|it| it.phase() == Some(Phase::Faults)) {
             return None;
         }
 

@@ -92,7 +92,7 @@ impl Walks<'_> {
             Phases::Sampled(events) => stream.below(events),
         };
         let has_lasting_faults = experiment.has_phase(Phase::Faults) && stream.chance(75);
-        sim.mishaps = Some(Box::new(Mishaps {
+        sim.checking.mishaps = Some(Box::new(Mishaps {
             random: random.clone(),
             style,
             allowed: AllowedFaults::new(Some(&nemesis), servers.clone()),
@@ -138,7 +138,7 @@ impl Walks<'_> {
         }
         walk.schedule(&mut reactive);
         case.faults.extend(Spell::of(&walk.plan));
-        case.edits = walk.sim.mishaps.take()?.edits;
+        case.edits = walk.sim.checking.mishaps.take()?.edits;
 
         let checks = match walked {
             Err(panic) => vec![Checked::violated(NO_PANIC, When::Always.word(), panic, walk.sim.now())],
@@ -177,7 +177,7 @@ impl Walk<'_> {
         let mut edits = 0;
         self.sim.become_ready();
         loop {
-            if let (Some(pulse), Some(mishaps)) = (pulse, &self.sim.mishaps) {
+            if let (Some(pulse), Some(mishaps)) = (pulse, &self.sim.checking.mishaps) {
                 if edits < mishaps.edits.len() || !reactive.due.is_empty() {
                     pulse.follow(&reactive.due, &mishaps.edits);
                     edits = mishaps.edits.len();
@@ -250,7 +250,7 @@ impl Walk<'_> {
         let on_event = |sim: &Engine, _: &Judge<'_>| {
             let Some(patience) = patience else { return };
             let has_waited = sim.now() > end + Duration::from_nanos(patience);
-            let is_done = match &sim.operations {
+            let is_done = match &sim.checking.operations {
                 Some(operations) if !clients.is_empty() => {
                     clients.iter().all(|client| operations.is_served(*client, end, has_waited))
                 }
