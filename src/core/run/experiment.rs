@@ -173,7 +173,6 @@ impl<'a> Experiment<'a> {
     }
 
     /// Removes the checks on which no run depends. One that tolerates faults makes a nemesis leave some unrepaired.
-    #[doc(hidden)]
     pub fn drop_checks(&mut self) {
         self.promises.clear();
         self.properties.retain(|it| self.faults.nemesis.is_some() && it.phase() == Some(Phase::Faults));

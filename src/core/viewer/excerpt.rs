@@ -51,14 +51,12 @@ impl Excerpts {
     }
 
     /// Creates an observer for one excerpt with the jobs of a station. The run must stop at the end of the interval.
-    #[doc(hidden)]
     pub fn of_station(interval: Range<Time>) -> Excerpts {
         let schedule = Some(Schedule::since(interval.start));
         Excerpts { schedule, ..Excerpts::new(std::iter::once(interval), usize::MAX) }
     }
 
     /// Also sets the flag of [`completion`](Self::completion) soon after this function returns true.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_interruption(self, is_interrupted: fn() -> bool) -> Excerpts {
         Excerpts { is_interrupted, ..self }

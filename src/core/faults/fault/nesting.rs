@@ -58,5 +58,4 @@ impl FaultPlan {
 }
 
 /// The first engine in which faults nest.
-#[doc(hidden)]
 pub const NESTS_FROM_ENGINE: u32 = 7;

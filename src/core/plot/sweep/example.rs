@@ -64,7 +64,6 @@ impl Example {
     }
 
     /// Returns its messages and its reason, if it is an operation that the recording has.
-    #[doc(hidden)]
     pub fn explain(&self, recording: &Recording) -> Option<Explanation> {
         let symptom = match &self.subject {
             Subject::MissedWrite => None,

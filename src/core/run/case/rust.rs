@@ -92,7 +92,6 @@ fn function_name(text: &str) -> String {
 }
 
 /// Formats a span with the function of its largest whole unit, such as `milliseconds(5)`.
-#[doc(hidden)]
 pub fn span(span: Duration) -> String {
     let nanoseconds = nanoseconds_of(span);
     let units = [("seconds", 1_000_000_000), ("milliseconds", 1_000_000), ("microseconds", 1_000)];

@@ -10,8 +10,7 @@ use crate::network::links::Links;
 use crate::world::World;
 
 /// Returns the faults that the words of `--fault` mean in a world, and how long they last.
-#[doc(hidden)]
-pub type ReadFaults = fn(&str, &World) -> Result<(Vec<Fault>, Option<Duration>), String>;
+pub(super) type ReadFaults = fn(&str, &World) -> Result<(Vec<Fault>, Option<Duration>), String>;
 
 /// The argument of [`Script::apply`]. It converts from a [`Fault`], and from a text.
 #[derive(Debug)]

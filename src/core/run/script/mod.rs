@@ -29,7 +29,6 @@ use std::panic::Location;
 use std::sync::Arc;
 
 /// The code of a script.
-#[doc(hidden)]
 pub type Steps = Arc<dyn Fn(&mut Script<'_>) + Send + Sync>;
 
 /// The fact that a step has begun.
