@@ -8,6 +8,9 @@ s/netsplit::simulation::(clock|page|time)::([A-Z])/netsplit::\1::\2/g
 s/netsplit::(check|network)::(shrink|links|topology)::([A-Z])/netsplit::\2::\3/g
 s/netsplit::checker::(history(::recorded)?::[A-Z])/netsplit::\1/g
 s/netsplit::(property|promise)::(Answer|Phase|Promise|Property|When)\b/netsplit::check::\2/g
+s/netsplit::check::scene::Scene\b/netsplit::check::Scene/g
+s/netsplit::check::(timed::[A-Z])/netsplit::\1/g
+s/netsplit::viewer::([A-Z])/netsplit::page::\1/g
 s/netsplit::(node|prelude|world)::(Checkpoint|Group|Handle|NodeId|Nodes|World)\b/netsplit::simulation::\2/g
 s/netsplit::(prelude|service)::(AnyMessage|Context|Process|Status)\b/netsplit::process::\2/g
 s/netsplit::consistency::checker::specifications::mutex::/netsplit::checker::specifications::/g

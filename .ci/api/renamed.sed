@@ -10,3 +10,8 @@ s/netsplit::protocol::client::\(RequestId\|Reply\|NoReply\)\b/netsplit::protocol
 # They moved between two `impl` blocks, of which only one names its lifetime.
 s/\(check::Sweep\)<'_>::time(/\1<'a>::time(/
 s/\(check::Sweep\)<'a>::\(report\|run\)(/\1<'_>::\2(/
+# Signatures name types by their private modules, and these have moved.
+s/netsplit::protocol::/netsplit::nodes::/g
+s/netsplit::judging::/netsplit::properties::/g
+s/netsplit::check::script::/netsplit::run::script::/g
+s/netsplit::check::sweep::/netsplit::testing::sweep::/g
