@@ -21,7 +21,7 @@ use std::sync::Arc;
 
 /// A recorded run.
 ///
-/// The [module](super) describes its JSON.
+/// The [module](crate::simulation::page) describes its JSON.
 #[derive(Clone, Default)]
 pub struct Recording {
     /// It is large, and a finished recording is cloned for its page.

@@ -111,7 +111,7 @@ impl Sweep<'_> {
     }
 
     /// Shrinks the failure of `seed`. Returns `None` if the seed does not fail or shrinking is disabled. See
-    /// [`shrink`](mod@crate::run::case).
+    /// [`shrink`](mod@crate::check::shrink).
     pub fn shrink(&self, seed: u64) -> Option<Small> {
         let experiment = &self.experiment;
         let run = self.run_seed(seed, &mut Engine::detach_all).ok()?;

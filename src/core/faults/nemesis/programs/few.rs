@@ -24,7 +24,7 @@ const SECOND_BREAKS: usize = 3;
 ///
 /// The kinds are kills, crashes, terminations, pauses, partitions, resets, slow links, throttles and slow disks. Each seed favours one of
 /// them, in turn. Some kills and crashes hit all servers at once. Clients keep their processes and disks, and get all other faults.
-/// In two of three seeds, the links of one node are also 2 to 64 ms slower throughout. The others have [`stalls`](super::stalls).
+/// In two of three seeds, the links of one node are also 2 to 64 ms slower throughout. The others have [`stalls`](crate::nemesis::stalls).
 /// In half of the seeds, a killed or crashed node has [no name](crate::faults::nemesis::missing_names) until it restarts.
 ///
 /// Some faults are [aimed](crate::guide::program_faults#aimed-faults) at reconnects, requests, renames and syncs, and a kind that
