@@ -86,6 +86,8 @@ mod consistency;
 pub mod explorer;
 mod faults;
 pub mod guide;
+#[cfg(feature = "plot")]
+mod measure;
 pub mod network;
 mod nodes;
 pub mod observe;

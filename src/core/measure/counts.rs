@@ -1,7 +1,5 @@
 //! Value counts, which summarize any number of runs in little memory, and medians over seeds.
 
-use crate::plot::chart::Value;
-
 /// A multiset of values, in billionths of a unit: of a second, of one, or of one per second. The order of additions
 /// does not matter.
 ///
@@ -77,7 +75,7 @@ const DIGITS: u32 = 4;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct OverSeeds {
     /// The median; of an even number of values, the lower one of the two in the middle. From
-    /// [`Runs::value`](super::Runs::value), the value of all seeds together.
+    /// [`Runs::value`](super::runs::Runs::value), the value of all seeds together.
     pub median: u64,
     /// The confidence interval, or `None` for fewer than six seeds. Its upper end can be [`OPEN`](Self::OPEN).
     pub band: Option<(u64, u64)>,
@@ -215,16 +213,6 @@ fn median_ranks(count: u64) -> Option<(u64, u64)> {
     (below > 0).then(|| (below - 1, count - below))
 }
 
-impl From<OverSeeds> for Value {
-    fn from(value: OverSeeds) -> Value {
-        Value {
-            middle: value.median as f64 / 1e9,
-            ends: <[u64; 2]>::from(value.range())
-                .map(|end| if end == OverSeeds::OPEN { f64::INFINITY } else { end as f64 / 1e9 }),
-        }
-    }
-}
-
 const POWERS_OF_TEN: [u64; 20] = {
     let mut powers = [1; 20];
     let mut exponent = 1;
@@ -243,7 +231,7 @@ fn last_digit(value: u64, digits: u32) -> u64 {
 
 /// Rounds to [`DIGITS`] significant digits.
 #[inline]
-pub(super) fn rounded(value: u64) -> u64 {
+pub(crate) fn rounded(value: u64) -> u64 {
     let unit = last_digit(value, DIGITS);
     value.saturating_add(unit / 2) / unit * unit
 }

@@ -14,7 +14,7 @@ const BOUNDED_FROM: f64 = 30.0;
 /// Sums over runs, where a run has `n` values in nanoseconds, of which `c` are at most a given one.
 #[derive(Clone, Debug, Default, PartialEq)]
 #[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
-pub(super) struct Durations {
+pub(crate) struct Durations {
     pub steps: Steps,
     pub mean: Ratio,
 }

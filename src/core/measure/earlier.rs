@@ -4,7 +4,7 @@ use super::counts::{Counts, OverSeeds};
 use super::durations::{Durations, Steps};
 use super::ratio::{Ratio, unseen};
 use super::runs::{Runs, merge_windows};
-use crate::plot::measure::Measure;
+use crate::measure::quantity::Measure;
 
 /// The measures of `Runs::windows` and `Runs::more_windows`.
 const BY_WINDOW: [Measure; 9] = {
@@ -14,7 +14,7 @@ const BY_WINDOW: [Measure; 9] = {
 
 impl Runs {
     /// Returns whether an earlier version saved any of the runs.
-    pub(super) fn is_earlier(&self) -> bool {
+    pub(crate) fn is_earlier(&self) -> bool {
         self.pooled.runs < self.count()
     }
 

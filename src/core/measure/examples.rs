@@ -8,7 +8,7 @@ use super::levels::Total;
 use super::pool::Recovery;
 use crate::base::sorted::Map;
 use crate::base::time::{Duration, Time, nanoseconds_of};
-use crate::plot::grouping::Grouping;
+use crate::measure::grouping::Grouping;
 use std::collections::BTreeMap;
 use std::hash::{Hash, Hasher};
 
@@ -16,7 +16,7 @@ use std::hash::{Hash, Hasher};
 const MAX_PERIODS: u64 = 200;
 
 /// Returns the length of a period in nanoseconds: a whole number of windows.
-pub(super) fn period(duration: Duration, window: Duration) -> u64 {
+pub(crate) fn period(duration: Duration, window: Duration) -> u64 {
     let window = nanoseconds_of(window).max(1);
     nanoseconds_of(duration).div_ceil(window).div_ceil(MAX_PERIODS).max(1) * window
 }
@@ -24,7 +24,7 @@ pub(super) fn period(duration: Duration, window: Duration) -> u64 {
 /// How an operation has ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
-pub(super) enum Ending {
+pub(crate) enum Ending {
     Ok,
     /// It has succeeded after its deadline, or is a named duration that has not ended.
     Late,
@@ -36,7 +36,7 @@ pub(super) enum Ending {
 /// The facts about an operation by which measures count it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
-pub(super) struct Facts {
+pub(crate) struct Facts {
     pub ending: Ending,
     pub is_stale: Option<bool>,
     /// Whether it was invoked in an earlier period, and its client has invoked nothing since.
@@ -50,7 +50,7 @@ pub(super) struct Facts {
 /// The thing that an example shows.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
-pub(super) enum Subject {
+pub(crate) enum Subject {
     Run,
     /// It has a group for each [`Grouping`], which may be empty.
     Operation(Facts, [String; Grouping::ALL.len()]),
@@ -64,7 +64,7 @@ pub(super) enum Subject {
 pub(super) type Slot = (u64, u64);
 
 /// A time, the index of a client or 0, and a value in billionths. That of an operation is its duration.
-pub(super) type Event = (Time, usize, u64);
+pub(crate) type Event = (Time, usize, u64);
 
 /// A seed, an event, and for a stale read the write that it has missed. Parts store many, so the fields have no names.
 pub(super) type Sample = (u64, Event, Option<Event>);
@@ -75,8 +75,8 @@ pub(super) type Sample = (u64, Event, Option<Event>);
 #[cfg_attr(feature = "data", serde(into = "Stored", from = "Stored"))]
 pub struct Examples {
     runs: u64,
-    pub(super) period: u64,
-    pub(super) samples: Map<Subject, BTreeMap<Slot, Sample>>,
+    pub(crate) period: u64,
+    pub(crate) samples: Map<Subject, BTreeMap<Slot, Sample>>,
 }
 
 /// The form of [`Examples`] in files.
@@ -184,6 +184,6 @@ impl Facts {
 }
 
 /// Returns the number of bits of a value.
-pub(super) fn magnitude(value: u64) -> u64 {
+pub(crate) fn magnitude(value: u64) -> u64 {
     (u64::BITS - value.leading_zeros()).into()
 }

@@ -3,13 +3,13 @@
 use crate::observe::metrics::PROCESSING;
 
 /// The groups of [`Grouping::Stage`] in a queue. Each other named duration is such a group, too.
-pub(super) const STAGES: [&str; 2] = ["confirmation", PROCESSING];
+pub(crate) const STAGES: [&str; 2] = ["confirmation", PROCESSING];
 /// The name of the first stage outside of queues.
-pub(super) const LATENCY: &str = "latency";
+pub(crate) const LATENCY: &str = "latency";
 
 /// A way to divide operations. Saved parts depend on the order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Grouping {
+pub(crate) enum Grouping {
     Region,
     Side,
     Operation,

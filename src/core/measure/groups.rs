@@ -2,20 +2,22 @@
 
 use super::pool::Pool;
 #[cfg(doc)]
-use crate::{observe::metrics::Metrics, plot::grouping::Grouping};
+use crate::measure::grouping::Grouping;
+#[cfg(doc)]
+use crate::observe::metrics::Metrics;
 use std::collections::BTreeMap;
 
 /// More groups would fill memory, and no figure could show them.
-pub(super) const MAX_GROUPS: usize = 32;
+pub(crate) const MAX_GROUPS: usize = 32;
 
 /// The groups of [`Grouping::Side`], in the order of [`Metrics::sides`].
-pub(super) const SIDES: [&str; 2] = ["smaller side", "larger side"];
+pub(crate) const SIDES: [&str; 2] = ["smaller side", "larger side"];
 
 /// The groups of one [`Grouping`].
 #[derive(Clone, Debug, PartialEq)]
 #[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
 #[cfg_attr(feature = "data", serde(rename_all = "snake_case"))]
-pub(super) enum Groups {
+pub(crate) enum Groups {
     /// All operations are in the group with this name, so it needs no sums of its own.
     One(String),
     Named(BTreeMap<String, Pool>),

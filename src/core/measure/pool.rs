@@ -5,8 +5,8 @@ use super::durations::Durations;
 use super::ratio::{Ratio, unseen};
 use super::trend::Contrast;
 use crate::base::time::{Duration, Time, nanoseconds_of, seconds};
+use crate::measure::quantity::Measure;
 use crate::observe::metrics::{Counted, Measures};
-use crate::plot::measure::Measure;
 
 /// The measures that have [terms](Measure::terms). Saved parts depend on their order.
 const RATIOS: [Measure; 8] = {
@@ -31,7 +31,7 @@ struct Doubt {
 /// The sums of one interval of time.
 #[derive(Clone, Debug, Default, PartialEq)]
 #[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
-pub(super) struct Sums {
+pub(crate) struct Sums {
     ratios: [Ratio; RATIOS.len()],
     pub latencies: Durations,
     pub invoked: u64,
@@ -122,7 +122,7 @@ fn unit_of(counted: &Counted) -> u128 {
 /// The sums of all operations, or of one group of them.
 #[derive(Clone, Debug, Default, PartialEq)]
 #[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
-pub(super) struct Pool {
+pub(crate) struct Pool {
     pub whole: Sums,
     #[cfg_attr(feature = "data", serde(default))]
     pub start: Start,

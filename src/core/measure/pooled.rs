@@ -7,15 +7,15 @@ use super::ratio::Ratio;
 use super::trend::Trend;
 use crate::base::sorted::Map;
 use crate::base::time::{Duration, Time};
+use crate::measure::fault_kind;
+use crate::measure::grouping::{Grouping, LATENCY, STAGES};
+use crate::measure::quantity::Measure;
 use crate::observe::metrics::{Attempts, Metrics};
-use crate::plot::bands::kind;
-use crate::plot::grouping::{Grouping, LATENCY, STAGES};
-use crate::plot::measure::Measure;
 
 /// How the runs of a setting are measured.
 #[derive(Clone, Debug, Default, PartialEq)]
 #[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
-pub(super) struct Method {
+pub(crate) struct Method {
     pub warm_up: Duration,
     /// From where to where latency is measured.
     pub latency: String,
@@ -33,7 +33,7 @@ pub(super) struct Method {
 
 #[derive(Clone, Debug, Default, PartialEq)]
 #[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
-pub(super) struct Pooled {
+pub(crate) struct Pooled {
     pub runs: u64,
     /// Those that count an operation as served by its deadline alone. Up to version 0.1.3, faults also decided that.
     #[cfg_attr(feature = "data", serde(default))]
@@ -93,7 +93,7 @@ impl Pooled {
             faults: metrics.bands().len() as u64,
             ignored_calls: metrics.ignored_calls,
             panic: metrics.drain.as_ref().and_then(|drain| drain.panic.clone()),
-            hidden_fault: metrics.hidden_fault().map(|band| (band.from, kind(&band.label).to_string())),
+            hidden_fault: metrics.hidden_fault().map(|band| (band.from, fault_kind(&band.label).to_string())),
             has_unscheduled_faults: metrics.has_unscheduled_faults(),
             ..Pooled::default()
         };

@@ -1,6 +1,5 @@
 //! The quantities that an axis can show, with their names, and their values in a run.
 
-use super::values::{Parse, choice};
 use crate::base::time::{Duration, Time, nanoseconds_of};
 use crate::observe::metrics::gauge_label;
 use crate::observe::metrics::{Fraction, Measures, Metrics, Words, percentile};
@@ -68,7 +67,7 @@ use Measure::{Availability, Count, Gauge, LargerSide, Latency, Load, Mean, Param
 use Measure::{Conflicts, MessagesOf, SmallerSide, StaleReads, Throughput, Unanswered};
 use Measure::{Errors, LongestOutage, Messages, OperationsServed, Recovery, Refused, Syncs, TimeServed};
 
-const NAMED: [(&str, Measure); 21] = [
+pub(crate) const NAMED: [(&str, Measure); 21] = [
     ("time", Measure::Time),
     ("load", Load),
     ("throughput", Throughput),
@@ -99,16 +98,7 @@ impl Measure {
     pub const P90: Measure = Percentile(90.0);
     /// The 99th percentile of latency.
     pub const P99: Measure = Percentile(99.0);
-    pub(super) const MAX: Measure = Percentile(100.0);
-
-    /// Returns the measure with this name, or an error that lists the names.
-    #[doc(hidden)]
-    pub fn named(name: &str) -> Result<Measure, String> {
-        match Measure::parse(&[name])? {
-            Parameter(_) => Err(expected_measure()),
-            measure => Ok(measure),
-        }
-    }
+    pub(crate) const MAX: Measure = Percentile(100.0);
 
     /// Returns the name of the quantity. Measures with the same one can share an axis.
     #[doc(hidden)]
@@ -134,13 +124,13 @@ impl Measure {
     }
 
     /// Returns whether a named duration has it. One has no client on a side of a partition, and cannot fail.
-    pub(super) fn suits_durations(&self) -> bool {
+    pub(crate) fn suits_durations(&self) -> bool {
         matches!(self.quantity(), "latency" | "downtime")
             || matches!(self, Availability | TimeServed | OperationsServed | Unanswered)
     }
 
     /// Returns whether higher values are better.
-    pub(super) fn is_good(&self) -> bool {
+    pub(crate) fn is_good(&self) -> bool {
         matches!(self, Load | Throughput) || self.is_availability()
     }
 
@@ -164,7 +154,7 @@ impl Measure {
     }
 
     /// Returns its part of the name of a file. `rename` accepts it, too.
-    pub(super) fn short_label(&self) -> String {
+    pub(crate) fn short_label(&self) -> String {
         match self {
             Gauge(name) => gauge_label(name).to_string(),
             _ => self.csv_label(),
@@ -172,7 +162,7 @@ impl Measure {
     }
 
     /// Returns its name in a cell of a CSV file.
-    pub(super) fn csv_label(&self) -> String {
+    pub(crate) fn csv_label(&self) -> String {
         match self {
             Gauge(name) | Count(name) => name.clone(),
             MessagesOf(kind) => format!("{kind} messages"),
@@ -218,7 +208,7 @@ impl Measure {
     }
 
     /// Returns the start of each window of a run in which the measure has a value, with that value. Latencies are in seconds.
-    pub(super) fn by_window(&self, metrics: &Metrics, end: Time, window: Duration) -> Vec<(Time, f64)> {
+    pub(crate) fn by_window(&self, metrics: &Metrics, end: Time, window: Duration) -> Vec<(Time, f64)> {
         if matches!(self, SmallerSide | LargerSide) {
             let Some((_, sides)) = metrics.each_sides().next() else { return Vec::new() };
             let side = metrics.of_clients(&sides[usize::from(*self == LargerSide)].clients);
@@ -252,28 +242,6 @@ impl fmt::Display for Measure {
             MessagesOf(kind) => write!(f, "messages:{kind}"),
             _ => f.write_str(NAMED.iter().find(|(_, named)| named == self).map_or("", |(name, _)| name)),
         }
-    }
-}
-
-/// Returns the error for a name that is no measure.
-pub(super) fn expected_measure() -> String {
-    choice(&[], &NAMED[1..], ", a percentile such as p99, max, gauge:NAME, count:NAME or messages:KIND")
-        .err()
-        .unwrap_or_default()
-}
-
-/// Any name that is no measure is a parameter.
-impl Parse for Measure {
-    fn parse(texts: &[&str]) -> Result<Measure, String> {
-        let text = String::parse(texts)?;
-        Ok(match (text.split_once(':'), text.strip_prefix('p').and_then(|rank| rank.parse().ok())) {
-            (Some(("gauge", name)), _) => Gauge(name.trim().to_string()),
-            (Some(("count", name)), _) => Count(name.trim().to_string()),
-            (Some(("messages", kind)), _) => MessagesOf(kind.trim().to_string()),
-            (_, Some(rank)) => Percentile(rank),
-            _ if text == "max" => Measure::MAX,
-            _ => choice(texts, &NAMED, "").unwrap_or(Parameter(text)),
-        })
     }
 }
 

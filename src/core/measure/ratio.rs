@@ -10,7 +10,7 @@ const Z: f64 = 1.96;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
 #[cfg_attr(feature = "data", serde(into = "String", try_from = "String"))]
-pub(super) struct Ratio(pub [u128; 6]);
+pub(crate) struct Ratio(pub [u128; 6]);
 
 impl From<Ratio> for String {
     fn from(Ratio([runs, y, x, yy, xy, xx]): Ratio) -> String {

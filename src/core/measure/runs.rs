@@ -11,11 +11,11 @@ use crate::base::sort::ColdSort;
 use crate::base::sorted::Map;
 use crate::base::time::{Duration, Time, nanoseconds_of};
 use crate::base::variables::Variables;
+use crate::measure::fault_kind;
+use crate::measure::grouping::{Grouping, LATENCY, STAGES};
+use crate::measure::quantity::Measure;
+use crate::measure::windows::widened;
 use crate::observe::metrics::{Band, Deadlines, Outcomes, Side, Words};
-use crate::plot::bands::kind;
-use crate::plot::grouping::{Grouping, LATENCY, STAGES};
-use crate::plot::measure::Measure;
-use crate::plot::windows::widened;
 use crate::tables::csv::csv_cell;
 
 const ZERO: OverSeeds = OverSeeds { median: 0, band: None };
@@ -26,17 +26,17 @@ const ZERO: OverSeeds = OverSeeds { median: 0, band: None };
 #[derive(Clone, Debug, Default, PartialEq)]
 #[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
 pub struct Runs {
-    pub(super) values: Vec<String>,
-    pub(super) duration: Duration,
+    pub(crate) values: Vec<String>,
+    pub(crate) duration: Duration,
     /// The length of the longest run, if its start-up has made it longer than `duration`.
     #[cfg_attr(feature = "data", serde(default, skip_serializing_if = "Option::is_none"))]
     pub(super) longest: Option<Duration>,
-    pub(super) window: Option<Duration>,
+    pub(crate) window: Option<Duration>,
     #[cfg_attr(feature = "data", serde(default, skip_serializing_if = "std::ops::Not::not"))]
-    pub(super) is_window_widened: bool,
+    pub(crate) is_window_widened: bool,
     count: u64,
     #[cfg_attr(feature = "data", serde(default))]
-    pub(super) pooled: Pooled,
+    pub(crate) pooled: Pooled,
     /// Only [earlier versions](super::earlier) filled this and the next two. For each window of time, it has a value for each run.
     pub(super) windows: [Map<u64, Counts>; 3],
     #[cfg_attr(feature = "data", serde(default))]
@@ -49,7 +49,7 @@ pub struct Runs {
     percentiles: [Counts; 3],
     pub(super) load: Counts,
     pub(super) throughput: Counts,
-    pub(super) availability: Counts,
+    pub(crate) availability: Counts,
     /// Availability during the first partition, for the clients of its smaller and of its larger side.
     sides: [Counts; 2],
     pub(super) stale: Counts,
@@ -61,23 +61,23 @@ pub struct Runs {
     #[cfg_attr(feature = "data", serde(default))]
     deadlines: Option<Deadlines>,
     #[cfg_attr(feature = "data", serde(skip))]
-    pub(super) victims: Vec<(Time, String)>,
+    pub(crate) victims: Vec<(Time, String)>,
     #[cfg_attr(feature = "data", serde(skip))]
-    pub(super) counted: Vec<(String, u64)>,
+    pub(crate) counted: Vec<(String, u64)>,
     #[cfg_attr(feature = "data", serde(skip))]
-    pub(super) variables: Variables,
+    pub(crate) variables: Variables,
     #[cfg_attr(feature = "data", serde(skip))]
-    pub(super) theory: Theory,
+    pub(crate) theory: Theory,
     /// The varied keys whose value of zero stands for infinity, each with the words for that.
     #[cfg_attr(feature = "data", serde(skip))]
-    pub(super) unlimited: Map<String, String>,
+    pub(crate) unlimited: Map<String, String>,
     #[cfg_attr(feature = "data", serde(skip))]
-    pub(super) given_names: Vec<String>,
+    pub(crate) given_names: Vec<String>,
     #[cfg_attr(feature = "data", serde(skip))]
-    pub(in crate::plot) words: Words,
+    pub(crate) words: Words,
     /// Whether it has a named duration in place of operations.
     #[cfg_attr(feature = "data", serde(skip))]
-    pub(super) is_duration: bool,
+    pub(crate) is_duration: bool,
 }
 
 /// One gauge, summed over all nodes, with one value for each run.
@@ -92,7 +92,7 @@ struct GaugeCounts {
 
 /// A value that holds for one window of time, in billionths.
 #[derive(Clone, Copy)]
-pub(super) struct Step {
+pub(crate) struct Step {
     pub from: Time,
     pub to: Time,
     pub value: OverSeeds,
@@ -349,7 +349,7 @@ impl Runs {
         self.pooled.method.prices.contains(gauge) && !self.gauges.contains_key(gauge)
     }
 
-    pub(super) fn has_random_faults(&self) -> bool {
+    pub(crate) fn has_random_faults(&self) -> bool {
         self.pooled.faults > self.count * self.bands().len() as u64
     }
 
@@ -428,7 +428,7 @@ impl Runs {
     }
 
     /// Returns a summary for each group of operations, with its name as the last value. Returns `None` if there are too many.
-    pub(super) fn groups(&self, grouping: Grouping) -> Option<Vec<Runs>> {
+    pub(crate) fn groups(&self, grouping: Grouping) -> Option<Vec<Runs>> {
         let Pooled { runs, all, faults, .. } = &self.pooled;
         let groups = self.pooled.named_pools(grouping)?;
         let group = |(name, pool_of_group): (&str, &Pool)| {
@@ -487,27 +487,27 @@ impl Runs {
     }
 
     /// Returns whether any operation has an outcome or is overdue.
-    pub(super) fn has_outcomes(&self) -> bool {
+    pub(crate) fn has_outcomes(&self) -> bool {
         self.availability.over_seeds().or_else(|| self.value(&Measure::OperationsServed)).is_some()
     }
 
     /// Explains why no operation has a latency.
-    pub(super) fn why_no_latency(&self) -> &'static str {
+    pub(crate) fn why_no_latency(&self) -> &'static str {
         if self.has_outcomes() { "nothing succeeded" } else { "nothing finished" }
     }
 
     /// Returns the length of the longest run, with its start-up.
-    pub(super) fn length(&self) -> Duration {
+    pub(crate) fn length(&self) -> Duration {
         self.longest.unwrap_or(self.duration)
     }
 
     /// Returns the values of the varied parameters as the first cells of a CSV row.
-    pub(super) fn csv_values(&self) -> String {
+    pub(crate) fn csv_values(&self) -> String {
         self.values.iter().map(|value| csv_cell(value) + ",").collect()
     }
 
     /// Returns the measure in each window in which some run has a value.
-    pub(super) fn by_window(&self, measure: &Measure) -> Vec<Step> {
+    pub(crate) fn by_window(&self, measure: &Measure) -> Vec<Step> {
         let Some(mut window) = self.window else { return Vec::new() };
         let mut values: Vec<(u64, OverSeeds, u64)> = Vec::new();
         if let Measure::Gauge(name) = measure {
@@ -553,13 +553,13 @@ pub(super) fn merge_windows(windows: &mut Map<u64, Counts>, others: &Map<u64, Co
 
 /// Returns the faults that began at the same time in two sorted lists, up to the first repair. If they hit different nodes, the label
 /// is the kind of fault.
-pub(super) fn shared(bands: &[Band], others: &[Band]) -> Vec<Band> {
+pub(crate) fn shared(bands: &[Band], others: &[Band]) -> Vec<Band> {
     let shared = |band: &Band| {
         let later = &others[others.partition_point(|other| other.from < band.from)..];
         let at_once = || later.iter().take_while(|other| other.from == band.from);
-        let is_alike = |other: &&Band| kind(&other.label) == kind(&band.label);
+        let is_alike = |other: &&Band| fault_kind(&other.label) == fault_kind(&band.label);
         let same = at_once().find(|other| other.label == band.label);
-        let label = if same.is_some() { &*band.label } else { kind(&band.label) };
+        let label = if same.is_some() { &*band.label } else { fault_kind(&band.label) };
         let other = same.or_else(|| at_once().find(is_alike))?;
         let to = band.to.into_iter().chain(other.to).min();
         Some(Band { from: band.from, to, label: label.to_string() })

@@ -8,7 +8,7 @@ use super::counts::{BAND_FROM, OverSeeds, billionths};
 use super::pool::{Pool, Sums};
 use super::trend::{LIKELY, SIGNIFICANT};
 use crate::base::time::Time;
-use crate::plot::measure::Measure;
+use crate::measure::quantity::Measure;
 use std::ops::Range;
 
 /// A measure that moves by no more than this fraction of its value gets no warning.

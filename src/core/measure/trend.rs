@@ -57,7 +57,7 @@ impl Contrast {
 /// How the backlog changes in the course of runs.
 #[derive(Clone, Debug, Default, PartialEq)]
 #[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
-pub(super) struct Trend {
+pub(crate) struct Trend {
     /// The sums of the mean backlog in the last three quarters of a run, and in its last twentieth.
     backlog: [u64; 4],
     pub operations: u64,

@@ -6,6 +6,7 @@
 use super::text::{shorten, text_width};
 use crate::base::sort::ColdSort;
 use crate::base::sorted::Map;
+use crate::measure::fault_kind;
 
 /// With more rows than this, bands are labelled by kind.
 const ROWS: usize = 6;
@@ -33,7 +34,7 @@ pub(super) struct Lane {
 
 /// Groups bands, given by their labels and pixels, by kind of fault.
 pub(super) fn by_kind(bands: &[(&str, Span)], room: Span) -> Vec<Lane> {
-    lanes(bands.iter().map(|(label, span)| (kind(label), *span)).collect(), room)
+    lanes(bands.iter().map(|(label, span)| (fault_kind(label), *span)).collect(), room)
 }
 
 /// Groups bands by label, or by kind if there are too many labels. Labels stay inside `room`.
@@ -46,19 +47,14 @@ pub(super) fn by_label(bands: &[(&str, Span)], room: Span) -> Vec<Lane> {
 
 /// Leaves out the sides of a partition if they are longer than its bands, and no other partition must be told from it.
 fn shorten_partition(bands: &mut [(String, Span)]) {
-    let has_sides = |label: &str| kind(label) == "partition" && label.contains(" | ");
+    let has_sides = |label: &str| fault_kind(label) == "partition" && label.contains(" | ");
     let partitions = Vec::from_iter(bands.iter_mut().filter(|(label, _)| has_sides(label)));
 
     let is_single = partitions.windows(2).all(|pair| pair[0].0 == pair[1].0);
     let fits = partitions.iter().any(|(label, (from, to))| text_width(label, LABEL_SIZE) <= to - from);
     if is_single && !fits {
-        partitions.into_iter().for_each(|(label, _)| *label = kind(label).to_string());
+        partitions.into_iter().for_each(|(label, _)| *label = fault_kind(label).to_string());
     }
-}
-
-/// Returns the kind of fault that a label names.
-pub(super) fn kind(label: &str) -> &str {
-    label.split_whitespace().next().unwrap_or_default()
 }
 
 /// Joins the labels of nodes that have the same fault at the same time, if their names differ only in their numbers:
@@ -129,7 +125,7 @@ fn place(lanes: &mut [Lane]) {
 impl Lane {
     /// Creates a lane from sorted bands with the same label.
     fn new(bands: &[(&str, Span)], (left, right): Span) -> Lane {
-        let kind = kind(bands[0].0).to_string();
+        let kind = fault_kind(bands[0].0).to_string();
         let (label, spans) = (shorten(bands[0].0, LABEL_SIZE, right - left), merge(bands));
         let width = text_width(&label, LABEL_SIZE);
         let mut label_starts: Vec<i32> = Vec::new();

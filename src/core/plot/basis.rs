@@ -1,8 +1,8 @@
 //! The words for what availability means in some settings: which fraction, and under which deadline.
 
-use super::measure::Measure;
 use crate::base::time::Duration;
 use crate::base::units::{in_words, significant};
+use crate::measure::quantity::Measure;
 use crate::observe::metrics::{Attempts, Deadlines, Fraction};
 
 /// The meaning of availability in some settings. Axes, captions and tables take their words from it.

@@ -3,12 +3,13 @@
 use super::basis::Basis;
 use super::colour::{BLACK, Colour};
 use super::empty::Missing;
-use super::measure::Measure;
 use super::spot::Datum;
 use super::values::Unit;
 use crate::base::time::Time;
 use crate::base::units::{TimeUnit, significant};
 use crate::base::variables::Variables;
+use crate::measure::counts::OverSeeds;
+use crate::measure::quantity::Measure;
 use crate::observe::metrics::{Band, Words};
 
 /// The width of a line.
@@ -19,6 +20,16 @@ pub(super) const LINE: i32 = 3;
 pub(super) struct Value {
     pub middle: f64,
     pub ends: [f64; 2],
+}
+
+impl From<OverSeeds> for Value {
+    fn from(value: OverSeeds) -> Value {
+        Value {
+            middle: value.median as f64 / 1e9,
+            ends: <[u64; 2]>::from(value.range())
+                .map(|end| if end == OverSeeds::OPEN { f64::INFINITY } else { end as f64 / 1e9 }),
+        }
+    }
 }
 
 impl Value {

@@ -2,10 +2,10 @@
 
 use super::drawing::PlotError;
 use super::fonts::is_file;
-use super::measure::Measure;
 use super::reference::{Reference, Source};
 use super::values::{Kind, Names, Parse, Scale, Size, Unit};
 use crate::base::formula::{Amount, FormulaError, evaluate};
+use crate::measure::quantity::Measure;
 use crate::tables::times::Clock;
 use std::str::FromStr;
 

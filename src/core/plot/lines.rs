@@ -3,8 +3,8 @@
 use super::chart::{Chart, Mark, Point, Quantity, Series, latency_text};
 use super::colour::BLACK;
 use super::drawing::PlotError;
-use super::measure::Measure;
 use crate::base::time::Duration;
+use crate::measure::quantity::Measure;
 use std::fmt::Write;
 
 /// [`thinned`] leaves a distribution with at most so many steps as it is.

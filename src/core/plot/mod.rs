@@ -21,13 +21,11 @@ mod empty;
 mod fonts;
 mod frame;
 mod free_space;
-mod grouping;
 mod labels;
 mod layout;
 mod legend;
 mod lines;
 mod marks;
-mod measure;
 mod pdf;
 mod presets;
 mod raster;
@@ -46,9 +44,9 @@ mod windows;
 
 #[doc(hidden)]
 pub use crate::base::variables::{Amount, FormulaError, Values, Variables, names_in};
+pub use crate::measure::quantity::Measure;
 pub use description::Plot;
 pub use drawing::{Drawing, PlotError};
-pub use measure::Measure;
 pub use presets::NAMES;
 #[doc(hidden)]
 pub use presets::varied_key;

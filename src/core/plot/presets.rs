@@ -2,9 +2,10 @@
 
 use super::description::Plot;
 use super::drawing::PlotError;
-use super::grouping::{Grouping, LATENCY, STAGES};
-use super::measure::{Measure, expected_measure};
+use super::values::expected_measure;
 use super::values::{Kind, Names};
+use crate::measure::grouping::{Grouping, LATENCY, STAGES};
+use crate::measure::quantity::Measure;
 
 /// The name and the description of each preset. Those of [`NAMES`] come first.
 pub(super) const PRESETS: [(&str, &str); 16] = [

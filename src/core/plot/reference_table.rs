@@ -323,7 +323,7 @@ impl ReferenceTable {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::plot::measure::Measure;
+    use crate::measure::quantity::Measure;
 
     /// Returns the points in a figure of the mean latency against the replicas, in milliseconds, and the warnings.
     fn read(text: &str) -> Result<(Vec<(f64, f64)>, String), String> {

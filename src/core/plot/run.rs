@@ -6,14 +6,16 @@ use super::description::Plot;
 use super::drawing::{Drawing, PlotError};
 use super::frame::draw;
 use super::lines::{cdf, cumulative, each_named, gap, time_column};
-use super::measure::Measure;
 use super::presets::complete;
-use super::sweep::{Basis, Runs, SweepData};
+use super::sweep::{Basis, SweepData};
 use super::values::Kind;
 use super::windows;
 use crate::base::time::{Duration, Time, format_span, nanoseconds_of};
 use crate::base::units::significant;
 use crate::base::variables::Variables;
+use crate::measure::quantity::Measure;
+use crate::measure::runs::Runs;
+use crate::measure::windows::widened;
 use crate::nodes::process::Outcome;
 use crate::observe::metrics::{Limit, Metrics, Operation, percentile};
 use crate::tables::csv::csv_cell;
@@ -182,7 +184,7 @@ fn each_operation(metrics: &Metrics, end: Time) -> Chart {
 
 /// Returns a line for each measure. Availability alone has one for each side of a partition.
 fn by_window(metrics: &Metrics, y: &[Measure], end: Time, window: Duration, basis: Basis) -> Chart {
-    let wider = windows::widened(window, end - Time::ZERO);
+    let wider = widened(window, end - Time::ZERO);
     let window = wider.unwrap_or(window);
 
     let sides = if y == [Measure::Availability] { sides(metrics) } else { Vec::new() };

@@ -1,8 +1,8 @@
 //! The points of a sweep's figure, with the values that they stand for. The page of the sweep links them to runs.
 
-use super::grouping::Grouping;
-use super::measure::Measure;
 use crate::base::time::Time;
+use crate::measure::grouping::Grouping;
+use crate::measure::quantity::Measure;
 use crate::observe::metrics::Words;
 use std::ops::Range;
 

@@ -2,6 +2,7 @@
 
 use crate::base::time::nanoseconds_in;
 use crate::base::units::TimeUnit;
+use crate::measure::quantity::{Measure, NAMED};
 
 /// The form of a figure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -113,6 +114,39 @@ pub(super) fn choice<T: Clone>(texts: &[&str], known: &[(&str, T)], more: &str) 
     let found = known.iter().find(|(name, _)| texts == [*name]).map(|(_, value)| value.clone());
     let names: Vec<&str> = known.iter().map(|(name, _)| *name).collect();
     found.ok_or_else(|| format!("expected one of {}{more}", names.join(", ")))
+}
+
+impl Measure {
+    /// Returns the measure with this name, or an error that lists the names.
+    #[doc(hidden)]
+    pub fn named(name: &str) -> Result<Measure, String> {
+        match Measure::parse(&[name])? {
+            Measure::Parameter(_) => Err(expected_measure()),
+            measure => Ok(measure),
+        }
+    }
+}
+
+/// Returns the error for a name that is no measure.
+pub(super) fn expected_measure() -> String {
+    choice(&[], &NAMED[1..], ", a percentile such as p99, max, gauge:NAME, count:NAME or messages:KIND")
+        .err()
+        .unwrap_or_default()
+}
+
+/// Any name that is no measure is a parameter.
+impl Parse for Measure {
+    fn parse(texts: &[&str]) -> Result<Measure, String> {
+        let text = String::parse(texts)?;
+        Ok(match (text.split_once(':'), text.strip_prefix('p').and_then(|rank| rank.parse().ok())) {
+            (Some(("gauge", name)), _) => Measure::Gauge(name.trim().to_string()),
+            (Some(("count", name)), _) => Measure::Count(name.trim().to_string()),
+            (Some(("messages", kind)), _) => Measure::MessagesOf(kind.trim().to_string()),
+            (_, Some(rank)) => Measure::Percentile(rank),
+            _ if text == "max" => Measure::MAX,
+            _ => choice(texts, &NAMED, "").unwrap_or(Measure::Parameter(text)),
+        })
+    }
 }
 
 impl Parse for String {

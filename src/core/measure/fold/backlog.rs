@@ -1,9 +1,9 @@
 //! Accumulates the facts from which a [`Trend`] tells whether a backlog grows.
 
 use crate::base::time::Time;
+use crate::measure::levels::Levels;
+use crate::measure::trend::Trend;
 use crate::observe::metrics::{Probe, slot};
-use crate::plot::sweep::levels::Levels;
-use crate::plot::sweep::trend::Trend;
 use std::ops::Range;
 
 /// Returns the last three quarters of a run, and its last twentieth.

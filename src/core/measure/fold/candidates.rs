@@ -4,11 +4,11 @@ use super::Frame;
 use crate::base::index::Index;
 use crate::base::node::NodeId;
 use crate::base::time::Time;
+use crate::measure::counts::coarse;
+use crate::measure::examples::{Ending, Event, Examples, Facts, Sample, Slot, Subject};
+use crate::measure::grouping::{Grouping, STAGES};
+use crate::measure::groups::{MAX_GROUPS, SIDES};
 use crate::observe::metrics::{Answer, Cover, Metrics, Probe};
-use crate::plot::grouping::{Grouping, STAGES};
-use crate::plot::sweep::counts::coarse;
-use crate::plot::sweep::examples::{Ending, Event, Examples, Facts, Sample, Slot, Subject};
-use crate::plot::sweep::groups::{MAX_GROUPS, SIDES};
 use std::collections::BTreeMap;
 
 /// A run that follows `n` others offers this number of its plain successes, divided by `n`. It offers all other operations.

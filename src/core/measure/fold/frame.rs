@@ -6,10 +6,10 @@ use super::group::Group;
 use crate::base::node::NodeId;
 use crate::base::sorted::Map;
 use crate::base::time::{Duration, Time};
+use crate::measure::examples::Examples;
+use crate::measure::levels::{Integral, Levels, Total, time_windows};
+use crate::measure::runs::{Runs, gauge_window};
 use crate::observe::metrics::{Metrics, Side};
-use crate::plot::sweep::examples::Examples;
-use crate::plot::sweep::levels::{Integral, Levels, Total, time_windows};
-use crate::plot::sweep::runs::{Runs, gauge_window};
 use std::ops::Range;
 
 /// The results that a sweep needs of each run.

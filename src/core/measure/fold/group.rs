@@ -4,11 +4,11 @@ use super::overdue::Overdue;
 use super::recovery::Recoveries;
 use crate::base::sorted::Map;
 use crate::base::time::{Duration, Time};
+use crate::measure::groups::{Groups, MAX_GROUPS};
+use crate::measure::pool::{Pool, Start};
+use crate::measure::shift::first_quarter;
+use crate::measure::trend::Contrast;
 use crate::observe::metrics::{Answer, Cover, Metrics, Probe, Timeline, Windows};
-use crate::plot::sweep::groups::{Groups, MAX_GROUPS};
-use crate::plot::sweep::pool::{Pool, Start};
-use crate::plot::sweep::shift::first_quarter;
-use crate::plot::sweep::trend::Contrast;
 use std::ops::Range;
 
 #[derive(Clone)]

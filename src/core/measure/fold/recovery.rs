@@ -1,8 +1,8 @@
 //! Finds the first success after each fault.
 
 use crate::base::time::Time;
+use crate::measure::pool::Recovery;
 use crate::observe::metrics::{Band, Probe, slot};
-use crate::plot::sweep::pool::Recovery;
 use std::ops::Range;
 
 #[derive(Clone)]

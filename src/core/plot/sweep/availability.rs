@@ -1,6 +1,6 @@
 //! Finds what availability means in the settings of a sweep.
 
-use super::runs::Runs;
+use crate::measure::runs::Runs;
 use crate::observe::metrics::Attempts;
 use crate::plot::basis::Basis;
 

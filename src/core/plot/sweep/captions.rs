@@ -2,12 +2,12 @@
 
 use super::compare::lacks_latencies;
 use super::data::SweepData;
-use super::runs::Runs;
 use super::warning::Warning;
 use crate::base::units::in_words;
+use crate::measure::quantity::Measure;
+use crate::measure::runs::Runs;
 use crate::plot::basis::Basis;
 use crate::plot::chart::{Caption, capitalized};
-use crate::plot::measure::Measure;
 use crate::plot::presets::Complete;
 use crate::plot::values::Kind;
 use crate::plot::windows;

@@ -1,20 +1,20 @@
 //! The charts that compare settings by measures over whole runs: lines, bars, points, heat maps and distributions.
 
-use super::counts::estimate_cells;
 use super::data::{Key, SweepData};
-use super::runs::Runs;
 use super::theory;
 use crate::base::sort::ColdSort;
 use crate::base::sorted::Map;
 use crate::base::time::Duration;
 use crate::base::units::significant;
+use crate::measure::counts::estimate_cells;
+use crate::measure::grouping::STAGES;
+use crate::measure::quantity::Measure;
+use crate::measure::runs::Runs;
 use crate::plot::axis::{Keys, number, spans_decades};
 use crate::plot::chart::{Caption, Chart, Form, Mark, Point, Quantity, Series, Value, latency_text};
 use crate::plot::colour::{BLACK, GREY, PALE, line_colour, scale_colour};
 use crate::plot::drawing::PlotError;
-use crate::plot::grouping::STAGES;
 use crate::plot::lines::{cdf, cumulative, thinned};
-use crate::plot::measure::Measure;
 use crate::plot::presets::Complete;
 use crate::plot::values::{Kind, Unit};
 use crate::tables::csv::csv_cell;

@@ -1,8 +1,6 @@
 //! The settings of a sweep, and their names in figures.
 
-use super::groups::MAX_GROUPS;
 use super::node_lists;
-use super::runs::Runs;
 use super::words::{self, is_quantity, plain};
 use crate::base::formula::evaluate;
 use crate::base::number::percentage;
@@ -10,14 +8,16 @@ use crate::base::sorted::Set;
 use crate::base::time::parse_span;
 use crate::base::units::significant;
 use crate::base::variables::Variables;
+use crate::measure::grouping::{Grouping, STAGES};
+use crate::measure::groups::MAX_GROUPS;
+use crate::measure::quantity::Measure;
+use crate::measure::runs::Runs;
 use crate::observe::metrics::{TIME_UNTIL_VISIBLE, Words};
 use crate::plot::axis::spans_decades;
 use crate::plot::chart::{Form, Quantity, capitalized};
 use crate::plot::description::Plot;
 use crate::plot::drawing::PlotError;
-use crate::plot::grouping::{Grouping, STAGES};
 use crate::plot::lines::each_named;
-use crate::plot::measure::Measure;
 use crate::plot::presets::Complete;
 use crate::plot::values::{Names, Unit};
 use crate::tables::csv::csv_cell;

@@ -2,11 +2,11 @@
 
 use super::data::{Key, SweepData};
 use super::{completed, names};
+use crate::measure::grouping::{Grouping, STAGES};
+use crate::measure::quantity::Measure;
 use crate::plot::chart::capitalized;
 use crate::plot::colour::COLOURS;
 use crate::plot::description::Plot;
-use crate::plot::grouping::{Grouping, STAGES};
-use crate::plot::measure::Measure;
 use crate::plot::presets::{Complete, NAMES};
 use crate::plot::values::Kind;
 

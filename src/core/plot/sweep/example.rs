@@ -1,14 +1,14 @@
 //! Chooses the example for a value of a figure, and describes it.
 
-use super::counts::rounded;
-use super::examples::{Ending, Event, Examples, Facts, Subject, magnitude};
-use super::groups::SIDES;
 use crate::base::node::NodeId;
 use crate::base::time::{Duration, Time, format_span};
 use crate::base::units::significant;
+use crate::measure::counts::rounded;
+use crate::measure::examples::{Ending, Event, Examples, Facts, Subject, magnitude};
+use crate::measure::grouping::{Grouping, LATENCY, STAGES};
+use crate::measure::groups::SIDES;
+use crate::measure::quantity::Measure;
 use crate::observe::metrics::gauge_label;
-use crate::plot::grouping::{Grouping, LATENCY, STAGES};
-use crate::plot::measure::Measure;
 use crate::plot::spot::Datum;
 use crate::viewer::{Explanation, Recording, Symptom};
 use std::fmt;

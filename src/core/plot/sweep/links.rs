@@ -1,11 +1,11 @@
 //! Ties the points of a sweep's charts to the values that they stand for.
 
 use super::data::SweepData;
-use super::examples::period;
-use super::runs::{Runs, Step};
 use crate::base::time::Time;
+use crate::measure::examples::period;
+use crate::measure::quantity::Measure;
+use crate::measure::runs::{Runs, Step};
 use crate::plot::chart::{Link, Point, Value};
-use crate::plot::measure::Measure;
 use crate::plot::spot::Datum;
 
 impl SweepData<'_> {

@@ -6,55 +6,52 @@
 mod availability;
 mod captions;
 mod compare;
-mod counts;
 mod data;
 mod defaults;
-mod durations;
-mod earlier;
 mod example;
-mod examples;
-mod fold;
-mod groups;
-mod levels;
 mod links;
 pub(super) mod model;
 mod node_lists;
 mod over_time;
-mod pool;
-mod pooled;
-mod ratio;
-mod runs;
-mod shift;
 mod table;
 mod theory;
-mod trend;
 mod warning;
 mod words;
 
+#[doc(hidden)]
+pub use super::basis::Basis;
+#[doc(hidden)]
+pub use super::spot::{Datum, Spot};
+#[doc(hidden)]
+pub use super::table::{Cell, Column, Table};
+pub use crate::measure::counts::{Counts, OverSeeds, estimate_cells, share_text};
+#[doc(hidden)]
+pub use crate::measure::examples::Examples;
+#[doc(hidden)]
+pub use crate::measure::fold::{Folded, Folding, Wanted};
+pub use crate::measure::runs::Runs;
+#[doc(hidden)]
+pub use crate::measure::theory::Theory;
+#[doc(hidden)]
+pub use crate::measure::windows::default_window;
 pub use crate::tables::csv::csv_cell;
-pub use counts::{Counts, OverSeeds, estimate_cells, share_text};
 pub use data::{Key, SweepData};
 #[doc(hidden)]
 pub use defaults::{against_key, sets_load, suitable, suitable_with_load};
-pub use runs::Runs;
-pub use warning::Warning;
 #[doc(hidden)]
-pub use {
-    super::basis::Basis, super::spot::Datum, super::spot::Spot, super::table::Cell, super::table::Column,
-    super::table::Table, super::windows::default_window, example::Example, examples::Examples, fold::Folded,
-    fold::Folding, fold::Wanted, theory::Theory,
-};
+pub use example::Example;
+pub use warning::Warning;
 
 use super::chart::{Caption, Chart, Quantity, Scope, Series};
 use super::description::Plot;
 use super::drawing::{Drawing, PlotError};
 use super::empty::Missing;
 use super::frame::{draw, fit_axes};
-use super::grouping::{Grouping, LATENCY, STAGES};
-use super::measure::Measure;
 use super::presets::{Complete, PRESETS, complete};
 use super::released::Figure;
 use super::values::{Kind, Names};
+use crate::measure::grouping::{Grouping, LATENCY, STAGES};
+use crate::measure::quantity::Measure;
 
 #[doc(hidden)]
 #[deprecated(note = "use `SweepData`")]

@@ -1,14 +1,14 @@
 //! Sweeps over the parameters of a model in Rust.
 
 use super::data::{Key, SweepData};
-use super::fold::{Folding, Wanted};
-use super::runs::Runs;
 use crate::base::time::{Duration, Time};
+use crate::measure::fold::{Folding, Wanted};
+use crate::measure::runs::Runs;
+use crate::measure::windows::default_window;
 use crate::nodes::process::Value;
 use crate::observe::metrics::Metrics;
 use crate::plot::description::Plot;
 use crate::plot::drawing::{Drawing, PlotError};
-use crate::plot::windows::default_window;
 use crate::properties::judge::violation_of;
 use crate::run::case::Failure;
 use crate::run::experiment::{End, Experiment, NO_PANIC, Trial};

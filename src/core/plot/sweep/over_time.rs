@@ -1,16 +1,16 @@
 //! The chart of measures over time, with their confidence bands, their gaps, and the faults.
 
-use super::counts::estimate_cells;
 use super::data::SweepData;
-use super::runs::{Runs, Step, shared};
 use crate::base::time::Time;
+use crate::measure::counts::estimate_cells;
+use crate::measure::fault_kind;
+use crate::measure::quantity::Measure;
+use crate::measure::runs::{Runs, Step, shared};
 use crate::observe::metrics::Band;
-use crate::plot::bands::kind;
 use crate::plot::chart::{Chart, Mark, Panel, Quantity, Series, steps};
 use crate::plot::colour::{BLACK, GREY, line_colour};
 use crate::plot::drawing::PlotError;
 use crate::plot::lines::{gap, time_column};
-use crate::plot::measure::Measure;
 use crate::plot::presets::Complete;
 use crate::tables::csv::csv_cell;
 use std::fmt::Write;
@@ -158,17 +158,18 @@ fn faults(sweep: &SweepData) -> (Vec<Band>, Vec<Band>) {
     let first = settings.first().map_or(Vec::new(), |runs| runs.bands().to_vec());
     let common = settings.iter().fold(first, |bands, runs| shared(&bands, runs.bands()));
     let is_in = |band: &Band, runs: &Runs| {
-        runs.bands()
-            .iter()
-            .any(|it| (it.from, it.to, kind(&it.label)) == (band.from, band.to, kind(&band.label)))
+        runs.bands().iter().any(|it| {
+            (it.from, it.to, fault_kind(&it.label)) == (band.from, band.to, fault_kind(&band.label))
+        })
     };
     let is_everywhere = |band: &&Band| settings.iter().all(|runs| is_in(band, runs));
     // A fault that hits different nodes in different runs is named by its target, such as `leader`.
     let named = |band: &Band, runs: &[&&Runs], setting: &str| {
         let mut victims =
             runs.iter().flat_map(|runs| &runs.victims).filter(|it| it.0 == band.from).map(|it| &it.1);
-        let victim =
-            victims.next().filter(|first| victims.all(|it| it == *first) && kind(&band.label) == band.label);
+        let victim = victims
+            .next()
+            .filter(|first| victims.all(|it| it == *first) && fault_kind(&band.label) == band.label);
         let victim = victim.map(|victim| format!(" {victim}")).unwrap_or_default();
         Band { label: format!("{}{victim}{setting}", band.label), ..band.clone() }
     };

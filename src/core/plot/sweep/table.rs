@@ -1,15 +1,15 @@
 //! Makes the table of a sweep's figures.
 
 use super::compare::lacks_latencies;
-use super::counts::OverSeeds;
 use super::data::{Key, SweepData};
-use super::runs::Runs;
+use crate::measure::counts::OverSeeds;
+use crate::measure::grouping::Grouping;
+use crate::measure::quantity::Measure;
+use crate::measure::runs::Runs;
 use crate::plot::axis::{Keys, number};
 use crate::plot::chart::{Caption, Chart, Quantity, Value, capitalized};
 use crate::plot::drawing::{Drawing, PlotError};
 use crate::plot::frame::new_names;
-use crate::plot::grouping::Grouping;
-use crate::plot::measure::Measure;
 use crate::plot::presets::Complete;
 use crate::plot::spot::Datum;
 use crate::plot::table::{Cell, Column, Table};

@@ -1,10 +1,10 @@
 //! The reasons to distrust the measures of a setting, and which of them apply to a table or to a figure.
 
-use super::pool::Pool;
-use super::runs::Runs;
 use crate::base::time::{Time, format_span};
-use crate::plot::grouping::{Grouping, STAGES};
-use crate::plot::measure::Measure;
+use crate::measure::grouping::{Grouping, STAGES};
+use crate::measure::pool::Pool;
+use crate::measure::quantity::Measure;
+use crate::measure::runs::Runs;
 use crate::plot::presets::Complete;
 use crate::plot::values::{Kind, Names};
 use std::fmt;

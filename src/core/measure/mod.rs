@@ -1,0 +1,26 @@
+//! Latency, availability and other measures over many runs, with their confidence bands. (Feature `plot`.)
+//!
+//! `fold` turns each run into sums, and [`Runs`](runs::Runs) adds up those of a setting. `observe/metrics` measures a single run.
+
+pub(crate) mod counts;
+mod durations;
+mod earlier;
+pub(crate) mod examples;
+pub(crate) mod fold;
+pub(crate) mod grouping;
+pub(crate) mod groups;
+mod levels;
+pub(crate) mod pool;
+mod pooled;
+pub(crate) mod quantity;
+mod ratio;
+pub(crate) mod runs;
+mod shift;
+pub(crate) mod theory;
+mod trend;
+pub(crate) mod windows;
+
+/// Returns the kind of fault that a label names.
+pub(crate) fn fault_kind(label: &str) -> &str {
+    label.split_whitespace().next().unwrap_or_default()
+}
