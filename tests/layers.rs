@@ -1,4 +1,4 @@
-//! The architecture of `src/`, as `lib.rs` describes it, held against the code.
+//! The architecture of `src/`, as `docs/architecture.md` describes it, held against the code.
 
 use netsplit_tests::root;
 use std::collections::{BTreeMap, BTreeSet};
@@ -6,7 +6,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// The directories of `src/core`. Each imports only those before it.
-const LAYERS: [&str; 19] = [
+const LAYERS: [&str; 20] = [
     "base",
     "tables",
     "scheduler",
@@ -24,6 +24,7 @@ const LAYERS: [&str; 19] = [
     "sweep",
     "replay",
     "testing",
+    "measure",
     "plot",
     "guide",
 ];
@@ -139,7 +140,7 @@ fn a_folder_imports_only_those_before_it() {
         let own = layer(module).unwrap_or_else(|| panic!("{module} is in no folder of the architecture"));
         for import in imports(module, source, &all) {
             let is_before = layer(&import).is_none_or(|imported| imported <= own);
-            assert!(is_before, "{module} imports {import}, which comes after it in the table of lib.rs");
+            assert!(is_before, "{module} imports {import}, which comes after it in docs/architecture.md");
         }
     }
 }
@@ -180,6 +181,14 @@ fn assert_no_circle(all: &BTreeMap<String, String>) {
         graph.values_mut().for_each(|imports| imports.retain(|import| *import != module));
     }
     assert!(graph.is_empty(), "these import each other: {graph:#?}");
+}
+
+#[test]
+fn the_architecture_lists_the_directories_in_their_order() {
+    let page = fs::read_to_string(root().join("docs/architecture.md")).expect("a readable file");
+    let rows = page.lines().skip_while(|line| !line.starts_with("| directory |")).skip(2);
+    let listed = rows.map_while(|row| row.split('`').nth(1));
+    assert_eq!(Vec::from_iter(listed.chain(["guide"])), LAYERS);
 }
 
 #[test]
