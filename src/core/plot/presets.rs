@@ -2,8 +2,7 @@
 
 use super::description::Plot;
 use super::drawing::PlotError;
-use super::values::expected_measure;
-use super::values::{Kind, Names};
+use super::values::{Kind, Names, expected_measure};
 use crate::measure::grouping::{Grouping, LATENCY, STAGES};
 use crate::measure::quantity::Measure;
 

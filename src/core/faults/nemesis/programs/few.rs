@@ -6,10 +6,9 @@ use crate::base::random::{Random, Stream};
 use crate::base::sort::ColdSort;
 use crate::base::time::{Duration, Time, nanoseconds_of};
 use crate::faults::fault::{Fault, FaultKind};
-use crate::faults::nemesis::Victims;
 use crate::faults::nemesis::kind::{AnyKind, Kind, magnitude, one_of};
 use crate::faults::nemesis::table::{self, Use};
-use crate::faults::nemesis::{Action, Drawn, Group, Nemesis, SHORTEST};
+use crate::faults::nemesis::{Action, Drawn, Group, Nemesis, SHORTEST, Victims};
 
 const MILLISECOND: u64 = 1_000_000;
 const SECOND: u64 = 1_000 * MILLISECOND;
