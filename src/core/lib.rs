@@ -153,8 +153,6 @@ pub mod table {
     pub use crate::tables::*;
 }
 
-// `simulation` shows its items, as it does those of `world`.
-#[cfg_attr(not(api_listing), doc(hidden))]
 pub mod page {
     //! The page of a run: one HTML file with everything that happened, to step through, filter and share.
     //!
@@ -175,6 +173,8 @@ pub mod page {
     //! [write a run](Run::to_json) for a page that is already open.
     //!
     #![doc = include_str!("viewer/format.md")]
+    // `simulation` shows its items, as it does those of `world`.
+    #![cfg_attr(not(api_listing), doc(hidden))]
 
     pub use crate::viewer::*;
 }

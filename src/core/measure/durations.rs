@@ -15,7 +15,7 @@ const BOUNDED_FROM: f64 = 30.0;
 #[derive(Clone, Debug, Default, PartialEq)]
 #[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
 pub(crate) struct Durations {
-    pub steps: Steps,
+    pub(super) steps: Steps,
     pub mean: Ratio,
 }
 

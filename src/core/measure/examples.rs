@@ -133,7 +133,7 @@ impl Examples {
         examples
     }
 
-    pub(super) fn keep(&mut self, subject: Subject, samples: impl IntoIterator<Item = (Slot, Sample)>) {
+    pub(crate) fn keep(&mut self, subject: Subject, samples: impl IntoIterator<Item = (Slot, Sample)>) {
         let kept = self.samples.entry(subject).or_default();
         for (slot, sample) in samples {
             let best = kept.entry(slot).or_insert(sample);

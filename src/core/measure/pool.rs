@@ -125,7 +125,7 @@ fn unit_of(counted: &Counted) -> u128 {
 pub(crate) struct Pool {
     pub whole: Sums,
     #[cfg_attr(feature = "data", serde(default))]
-    pub start: Start,
+    pub(super) start: Start,
     windows: Vec<Sums>,
     /// The longest outage of each run.
     outages: Ratio,
@@ -165,7 +165,7 @@ impl Start {
 
 impl Pool {
     /// Returns the sums of a run, given its measured interval and the first quarter of that.
-    pub fn of_run(
+    pub(super) fn of_run(
         [mut whole, mut quarter]: [Counted; 2],
         windows: Vec<Counted>,
         recoveries: &[Recovery],
