@@ -15,3 +15,4 @@ s/netsplit::protocol::/netsplit::nodes::/g
 s/netsplit::judging::/netsplit::properties::/g
 s/netsplit::check::script::/netsplit::run::script::/g
 s/netsplit::check::sweep::/netsplit::testing::sweep::/g
+s/netsplit::plot::measure::/netsplit::measure::quantity::/g
