@@ -2,14 +2,14 @@
 
 use crate::file::Scenario;
 use crate::model::Setup;
-use crate::models::{AnyModel, MakeSimulation, with_nearest_servers};
+use crate::models::{AnyModel, Finder, MakeSimulation, with_nearest_servers};
 use crate::parameters::Field;
 use anyhow::Result;
 use netsplit::check::{Promise, Property};
 use netsplit::node::NodeId;
 use netsplit::page::Parameter;
 use netsplit::process::Value;
-use netsplit::simulation::{Checks, Engine, Finder, Simulation};
+use netsplit::simulation::{Checks, Engine, Simulation};
 use netsplit::world::World;
 use serde::{Serialize, de::DeserializeOwned};
 use std::any::Any;

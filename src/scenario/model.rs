@@ -44,7 +44,6 @@ pub trait Model: Clone + Send + Sync + 'static {
     const HAS_DELAY: bool = true;
 
     /// The named duration for which a fault can block nodes. With faults, `netsplit plot` also draws the longest one.
-    #[doc(hidden)]
     const BLOCKING: Option<&'static str> = None;
 
     #[doc(hidden)]
@@ -126,7 +125,6 @@ pub trait Model: Clone + Send + Sync + 'static {
     }
 
     /// Returns the operations per second, if the parameters decide that. A run with too many is refused.
-    #[doc(hidden)]
     #[allow(unused_variables)]
     fn offered_load(&self, parameters: &Self::Parameters) -> Option<f64> {
         None

@@ -15,12 +15,15 @@ use netsplit::metrics::Prediction;
 use netsplit::page::{Label, Parameter};
 use netsplit::promise::Promise;
 use netsplit::property::Property;
-use netsplit::simulation::{Engine, Finder};
+use netsplit::simulation::{Engine, NodeId};
 use netsplit::world::World;
 use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
+
+/// Finds the node that a target such as `@leader` stands for.
+pub(crate) type Finder = Arc<dyn Fn(&World) -> Option<NodeId> + Send + Sync>;
 
 /// The models of a command line: `Models::default().with(Paxos).with(TwoPhaseCommit)`.
 #[derive(Clone, Default)]

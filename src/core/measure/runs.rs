@@ -151,7 +151,6 @@ impl Runs {
     }
 
     /// Sets the words that the models of the sweep declare. They are neither merged nor serialized.
-    #[doc(hidden)]
     pub fn set_words(&mut self, words: &Words) {
         self.words = words.clone();
     }

@@ -120,7 +120,6 @@ pub trait Process: Value {
 
     /// Returns the name of the timer that makes its usual load, if that load continues during a script. A script that makes a manual
     /// request of any such node holds this timer at all of them, from its start to its end.
-    #[doc(hidden)]
     fn load_timer(&self) -> Option<&'static str> {
         None
     }
@@ -464,7 +463,6 @@ impl<P: Process> Context<'_, P> {
     }
 
     /// Hands a value to the observers that know its type. It is neither in the trace nor part of the digest.
-    #[doc(hidden)]
     pub fn report_fact(&mut self, fact: impl Value) {
         if self.core.environment.observed() {
             self.core.request(Other::Fact(Arc::new(fact)));

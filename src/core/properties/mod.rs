@@ -1,4 +1,4 @@
-//! What must hold in a run: properties of the state, promises about histories, and the judge that evaluates them after each event.
+//! Properties of the state and consistency guarantees of histories, and the judge that checks them after each event.
 
 pub(crate) mod blame;
 #[cfg(feature = "checker")]

@@ -1,4 +1,4 @@
-//! What happens to a failure once it is found: it is replayed, shrunk, reported, explained, and kept as a regression test.
+//! Replays, shrinks, reports and explains a failure, and keeps it as a regression test.
 
 pub mod explain;
 #[doc(hidden)]

@@ -81,8 +81,6 @@ pub use caller::{Caller, Unanswered};
 pub use engine::Engine;
 pub use observers::Observed;
 pub use parts::Checks;
-#[doc(hidden)]
-pub use parts::Finder;
 pub use pending::Target;
 pub use programs::caveats::Caveats;
 #[cfg(feature = "explorer")]

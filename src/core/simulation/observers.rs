@@ -88,7 +88,6 @@ impl Engine {
     }
 
     /// Lets reports print the operations of a role as a textbook does: with the prefix `T`, as T1, T2 and so on.
-    #[doc(hidden)]
     pub fn number_operations(&mut self, role: &str, prefix: &'static str) {
         self.world.set_prefix(role, prefix);
         self.record_fact(NodeId::new(0), &self.world.prefixes().clone());

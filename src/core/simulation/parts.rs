@@ -15,7 +15,7 @@ use std::marker::PhantomData;
 use std::sync::{Arc, Mutex, PoisonError};
 
 /// A [`Target`] that can capture.
-pub type Finder = Arc<dyn Fn(&World) -> Option<NodeId> + Send + Sync>;
+pub(crate) type Finder = Arc<dyn Fn(&World) -> Option<NodeId> + Send + Sync>;
 
 /// The checks that a part brings into a simulation. See [`Engine::declare_part`].
 #[derive(Default)]

@@ -84,7 +84,6 @@ pub(crate) struct ScriptEnded {
 
 impl Engine {
     /// Lets servers that make requests of their own accord start after a script, as clients do.
-    #[doc(hidden)]
     pub fn start_after_script(&mut self, nodes: impl Nodes) {
         self.start_up.after_script.extend(nodes.ids());
     }

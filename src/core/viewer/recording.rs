@@ -14,7 +14,7 @@ use crate::nodes::station::Snapshot;
 use crate::observe::cause::Cause;
 use crate::observe::metrics::{Band, Metrics};
 use crate::observe::record::{Observer, Record, What};
-use crate::observe::trace::{Detail, Explanation, Kind, LONGEST, Label, Symptom, Trace, shortened};
+use crate::observe::trace::{Detail, Explanation, Kind, LONGEST, Symptom, Trace, shortened};
 use std::fmt;
 use std::ops::Range;
 use std::sync::Arc;
@@ -74,14 +74,6 @@ impl Recording {
     #[doc(hidden)]
     pub fn set_stop(&mut self, stop: Stop) {
         self.stop = Some(stop);
-    }
-
-    /// Gives messages these texts.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn with_label(mut self, label: Label) -> Self {
-        Arc::make_mut(&mut self.trace).label = Some(label);
-        self
     }
 
     /// Returns the messages of the operation that a client has waited for `during` some time, and the reason for its symptom.

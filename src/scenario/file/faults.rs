@@ -7,11 +7,11 @@ use super::entries::{
 use super::file_fault::{FileFault, MakeFaults};
 use super::{Scenario, roles_of};
 use crate::did_you_mean::unknown;
+use crate::models::Finder;
 use anyhow::Result;
 use netsplit::fault::{DiskFault, DnsFault, Fault, FaultKind};
 use netsplit::links::Links;
 use netsplit::node::NodeId;
-use netsplit::simulation::Finder;
 use netsplit::simulation::cues::{Cue, Reaction};
 use netsplit::time::{Duration, Time, parse_span};
 use netsplit::world::World;

@@ -537,8 +537,7 @@ impl Nemesis {
     }
 
     /// Returns those [`kinds`](Self::kinds) that it has only as a part of [`all`] or [`for_programs`]. They need not have an effect.
-    #[doc(hidden)]
-    pub fn optional_kinds(&self) -> BTreeSet<String> {
+    pub(crate) fn optional_kinds(&self) -> BTreeSet<String> {
         let named = self.actions.iter().filter(|action| action.group == Group::Named);
         &self.kinds() - &named.map(Action::to_string).collect()
     }

@@ -55,7 +55,6 @@ pub trait Protocol: Value {
     type Response: Value;
 
     /// Whether operations have a default deadline.
-    #[doc(hidden)]
     const HAS_DEADLINE: bool = true;
 
     /// Returns the request for `operation`. Every attempt sends the same one.

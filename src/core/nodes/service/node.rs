@@ -310,7 +310,6 @@ impl<S: Value> Node<S> {
     }
 
     /// See [`Context::report_fact`](crate::process::Context::report_fact).
-    #[doc(hidden)]
     #[track_caller]
     pub fn report_fact(self, fact: impl Value) {
         observe(&|| Other::Fact(fact.to_shared()));

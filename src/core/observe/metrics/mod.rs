@@ -38,7 +38,6 @@ pub use selection::Limit;
 pub use sides::Side;
 pub(crate) use timeline::{Cover, Timeline};
 pub(crate) use windows::Windows;
-#[doc(hidden)]
 pub use words::Words;
 #[cfg(feature = "plot")]
 pub(crate) use {
@@ -219,14 +218,12 @@ impl Metrics {
     }
 
     /// Gives figures the words of the model.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_words(self, words: Words) -> Self {
         Metrics { words, ..self }
     }
 
     /// Returns the words of the model.
-    #[doc(hidden)]
     pub fn words(&self) -> &Words {
         &self.words
     }

@@ -18,29 +18,27 @@ mod theory;
 mod warning;
 mod words;
 
-#[doc(hidden)]
-pub use super::basis::Basis;
-#[doc(hidden)]
-pub use super::spot::{Datum, Spot};
-#[doc(hidden)]
-pub use super::table::{Cell, Column, Table};
 pub use crate::measure::counts::{Counts, OverSeeds, estimate_cells, share_text};
-#[doc(hidden)]
-pub use crate::measure::examples::Examples;
-#[doc(hidden)]
-pub use crate::measure::fold::{Folded, Folding, Wanted};
 pub use crate::measure::runs::Runs;
-#[doc(hidden)]
-pub use crate::measure::theory::Theory;
-#[doc(hidden)]
-pub use crate::measure::windows::default_window;
 pub use crate::tables::csv::csv_cell;
 pub use data::{Key, SweepData};
-#[doc(hidden)]
-pub use defaults::{against_key, sets_load, suitable, suitable_with_load};
-#[doc(hidden)]
-pub use example::Example;
 pub use warning::Warning;
+
+#[doc(hidden)]
+pub use crate::measure::{
+    examples::Examples,
+    fold::{Folded, Folding, Wanted},
+    theory::Theory,
+    windows::default_window,
+};
+#[doc(hidden)]
+pub use {
+    super::basis::Basis,
+    super::spot::{Datum, Spot},
+    super::table::{Cell, Column, Table},
+    defaults::{against_key, sets_load, suitable, suitable_with_load},
+    example::Example,
+};
 
 use super::chart::{Caption, Chart, Quantity, Scope, Series};
 use super::description::Plot;
@@ -135,7 +133,6 @@ impl SweepData<'_> {
     }
 
     /// Fails if no runs of these settings could make a figure drawable, as with a size or a unit that is impossible.
-    #[doc(hidden)]
     pub fn check(&self, plot: &Plot) -> Result<(), PlotError> {
         // The names of groups, gauges, durations and messages come from the runs, and so do the entries of the legend.
         let mut it = completed(plot, self.keys)?;

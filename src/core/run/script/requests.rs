@@ -140,7 +140,6 @@ impl Script<'_> {
     }
 
     /// Returns the facts of a type that processes have [reported](crate::process::Context::report_fact) so far.
-    #[doc(hidden)]
     pub fn facts<T: Value>(&self) -> impl Iterator<Item = &T> {
         let stage = self.stepper.engine().stage.as_ref().expect("a script runs");
         stage.facts.iter().filter_map(|fact| fact.downcast_ref())
