@@ -7,8 +7,11 @@
 #[test]
 #[should_panic(expected = "is violated")]
 fn lock_no_fencing_seed_7() {
-    // Needs the crates `netsplit-command` and `netsplit-models`. Add those that you lack from a clone of
-    // netsplit, with `cargo add --dev --path DIR` for CLONE/src/command and CLONE/models.
+    // Needs these lines in Cargo.toml, where CLONE is a clone of netsplit:
+    //   [dev-dependencies]
+    //   netsplit-models-coordination = { path = "CLONE/models/coordination" }
+    //   [profile.dev.package."*"]
+    //   debug = false
     let scenario = r##"# A known bug, see `netsplit zoo`. `--set mistake=none` runs the correct model under the same faults.
 model = "lock"
 description = "A lock without fencing tokens"
@@ -32,7 +35,7 @@ sync_latency = { uniform = ["1ms", "10ms"] }
 kinds = ["partitions", "slow_links", "crashes", "pauses", "clock_drifts", "clock_jumps"]
 until = "8s"
 "##;
-    netsplit_command::Scenario::of_toml(netsplit_models::lock::parameters::LockService, scenario)
+    netsplit_models_coordination::Scenario::of_toml(netsplit_models_coordination::lock::parameters::LockService, scenario)
     .case(
         "check nothing is written under an older token than before; \
          seed 7; \
@@ -46,8 +49,11 @@ until = "8s"
 #[test]
 #[should_panic(expected = "is violated")]
 fn log_applies_retries_seed_7() {
-    // Needs the crates `netsplit-command` and `netsplit-models`. Add those that you lack from a clone of
-    // netsplit, with `cargo add --dev --path DIR` for CLONE/src/command and CLONE/models.
+    // Needs these lines in Cargo.toml, where CLONE is a clone of netsplit:
+    //   [dev-dependencies]
+    //   netsplit-models-consensus = { path = "CLONE/models/consensus" }
+    //   [profile.dev.package."*"]
+    //   debug = false
     let scenario = r##"# A known bug, see `netsplit zoo`. `--set mistake=none` runs the correct model under the same faults.
 model = "multi-paxos"
 description = "A replicated log that applies a retried request twice"
@@ -76,7 +82,7 @@ loss_probability = 0.01
 kinds = ["partitions", "majorities_ring", "slow_links", "crashes", "crashes@leader", "pauses", "clock_drifts"]
 until = "8s"
 "##;
-    netsplit_command::Scenario::of_toml(netsplit_models::multi_paxos::parameters::MultiPaxos, scenario)
+    netsplit_models_consensus::Scenario::of_toml(netsplit_models_consensus::multi_paxos::parameters::MultiPaxos, scenario)
     .case(
         "check no request is applied twice; \
          seed 7; \
@@ -93,8 +99,11 @@ until = "8s"
 #[test]
 #[should_panic(expected = "is violated")]
 fn store_clock_skew_seed_0() {
-    // Needs the crates `netsplit-command` and `netsplit-models`. Add those that you lack from a clone of
-    // netsplit, with `cargo add --dev --path DIR` for CLONE/src/command and CLONE/models.
+    // Needs these lines in Cargo.toml, where CLONE is a clone of netsplit:
+    //   [dev-dependencies]
+    //   netsplit-models-storage = { path = "CLONE/models/storage" }
+    //   [profile.dev.package."*"]
+    //   debug = false
     let scenario = r##"# A known bug, see `netsplit zoo`. `--set numbers=quorum` runs the correct model under the same faults.
 model = "abd"
 description = "A store that numbers its writes by clocks that differ"
@@ -126,7 +135,7 @@ sync_latency = { uniform = ["1ms", "10ms"] }
 kinds = ["partitions", "majorities_ring", "slow_links", "crashes", "pauses", "clock_drifts", "clock_jumps"]
 until = "8s"
 "##;
-    netsplit_command::Scenario::of_toml(netsplit_models::store::abd::Abd, scenario)
+    netsplit_models_storage::Scenario::of_toml(netsplit_models_storage::store::abd::Abd, scenario)
     .case(
         "check no read is stale; \
          seed 0; \
@@ -144,8 +153,11 @@ until = "8s"
 #[test]
 #[should_panic(expected = "is violated")]
 fn commit_aborts_alone_seed_0() {
-    // Needs the crates `netsplit-command` and `netsplit-models`. Add those that you lack from a clone of
-    // netsplit, with `cargo add --dev --path DIR` for CLONE/src/command and CLONE/models.
+    // Needs these lines in Cargo.toml, where CLONE is a clone of netsplit:
+    //   [dev-dependencies]
+    //   netsplit-models-commit = { path = "CLONE/models/commit" }
+    //   [profile.dev.package."*"]
+    //   debug = false
     let scenario = r##"# A known bug, see `netsplit zoo`. `--set mistake=none` runs the correct model under the same faults.
 model = "two-phase-commit"
 description = "Two-phase commit: participants abort on their own after they have voted yes"
@@ -171,7 +183,7 @@ sync_latency = { uniform = ["1ms", "10ms"] }
 kinds = ["partitions", "bridges", "slow_links", "crashes", "pauses", "clock_drifts"]
 until = "8s"
 "##;
-    netsplit_command::Scenario::of_toml(netsplit_models::two_phase_commit::parameters::TwoPhaseCommit, scenario)
+    netsplit_models_commit::Scenario::of_toml(netsplit_models_commit::two_phase_commit::parameters::TwoPhaseCommit, scenario)
     .case(
         "check no transaction commits at one node and aborts at another; \
          seed 0; \
@@ -186,8 +198,11 @@ until = "8s"
 #[test]
 #[should_panic(expected = "is violated")]
 fn queue_acknowledges_first_seed_0() {
-    // Needs the crates `netsplit-command` and `netsplit-models`. Add those that you lack from a clone of
-    // netsplit, with `cargo add --dev --path DIR` for CLONE/src/command and CLONE/models.
+    // Needs these lines in Cargo.toml, where CLONE is a clone of netsplit:
+    //   [dev-dependencies]
+    //   netsplit-models-messaging = { path = "CLONE/models/messaging" }
+    //   [profile.dev.package."*"]
+    //   debug = false
     let scenario = r##"# A known bug, see `netsplit zoo`. `--set mistake=none` runs the correct model under the same faults.
 model = "queue"
 description = "At-least-once delivery, but consumers acknowledge before processing"
@@ -215,7 +230,7 @@ sync_latency = { uniform = ["1ms", "10ms"] }
 kinds = ["partitions", "flapping", "slow_links", "crashes", "pauses", "clock_drifts"]
 until = "8s"
 "##;
-    netsplit_command::Scenario::of_toml(netsplit_models::queue::parameters::Queue, scenario)
+    netsplit_models_messaging::Scenario::of_toml(netsplit_models_messaging::queue::parameters::Queue, scenario)
     .case(
         "check every confirmed message is processed, unless it may be lost; \
          seed 0; \

@@ -35,9 +35,8 @@ pub fn models() -> Models {
 }
 
 /// The words of figures that all commit protocols share.
-const WORDS: [(&str, &str); 4] = [
+const WORDS: [(&str, &str); 3] = [
     ("keys", "keys to lock"),
-    ("refusal_percent", "chance of a no vote (%)"),
     ("y=errors", "aborts by faults or conflicts"),
     ("y=refused", "aborts by a no vote"),
 ];

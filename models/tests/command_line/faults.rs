@@ -184,7 +184,7 @@ const BAD: [(&str, &str, &str); 20] = [
     ("slow = { node = \"replica-0\" }", ":5:", "missing key \"by\""),
     ("slow = { node = \"replica-0\", by = \"1s\" }\none_way = true", ":3:", "`one_way` needs a partition"),
     ("partition = [\"replica\", \"n0\"]\npartial = true", ":3:", "n0 is on both sides"),
-    ("crash = \"@king\"", ":5:", "unknown target \"@king\"; expected \"@leader\""),
+    ("crash = \"@king\"", ":5:", "unknown target \"@king\"; expected one of \"@leader\", \"@follower\""),
     ("heal = true\n[nemesis]\nuntil = \"5s\"\nkinds = [\"crashes@king\"]", ":8:", "unknown target \"@king\""),
     ("heal = true\n[nemesis]\nuntil = \"5s\"\nkinds = [\"halves@leader\"]", ":8:", "do not hit one node"),
     ("heal = true\n[nemesis]\nuntil = \"5s\"\nkinds = [\"floods\"]", ":8:", "\"majorities_ring\""),

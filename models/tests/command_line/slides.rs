@@ -103,15 +103,12 @@ fn models_nodes_and_outcomes_have_their_words() {
         ("abd --vary model=abd,multi-paxos --plot 'y=p50,rename=multi-paxos: leader'", "ABD leader"),
         ("2pc --vary participants=2,3 --plot 'y=max,of=time in doubt'", "Longest time in doubt (ms)"),
         ("raft --vary pre_vote=true,false --plot kind=cdf", "PreVote on"),
-        (
-            "abd --fault 'crash replica-0 at 0s for 1s' --vary faults.0.at=0s,1ms --plot y=p50",
-            "Time of the crash",
-        ),
+        ("abd --fault 'crash replica-0 at 0s' --vary faults.0.at=0s,1ms --plot y=p50", "Time of the crash"),
         (
             "abd --fault 'crash replica-0 replica-1 at 0s' --vary replicas=3,5 --plot y=p50",
             "No value for replicas 3",
         ),
-        ("multi-paxos --fault 'pause @follower at 800ms' --plot x=time,y=throughput", "pause follower"),
+        ("multi-paxos --fault 'pause @follower at 800ms' --plot x=time,y=throughput", "pause replica-"),
         ("raft --plot x=time,y=throughput", "warm-up"),
         (
             "raft --vary replicas=4,7 --vary model=raft,hotstuff --plot y=messages",

@@ -225,7 +225,8 @@ impl Model for TwoPhaseCommit {
     }
 
     fn words(&self) -> Vec<(&'static str, &'static str)> {
-        [&crate::WORDS[..], &[("start_at", "first recipient")]].concat()
+        let own = [("refusal_percent", "chance of a no vote (%)"), ("start_at", "first recipient")];
+        [&crate::WORDS[..], &own].concat()
     }
 
     fn properties(&self) -> Vec<Property<'static>> {
