@@ -1,8 +1,8 @@
 //! Models that are one function.
 
-use crate::file::Scenario;
+use crate::file::{Finder, Scenario};
 use crate::model::Setup;
-use crate::models::{AnyModel, Finder, MakeSimulation, with_nearest_servers};
+use crate::models::{AnyModel, MakeSimulation, with_nearest_servers};
 use crate::parameters::Field;
 use anyhow::Result;
 use netsplit::check::{Promise, Property};

@@ -2,8 +2,8 @@
 
 use crate::did_you_mean::{is_same, unknown};
 use crate::executables::{Ending, Executables};
-use crate::file::Scenario;
 use crate::file::overrides::{Defaults, KnownModels, Setting};
+use crate::file::{Finder, Scenario};
 use crate::model::{ClientTable, Count, DEFAULT_LATENCY, Ended, Model, MoreParameters, Setup, Timer};
 use crate::parameters::{Field, Of, Parameters};
 use crate::trust::Resource;
@@ -15,15 +15,12 @@ use netsplit::metrics::Prediction;
 use netsplit::page::{Label, Parameter};
 use netsplit::promise::Promise;
 use netsplit::property::Property;
-use netsplit::simulation::{Engine, NodeId};
+use netsplit::simulation::Engine;
 use netsplit::world::World;
 use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
-
-/// Finds the node that a target such as `@leader` stands for.
-pub(crate) type Finder = Arc<dyn Fn(&World) -> Option<NodeId> + Send + Sync>;
 
 /// The models of a command line: `Models::default().with(Paxos).with(TwoPhaseCommit)`.
 #[derive(Clone, Default)]

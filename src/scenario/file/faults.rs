@@ -7,7 +7,6 @@ use super::entries::{
 use super::file_fault::{FileFault, MakeFaults};
 use super::{Scenario, roles_of};
 use crate::did_you_mean::unknown;
-use crate::models::Finder;
 use anyhow::Result;
 use netsplit::fault::{DiskFault, DnsFault, Fault, FaultKind};
 use netsplit::links::Links;
@@ -19,6 +18,9 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 use std::sync::Arc;
 use toml::Spanned;
+
+/// Finds the node that a target such as `@leader` stands for.
+pub(crate) type Finder = Arc<dyn Fn(&World) -> Option<NodeId> + Send + Sync>;
 
 /// The targets of a model, by name.
 pub(super) type Targets = [(String, Finder)];

@@ -40,6 +40,7 @@ pub mod volumes;
 
 pub use content::{Content, SECTIONS};
 pub(crate) use fault_line::FaultLine;
+pub(crate) use faults::Finder;
 pub use long_times::{format_long, format_time};
 #[cfg(feature = "plot")]
 pub use plots::{Plots, is_same_file};
