@@ -91,9 +91,7 @@ fn a_second_key_gives_a_line_for_each_value_and_is_named_once() {
         sweep("second", "dynamo --duration 1s --vary read_repair=true,false --vary read_quorum=1..3");
     let svg = read(&out, "latency-against-read-quorum.svg");
     assert!(
-        [">Read quorum<", ">Read repair<", ">true<", ">false<"]
-            .iter()
-            .all(|text| svg.matches(text).count() == 1),
+        [">Read quorum<", ">Read repair<", ">on<", ">off<"].iter().all(|text| svg.matches(text).count() == 1),
         "{svg}"
     );
 }

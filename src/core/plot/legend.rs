@@ -167,8 +167,9 @@ fn take_shared(names: &mut [&mut String], heading: &str) -> String {
 /// Removes the words before the value of each name, if these are the same, and returns them. Names of several parts keep all their
 /// keys, since a bare value would not say which it belongs to.
 fn take_key(names: &mut [&mut String]) -> Option<String> {
-    let is_value =
-        |text: &str| text.starts_with(|c: char| c.is_ascii_digit()) || ["true", "false"].contains(&text);
+    let is_value = |text: &str| {
+        text.starts_with(|c: char| c.is_ascii_digit()) || ["true", "false", "on", "off"].contains(&text)
+    };
     let key_of = |name: &str| {
         // Results follow a colon, and keep their names.
         let setting = name.split(": ").next().filter(|setting| !setting.contains(", "))?;
@@ -194,6 +195,7 @@ mod tests {
             (["reads 1, writes 3", "reads 2, writes 1"], "", ["reads 1, writes 3", "reads 2, writes 1"]),
             (["quorum 1, Read", "quorum 2, Write"], "", ["quorum 1, Read", "quorum 2, Write"]),
             (["n 1: p50 2, p99 3", "n 2: p50 4, p99 5"], "n", ["1: p50 2, p99 3", "2: p50 4, p99 5"]),
+            (["read repair on", "read repair off"], "Read repair", ["on", "off"]),
             (["no retries", "no timeout"], "", ["no retries", "no timeout"]),
             (["p99", "p99"], "", ["p99", "p99"]),
         ] {
