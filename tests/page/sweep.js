@@ -285,6 +285,8 @@ const tests = {
 
     await page.getByRole("checkbox").check();
     await assertAccessible(page);
+    // From the top of the page, the figure is the first stop.
+    await page.locator("h1").click();
     for (const key of ["Tab", "ArrowRight", "Enter"]) await page.keyboard.press(key);
     const second = await shown(page);
     assert.match(second.label, /^Model: Dynamo · p99/);
