@@ -70,9 +70,7 @@
 //! shorter than the service of `prefetch` messages starves the line, and the liveness check reports it.
 //! Producers are not expected to crash: one that does publishes no more.
 
-mod broker;
 mod checks;
-mod consumer;
 mod guarantees;
 mod handle;
 #[cfg(feature = "stories")]
@@ -82,28 +80,28 @@ mod outcome;
 pub mod parameters;
 #[doc(hidden)]
 pub mod part;
-mod producer;
+mod protocol;
 mod status;
 mod steps;
 mod subscription;
-mod window;
 
-pub use broker::{Broker, BrokerOptions, BrokerTimer, HANDED_OUT, LINE};
 pub use checks::{
     Due, Order, Processed, confirmed_messages_are_processed, count_lost, count_repeated, lost,
     nothing_is_processed_twice, processed_in_order,
 };
-pub use consumer::{Consumer, ConsumerOptions, ConsumerTimer};
 pub use handle::{MessageQueue, Publication};
 pub use parameters::{Cluster, Mistake, Parameters, Queue, add_cluster};
 #[doc(inline)]
 pub use part::Full;
-pub use producer::{Producer, ProducerOptions, ProducerTimer};
+pub use protocol::broker::{Broker, BrokerOptions, BrokerTimer, HANDED_OUT, LINE};
+pub use protocol::consumer::{Consumer, ConsumerOptions, ConsumerTimer};
+pub use protocol::producer::{Producer, ProducerOptions, ProducerTimer};
+pub use protocol::window::{Known, Window};
 pub use steps::QueueSteps;
 pub use subscription::{Delivery, Subscription};
-pub use window::{Known, Window};
 
 use netsplit::client::RequestId;
+use protocol::{broker, consumer};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 

@@ -9,8 +9,8 @@
 mod delivery;
 mod log;
 
-use super::{Confirm, Durability, Guarantee, Known, Message, MessageId, Tag, Window};
-pub(super) use log::LogEntry;
+use crate::queue::{Confirm, Durability, Guarantee, Known, Message, MessageId, Tag, Window};
+pub(in crate::queue) use log::LogEntry;
 use log::{Item, Status};
 use netsplit::prelude::*;
 use netsplit::sorted::{LargeMap, LargeSet, Map};
@@ -114,7 +114,7 @@ impl Broker {
         }
     }
 
-    pub(super) fn connected_to(self, connected: Vec<NodeId>) -> Self {
+    pub(in crate::queue) fn connected_to(self, connected: Vec<NodeId>) -> Self {
         Broker { connected, ..self }
     }
 
@@ -134,7 +134,7 @@ impl Broker {
     }
 
     /// Returns the messages that are unacknowledged or in line.
-    pub(super) fn held(&self) -> impl Iterator<Item = MessageId> {
+    pub(in crate::queue) fn held(&self) -> impl Iterator<Item = MessageId> {
         self.handed_out().map(|(id, _)| id).chain(self.line())
     }
 
@@ -149,11 +149,11 @@ impl Broker {
     }
 
     /// Returns whether its log can have publications that a crash loses.
-    pub(super) fn syncs_soon(&self) -> bool {
+    pub(in crate::queue) fn syncs_soon(&self) -> bool {
         self.syncs_soon
     }
 
-    pub(super) fn is_full(&self) -> bool {
+    pub(in crate::queue) fn is_full(&self) -> bool {
         let held = self.line.len() + self.handed_out.len();
         self.options.capacity > 0 && held >= self.options.capacity
     }
@@ -322,6 +322,6 @@ impl Process for Broker {
     }
 
     fn status(&self) -> Option<netsplit::process::Status> {
-        Some(super::status::of_broker(self))
+        Some(crate::queue::status::of_broker(self))
     }
 }

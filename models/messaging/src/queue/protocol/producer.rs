@@ -3,8 +3,8 @@
 //! Producers are an open loop: the next message does not wait for the last one. Each message is an operation, from its
 //! first publication to its confirmation.
 
-use super::{Guarantee, Message, MessageId};
 use crate::manual::Manual;
+use crate::queue::{Guarantee, Message, MessageId};
 use netsplit::client::{Arrivals, Burst};
 use netsplit::prelude::*;
 use netsplit::process::{Mark, Outcome};
@@ -98,7 +98,7 @@ impl Producer {
     }
 
     /// Returns the numbers of the messages that wait for their confirmation.
-    pub(super) fn open(&self) -> impl ExactSizeIterator<Item = &u64> {
+    pub(in crate::queue) fn open(&self) -> impl ExactSizeIterator<Item = &u64> {
         self.open.keys()
     }
 
@@ -224,6 +224,6 @@ impl Process for Producer {
     }
 
     fn status(&self) -> Option<Status> {
-        Some(super::status::of_producer(self))
+        Some(crate::queue::status::of_producer(self))
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! Processing a message appends its effect to the log. Runs that are too long for that turn it off with `audit`.
 
-use super::{Guarantee, Known, Message, MessageId, Tag, Window};
+use crate::queue::{Guarantee, Known, Message, MessageId, Tag, Window};
 use netsplit::distribution::Distribution;
 use netsplit::prelude::*;
 use netsplit::process::Mark;
@@ -36,9 +36,9 @@ pub enum ConsumerTimer {
 
 /// An entry in a consumer's log: the effect of a message, with the tag of its delivery.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-pub(super) struct Effect {
+pub(in crate::queue) struct Effect {
     tag: Tag,
-    pub(super) id: MessageId,
+    pub(in crate::queue) id: MessageId,
 }
 
 /// The progress of a delivery.
@@ -60,7 +60,7 @@ pub struct Consumer {
     session: u64,
     deliveries: Window<Tag, Stage>,
     /// The messages that it has not processed; the first is being served.
-    pub(super) in_hand: VecDeque<(Tag, MessageId)>,
+    pub(in crate::queue) in_hand: VecDeque<(Tag, MessageId)>,
     /// The number of recognised repetitions.
     recognised: u64,
 }
@@ -78,7 +78,7 @@ impl Consumer {
         }
     }
 
-    pub(super) fn guarantee(&self) -> Guarantee {
+    pub(in crate::queue) fn guarantee(&self) -> Guarantee {
         self.options.guarantee
     }
 
@@ -184,6 +184,6 @@ impl Process for Consumer {
     }
 
     fn status(&self) -> Option<Status> {
-        Some(super::status::of_consumer(self))
+        Some(crate::queue::status::of_consumer(self))
     }
 }
