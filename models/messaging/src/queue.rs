@@ -73,8 +73,11 @@
 mod checks;
 mod guarantees;
 mod handle;
+mod mistake;
 #[cfg(feature = "stories")]
 mod model;
+mod node;
+mod options;
 #[cfg(feature = "stories")]
 mod outcome;
 pub mod parameters;
@@ -84,24 +87,26 @@ mod protocol;
 mod status;
 mod steps;
 mod subscription;
+mod text;
 
 pub use checks::{
     Due, Order, Processed, confirmed_messages_are_processed, count_lost, count_repeated, lost,
     nothing_is_processed_twice, processed_in_order,
 };
 pub use handle::{MessageQueue, Publication};
+pub use node::{Broker, Consumer, HANDED_OUT, LINE, Producer};
+pub use options::{BrokerOptions, ConsumerOptions, ProducerOptions};
 pub use parameters::{Cluster, Mistake, Parameters, Queue, add_cluster};
 #[doc(inline)]
 pub use part::Full;
-pub use protocol::broker::{Broker, BrokerOptions, BrokerTimer, HANDED_OUT, LINE};
-pub use protocol::consumer::{Consumer, ConsumerOptions, ConsumerTimer};
-pub use protocol::producer::{Producer, ProducerOptions, ProducerTimer};
+pub use protocol::broker::BrokerTimer;
+pub use protocol::consumer::ConsumerTimer;
+pub use protocol::producer::ProducerTimer;
 pub use protocol::window::{Known, Window};
 pub use steps::QueueSteps;
 pub use subscription::{Delivery, Subscription};
 
 use netsplit::client::RequestId;
-use protocol::{broker, consumer};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 

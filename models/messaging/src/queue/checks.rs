@@ -1,7 +1,7 @@
 //! Checks over all nodes of a queue: what its properties are made of.
 
-use super::broker::LogEntry;
-use super::consumer::Effect;
+use super::protocol::broker::LogEntry;
+use super::protocol::consumer::Effect;
 use super::{Broker, Consumer, Durability, Guarantee, MessageId, Producer};
 use netsplit::prelude::*;
 use netsplit::sorted::{LargeMap, LargeSet, Map};

@@ -1,6 +1,6 @@
 //! The checks of the queue as a part. They read only the broker, so they hold however slow the user's consumers are.
 
-use super::broker::LogEntry;
+use super::protocol::broker::LogEntry;
 use super::{Broker, BrokerOptions, Confirm, Durability, Guarantee, MessageId};
 use netsplit::prelude::*;
 use netsplit::process::Value;

@@ -1,6 +1,6 @@
 //! The outcome of a run: the fates of the messages.
 
-use super::broker::LogEntry;
+use super::protocol::broker::LogEntry;
 use super::{Broker, Consumer, MessageId, Processed};
 use netsplit::metrics::Operation;
 use netsplit::prelude::*;

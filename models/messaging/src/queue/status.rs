@@ -10,13 +10,13 @@ pub(super) fn of_broker(broker: &Broker) -> Status {
         return Status::routine("has an empty queue");
     }
 
-    let verb = if broker.is_full() { "is full:" } else { "has" };
+    let verb = if broker.protocol.is_full() { "is full:" } else { "has" };
     Status::routine(format_args!("{verb} {} waiting, {handed_out} handed out", counted(waiting, "message")))
 }
 
 pub(super) fn of_consumer(consumer: &Consumer) -> Status {
-    let Some((_, served)) = consumer.in_hand.front() else { return Status::routine("is ready") };
-    let prefetched = consumer.in_hand.len() - 1;
+    let Some((_, served)) = consumer.protocol.in_hand.front() else { return Status::routine("is ready") };
+    let prefetched = consumer.protocol.in_hand.len() - 1;
 
     let mut text = format!("works on {served:?}");
     text.extend((prefetched > 0).then(|| format!(", holds {prefetched} more")));

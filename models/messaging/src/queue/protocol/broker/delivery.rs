@@ -1,6 +1,6 @@
 //! Handing out messages and answering publications, both after a sync if they depend on the log.
 
-use super::{Broker, BrokerTimer, Delivery, HANDED_OUT, LINE, LogEntry, Status, Subscription};
+use super::{Broker, BrokerTimer, Delivery, LogEntry, Node, Status, Subscription};
 use crate::queue::{Confirm, Durability, Guarantee, Message, Tag};
 use netsplit::prelude::*;
 use std::time::Duration;
@@ -8,7 +8,7 @@ use std::time::Duration;
 impl Broker {
     /// With group commit, everything that arrives during a sync shares the next one: the timer comes after all events that
     /// already wait.
-    pub(super) fn sync_soon(&mut self, ctx: &mut Context<Self>) {
+    pub(super) fn sync_soon(&mut self, ctx: &mut Context<impl Node>) {
         if self.options.durability == Durability::Volatile || !self.options.group_commit {
             self.sync(ctx);
         } else if !std::mem::replace(&mut self.syncs_soon, true) {
@@ -17,7 +17,7 @@ impl Broker {
     }
 
     /// Syncs the log, if something waits for it. Then hands out messages and answers publications.
-    pub(super) fn sync(&mut self, ctx: &mut Context<Self>) {
+    pub(super) fn sync(&mut self, ctx: &mut Context<impl Node>) {
         self.syncs_soon = false;
         let assigned = self.assign(ctx);
         if !assigned.is_empty() || !self.unanswered.is_empty() {
@@ -32,7 +32,7 @@ impl Broker {
     }
 
     /// With at least once, nothing is logged, and there is nothing to wait for.
-    pub(super) fn hand_out(&mut self, ctx: &mut Context<Self>) {
+    pub fn hand_out(&mut self, ctx: &mut Context<impl Node>) {
         if self.options.guarantee == Guarantee::AtLeastOnce || self.line.is_empty() {
             let assigned = self.assign(ctx);
             self.deliver(assigned, ctx);
@@ -43,7 +43,7 @@ impl Broker {
 
     /// Enabled while there is a message in line and a consumer with credit. Assigns the first message to the consumer
     /// with the fewest unacknowledged messages; ties are broken in turn. The log entry is stable after the next sync.
-    fn assign(&mut self, ctx: &mut Context<Self>) -> Vec<Tag> {
+    fn assign<N: Node>(&mut self, ctx: &mut Context<N>) -> Vec<Tag> {
         let mut assigned = Vec::new();
         while !self.line.is_empty()
             && let Some(consumer) = self.next_consumer()
@@ -62,19 +62,8 @@ impl Broker {
             }
             assigned.push(tag);
         }
-        self.report_gauges(ctx);
+        N::on_assigned(self, ctx);
         assigned
-    }
-
-    pub(super) fn report_gauges(&self, ctx: &mut Context<Self>) {
-        ctx.gauge(LINE, self.line.len() as u64);
-        ctx.gauge(HANDED_OUT, self.handed_out.len() as u64);
-    }
-
-    pub(super) fn report_capacity(&self, ctx: &mut Context<Self>) {
-        if self.options.capacity > 0 {
-            ctx.show_queue_capacity(self.options.capacity as u64);
-        }
     }
 
     /// A silent consumer gets nothing, unless all are silent.
@@ -88,7 +77,7 @@ impl Broker {
 
     /// Sends messages that are handed out. A consumer that has not subscribed since the broker's restart gets them when
     /// it does.
-    pub(super) fn deliver(&self, tags: Vec<Tag>, ctx: &mut Context<Self>) {
+    pub(super) fn deliver(&self, tags: Vec<Tag>, ctx: &mut Context<impl Node>) {
         for tag in tags {
             let Delivery { item, consumer } = self.handed_out[&tag];
             let Some(Subscription { session, unacknowledged, .. }) = self.consumers.get(&consumer) else {

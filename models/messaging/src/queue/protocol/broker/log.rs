@@ -1,6 +1,6 @@
 //! The log of a durable broker, from which it recovers after a crash.
 
-use super::{Broker, Delivery};
+use super::{Broker, Delivery, Node};
 use crate::queue::{Durability, MessageId, Tag, Window};
 use netsplit::prelude::*;
 use netsplit::sorted::{LargeMap, Map};
@@ -9,14 +9,14 @@ use serde::{Deserialize, Serialize};
 
 /// An accepted publication of a message. A repetition with another number is another item.
 #[derive(Clone, Copy, Debug, Hash, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(in crate::queue) struct Item {
-    pub(in crate::queue) id: MessageId,
+pub struct Item {
+    pub id: MessageId,
     pub(super) number: u64,
 }
 
 /// An entry in the log of a durable broker.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-pub(in crate::queue) enum LogEntry {
+pub enum LogEntry {
     /// The item is in line.
     Accepted(Item),
     /// The item was handed out to this consumer, under this tag. Only written with exactly once.
@@ -27,7 +27,7 @@ pub(in crate::queue) enum LogEntry {
 
 /// The outcome of a publication.
 #[derive(Clone, Copy, Debug, Hash, PartialEq, Eq)]
-pub(super) enum Status {
+pub enum Status {
     Rejected,
     Accepted,
     /// Accepted, and no longer in line or handed out.
@@ -70,14 +70,14 @@ impl Replay {
 
 impl Broker {
     /// Writes to the log of a durable broker. The entry is stable after the next sync.
-    pub(super) fn log(&self, entry: LogEntry, ctx: &mut Context<Self>) {
+    pub(super) fn log(&self, entry: LogEntry, ctx: &mut Context<impl Node>) {
         if self.options.durability == Durability::Durable {
             ctx.append(&entry);
         }
     }
 
-    /// Restores the publications, the queue and the deliveries from the log.
-    pub(super) fn recover(&mut self, ctx: &Context<Self>) {
+    /// Step 1 after a crash: restores the publications, the queue and the deliveries from the log.
+    pub fn recover(&mut self, ctx: &Context<impl Node>) {
         let Replay { publications, first_accepted, pending } = ctx.fold_log(Replay::apply);
         self.publications = publications;
 
