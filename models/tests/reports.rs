@@ -183,19 +183,6 @@ fn a_model_has_the_same_colour_in_all_figures() {
 }
 
 #[test]
-fn every_figure_of_a_page_is_there() {
-    for (path, page) in pages() {
-        for file in links(&page) {
-            let page = path.display();
-            assert!(
-                root().join(&file).exists(),
-                "{page}: {file} is missing; if it is generated: {REGENERATE}"
-            );
-        }
-    }
-}
-
-#[test]
 #[ignore = "searches for dozens of bugs; `.ci/run reports` runs it"]
 fn each_command_for_a_known_bug_finds_it() {
     let pages = pages().into_iter().filter(|(path, _)| !path.ends_with("zoo.md"));

@@ -248,8 +248,10 @@ impl Calls {
                 *next = (*next + 1) % call.servers.len();
             }
             if call.attempt == call.attempts {
-                let (server, attempts, timeout) = (call.servers[call.server], call.attempts, call.timeout);
-                core.report_attempt_limit(AttemptLimit { operation: number, attempts, timeout });
+                let server = call.servers[call.server];
+                let limit =
+                    AttemptLimit { operation: number, attempts: call.attempts, timeout: call.timeout };
+                core.report_attempt_limit(limit);
                 return Some((server, active.end(number, Outcome::Unknown, Err(TimedOut), core)));
             }
             (call.attempt, call.redirects) = (call.attempt + 1, 0);
