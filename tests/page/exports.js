@@ -42,13 +42,13 @@ function wireshark() {
 }
 
 /**
- * Checks the rules of the Trace Event Format, and returns the number of arrows. Slices of a thread are inside of each other
- * or apart, and each arrow begins and ends in a slice.
+ * Checks the rules of the Trace Event Format, and returns the number of arrows. Slices of a thread are apart, since
+ * Perfetto binds an arrow to the topmost one. Each arrow begins and ends in a slice of its message.
  */
 function perfetto() {
   /** @type {{ph: string, name: string, pid: number, tid: number, ts: number, dur: number, id: number}[]} */
   const events = JSON.parse(read("run.json")).traceEvents;
-  /** @type {Map<string, [number, number][]>} */
+  /** @type {Map<string, [number, number, string][]>} */
   const threads = new Map();
   for (const { ph, name, pid, tid, ts, dur } of events) {
     assert.ok("MXsfC".includes(ph) && typeof name === "string" && pid > 0 && tid >= 0 && ts >= 0, name);
@@ -56,22 +56,20 @@ function perfetto() {
     assert.ok(dur >= 0, name);
     const thread = `${pid} ${tid}`;
     // In whole nanoseconds.
-    threads.set(thread, [...(threads.get(thread) ?? []), [Math.round(ts * 1e3), Math.round((ts + dur) * 1e3)]]);
+    threads.set(thread, [...(threads.get(thread) ?? []), [Math.round(ts * 1e3), Math.round((ts + dur) * 1e3), name]]);
   }
   for (const [thread, slices] of threads) {
-    /** @type {number[]} */
-    const open = [];
-    for (const [begin, end] of slices.sort(([a, b], [c, d]) => a - c || d - b)) {
-      while (open.length && open[open.length - 1] <= begin) open.pop();
-      assert.ok(!open.length || end <= open[open.length - 1], `slices of thread ${thread} overlap at ${begin} ns`);
-      open.push(end);
+    let free = 0;
+    for (const [begin, end] of slices.sort(([a, b], [c, d]) => a - c || b - d)) {
+      assert.ok(free <= begin, `slices of thread ${thread} overlap at ${begin} ns`);
+      free = end;
     }
   }
   const arrows = events.filter(({ ph }) => ph === "s" || ph === "f");
-  for (const { pid, tid, ts, name } of arrows) {
+  for (const { ph, pid, tid, ts, name } of arrows) {
     const at = Math.round(ts * 1e3);
-    const isInside = threads.get(`${pid} ${tid}`)?.some(([begin, end]) => begin <= at && at <= end);
-    assert.ok(isInside, `an arrow of ${name} is outside of all slices`);
+    const slice = threads.get(`${pid} ${tid}`)?.find(([begin, end]) => begin <= at && at < end);
+    assert.equal(slice?.[2], ph === "s" ? `send ${name}` : name, `the slice of an arrow at ${at} ns`);
   }
   return arrows.length / 2;
 }

@@ -2,8 +2,8 @@
 //!
 //! Each node is a process, with threads for its events, its statuses, its faults, and its operations. A fault of
 //! links is shown on their smaller side.
-//! Slices of one thread never overlap, or Perfetto would cut them. Messages are arrows between the events that
-//! sent and received them; gauges are counters.
+//! Slices of one thread never overlap: Perfetto would cut them, and bind an arrow to the topmost. Messages are arrows between the
+//! events that sent and received them; gauges are counters.
 
 use super::super::json::{Field, Json};
 use crate::base::node::NodeId;
@@ -12,7 +12,7 @@ use crate::base::time::Time;
 use crate::faults::fault::smaller_side;
 use crate::observe::trace::{Kind, Row, Trace};
 
-/// The maximum length at which an event is drawn, in nanoseconds. In the simulation, events take no time.
+/// The length at which an event is drawn, in nanoseconds. In the simulation, events take no time.
 const EVENT: u64 = 1_000;
 
 /// The threads of a node. A client has more for operations at the same time.
@@ -22,6 +22,8 @@ const FAULTS: usize = 3;
 const OPERATIONS: usize = 4;
 /// The threads for faults at the same time begin beyond those of all operations that a trace can hold.
 const MORE_FAULTS: usize = 1_000_000;
+/// The threads for events at the same time, such as a delivery and the messages that it causes.
+const MORE_EVENTS: usize = 2_000_000;
 
 /// Assigns the slices of each node to lanes in which they do not overlap. It holds the end of the last slice in each lane.
 #[derive(Default)]
@@ -62,6 +64,7 @@ pub(super) fn write(trace: &Trace) -> String {
         json.object(&[&fields[..], entry.more].concat());
         entries.push(json.0);
     };
+    let (events, event_threads) = place_events(trace);
     let threads = [(EVENTS, "events"), (STATUS, "status"), (FAULTS, "faults"), (OPERATIONS, "operations")];
     for (node, watched) in trace.nodes.iter().enumerate() {
         let mut named = |what: &str, thread: usize, name: &str| {
@@ -71,6 +74,8 @@ pub(super) fn write(trace: &Trace) -> String {
         };
         named("process_name", 0, &watched.name);
         threads.iter().for_each(|(thread, name)| named("thread_name", *thread, name));
+        let lanes = events.0.get(&NodeId::new(node)).map_or(0, Vec::len);
+        (1..lanes).for_each(|lane| named("thread_name", MORE_EVENTS + lane, "events at the same time"));
     }
     let mut slice = |thread: usize, name: &str, node: NodeId, from: Time, to: Time, text: &str| {
         let length = |json: &mut Json| json.plain((to.as_nanoseconds() - from.as_nanoseconds()) as f64 / 1e3);
@@ -80,13 +85,14 @@ pub(super) fn write(trace: &Trace) -> String {
     };
     let mut operations = Lanes::default();
     let mut faults = Lanes::default();
-    for (index, (row, end)) in trace.rows.iter().zip(ends(trace)).enumerate() {
+    for (index, (row, &thread)) in trace.rows.iter().zip(&event_threads).enumerate() {
         let Row { node, time, .. } = *row;
         let text = trace.text(index);
         let until = trace.until(row);
+        let end = end_of_event(time);
         match row.kind {
-            Kind::Fired | Kind::Delivered => slice(EVENTS, &trace.kind_of(index), node, time, end, text),
-            Kind::Sent => slice(EVENTS, &format!("send {}", trace.kind_of(index)), node, time, end, text),
+            Kind::Fired | Kind::Delivered => slice(thread, &trace.kind_of(index), node, time, end, text),
+            Kind::Sent => slice(thread, &format!("send {}", trace.kind_of(index)), node, time, end, text),
             Kind::Status if !text.is_empty() => slice(STATUS, text, node, time, until, ""),
             Kind::Invoked => {
                 let response = row.end.map_or("no answer by the end", |end| trace.text(end));
@@ -109,9 +115,9 @@ pub(super) fn write(trace: &Trace) -> String {
         let enclosing = |json: &mut Json| json.text("e");
         let more: [Field<'_>; 3] = [("id", &id), ("cat", &category), ("bp", &enclosing)];
         let name = trace.kind_of(number);
-        let sent = row.of.map_or(row, |sent| &trace.rows[sent]);
-        for (phase, &Row { node, time: at, .. }) in [("s", sent), ("f", row)] {
-            add(Entry { phase, name: &name, node, thread: EVENTS, at, more: &more });
+        for (phase, index) in [("s", row.of.unwrap_or(number)), ("f", number)] {
+            let Row { node, time: at, .. } = trace.rows[index];
+            add(Entry { phase, name: &name, node, thread: event_threads[index], at, more: &more });
         }
     }
     for (index, row) in trace.rows_of(Kind::Gauge) {
@@ -122,19 +128,20 @@ pub(super) fn write(trace: &Trace) -> String {
     format!("{{\"displayTimeUnit\":\"ms\",\"traceEvents\":[\n{}\n]}}\n", entries.join(",\n"))
 }
 
-/// Returns when the slice of each row ends: before the next event of its node.
-fn ends(trace: &Trace) -> Vec<Time> {
-    let never = Time::MAX;
-    // For each node, the times of the current event and of the next. Rows of equal time belong to one event.
-    let mut next: Vec<(Time, Time)> = vec![(never, never); trace.nodes.len()];
-    let end = |row: &Row| {
-        let next = &mut next[row.node.index()];
-        if row.time < next.0 {
-            *next = (row.time, next.0);
+/// Returns the lanes of all events, and the thread of each row that is one.
+fn place_events(trace: &Trace) -> (Lanes, Vec<usize>) {
+    let mut lanes = Lanes::default();
+    let mut threads = vec![EVENTS; trace.rows.len()];
+    for (row, thread) in trace.rows.iter().zip(&mut threads) {
+        if let Kind::Fired | Kind::Delivered | Kind::Sent = row.kind
+            && let lane @ 1.. = lanes.take(row.node, row.time, end_of_event(row.time))
+        {
+            *thread = MORE_EVENTS + lane;
         }
-        next.1.min(Time::from_nanoseconds(row.time.as_nanoseconds().saturating_add(EVENT)))
-    };
-    let mut ends: Vec<Time> = trace.rows.iter().rev().map(end).collect();
-    ends.reverse();
-    ends
+    }
+    (lanes, threads)
+}
+
+fn end_of_event(time: Time) -> Time {
+    Time::from_nanoseconds(time.as_nanoseconds().saturating_add(EVENT))
 }
