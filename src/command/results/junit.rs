@@ -92,9 +92,11 @@ fn write_suite(xml: &mut Writer<impl Write>, suite: &Suite) -> io::Result<()> {
 }
 
 fn write_case(xml: &mut Writer<impl Write>, class: &str, name: &str, outcome: &Outcome) -> io::Result<()> {
+    // Jenkins takes all before the last dot for a package, so `loss=0.01` would be the class `01`. This character only looks like a dot.
+    let class = legal(class).replace('.', "\u{2024}");
     let case = xml
         .create_element("testcase")
-        .with_attribute(("classname", legal(class).as_str()))
+        .with_attribute(("classname", class.as_str()))
         .with_attribute(("name", legal(name).as_str()));
     let Some((tag, text)) = outcome.element() else { return case.write_empty().map(drop) };
 
