@@ -1,6 +1,6 @@
 //! Names and labels reach every output as they were typed. PNG and PDF draw the same canvas as SVG.
 
-use crate::support::{empty_directory, netsplit_line};
+use crate::support::{empty_directory, netsplit, netsplit_line};
 use netsplit::plot::Plot;
 use netsplit::plot::sweep::{Key, Runs, SweepData};
 use netsplit::time::seconds;
@@ -42,6 +42,20 @@ fn figures_draw_the_strings_of_rust_as_typed() {
             SweepData { title: "", keys: &keys, settings: vec![&runs] }.draw(&plot).expect("a figure");
         assert_draws(&figure.svg(), &name);
         assert_draws(&figure.svg(), "[1]");
+    }
+}
+
+#[test]
+fn single_quotes_enclose_a_text_and_apostrophes_stay() {
+    let directory = empty_directory("quotes");
+    let texts = "title='It's slow, but safe',x_label=Little's law,y_label='90s";
+    let plot = format!("name=it,y=mean,{texts}");
+    let flags = ["--duration", "200ms", "--vary", "servers=1,2", "--seeds", "1", "--out", "out"];
+    netsplit(&directory, &[&["plot", "mm1", "--plot", &plot], &flags[..]].concat()).assert_code(0);
+
+    let svg = fs::read_to_string(directory.join("out/it.svg")).expect("a figure");
+    for label in ["It's slow, but safe", "Little's law", "'90s"] {
+        assert_draws(&svg, label);
     }
 }
 

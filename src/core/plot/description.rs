@@ -183,7 +183,8 @@ impl FromStr for Plot {
         let mut plot = Plot::default();
         for (place, pair) in split(text)?.into_iter().enumerate() {
             let Some((key, value)) = pair.split_once('=').or((place == 0).then_some(("preset", pair))) else {
-                let hint = "a list needs brackets, and text with a comma needs double quotes";
+                let hint =
+                    "a list needs brackets, and text with a comma needs quotes: title='Slow, but safe'";
                 return Err(PlotError::Invalid(format!("expected KEY=VALUE, not `{pair}`; {hint}")));
             };
             let list = match key.trim() {
@@ -191,30 +192,58 @@ impl FromStr for Plot {
                 "title" | "x_label" | "y_label" => None,
                 _ => value.trim().strip_prefix('[').and_then(|list| list.strip_suffix(']')),
             };
-            let items = list.map_or(Ok(vec![value.trim()]), split)?.into_iter();
-            let items =
-                items.map(|item| item.strip_prefix('"').and_then(|it| it.strip_suffix('"')).unwrap_or(item));
-            plot.set(key.trim(), &Vec::from_iter(items))?;
+            let items = list.map_or(Ok(vec![value.trim()]), split)?;
+            plot.set(key.trim(), &Vec::from_iter(items.into_iter().map(unquoted)))?;
         }
         Ok(plot)
     }
 }
 
-/// Splits a text at the commas outside of brackets and double quotes.
+/// Splits a text at the commas outside of brackets and quotes.
 fn split(text: &str) -> Result<Vec<&str>, PlotError> {
+    let (mut parts, mut start) = (Vec::new(), 0);
     let (mut depth, mut is_quoted) = (0, false);
-    let mut previous = ' ';
-    let parts = text.split(|character| {
-        let is_inch_mark = !is_quoted && previous.is_ascii_digit();
-        is_quoted ^= character == '"' && !is_inch_mark;
-        previous = character;
-
-        if !is_quoted {
-            depth += i32::from("[(".contains(character)) - i32::from(")]".contains(character));
+    let mut letters = text.char_indices();
+    while let Some((at, letter)) = letters.next() {
+        let before = &text[..at];
+        match letter {
+            '"' if is_quoted => is_quoted = false,
+            _ if is_quoted => {}
+            // After a digit, it stands for inches.
+            '"' => is_quoted = !before.ends_with(|it: char| it.is_ascii_digit()),
+            '\'' => {
+                if let Some(end) = closing_single_quote(text, at) {
+                    letters.find(|&(at, _)| at == end);
+                }
+            }
+            '[' | '(' => depth += 1,
+            ']' | ')' => depth -= 1,
+            ',' if depth == 0 => {
+                parts.push(before[start..].trim());
+                start = at + 1;
+            }
+            _ => {}
         }
-        character == ',' && depth == 0 && !is_quoted
-    });
-    let parts = parts.map(str::trim).filter(|part| !part.is_empty()).collect();
-    let unclosed = || PlotError::Invalid(format!("a bracket or a quote has no partner in `{text}`"));
-    (depth == 0 && !is_quoted).then_some(parts).ok_or_else(unclosed)
+    }
+
+    if depth != 0 || is_quoted {
+        return Err(PlotError::Invalid(format!("a bracket or a quote has no partner in `{text}`")));
+    }
+    parts.push(text[start..].trim());
+    parts.retain(|part| !part.is_empty());
+    Ok(parts)
+}
+
+/// Returns the place of the partner of the single quote at `at`. Such quotes enclose a whole value; all others are apostrophes.
+fn closing_single_quote(text: &str, at: usize) -> Option<usize> {
+    if text[..at].trim_end().ends_with(|it| !"=[,".contains(it)) {
+        return None;
+    }
+    let mut later = text.match_indices('\'').map(|(end, _)| end).filter(|&end| end > at);
+    later.find(|end| !text[end + 1..].trim_start().starts_with(|it| !",]".contains(it)))
+}
+
+fn unquoted(value: &str) -> &str {
+    let inside = |quote| value.strip_prefix(quote)?.strip_suffix(quote);
+    inside('"').or(inside('\'')).unwrap_or(value)
 }
