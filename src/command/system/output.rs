@@ -1,9 +1,10 @@
 //! Output files. They appear complete or not at all, and never replace an input.
 
-use super::terminal::{say, say_aside};
+use super::in_use;
+use super::terminal::{report_lost, say, say_aside};
 use super::written::{self, Entry, Written, entry, entry_of_file};
 use crate::Exit;
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, anyhow, bail, ensure};
 use netsplit::page::{Page, Run};
 use netsplit::plot::{self, Drawing};
 use netsplit_scenario::file::{inputs, is_same_file};
@@ -75,12 +76,21 @@ pub(crate) struct PartialFile {
 
 impl PartialFile {
     pub(crate) fn create(path: &Path) -> Result<PartialFile> {
+        in_use::refuse(path)?;
+        PartialFile::create_beside(path)
+    }
+
+    /// Like [`PartialFile::create`], but the file at `path` may be in use for now.
+    fn create_beside(path: &Path) -> Result<PartialFile> {
         let cannot = || format!("{}: cannot write the file", path.display());
         if path.is_dir() {
             return Err(io::Error::from(io::ErrorKind::IsADirectory)).with_context(cannot);
         }
         // Follows symbolic links, because renaming would replace them.
-        let path = path.canonicalize().unwrap_or(path.to_path_buf());
+        let path = match path.canonicalize() {
+            Ok(target) if path.is_symlink() => target,
+            _ => path.to_path_buf(),
+        };
         refuse_input(&path)?;
         if path.exists() && !path.is_file() {
             let file = File::options().write(true).open(&path).with_context(cannot)?;
@@ -285,6 +295,7 @@ impl Directory {
             }
             written.check(&name)?;
         }
+        written.refuse_open()?;
         Ok(Directory { outputs, written: Some((written, claim)), ..directory })
     }
 
@@ -374,7 +385,7 @@ impl Directory {
         write: impl FnOnce(&mut BufWriter<File>) -> io::Result<()>,
     ) -> Result<CompleteFile> {
         let path = self.path_of(name)?;
-        let mut file = PartialFile::create(&path)?;
+        let mut file = PartialFile::create_beside(&path)?;
         let written = write(&mut file.writer);
         file.check(written)?;
         file.complete()
@@ -419,30 +430,36 @@ impl Directory {
         self.add_page(page(&runner.scenario, runner.model.name().to_string(), runs))
     }
 
-    /// Sends the results to a new subdirectory, and leaves the earlier ones as they are.
-    fn divert(&mut self) -> Result<()> {
-        let partial = written::create_subdirectory(&self.path, "partial")?;
+    /// Sends the results to a new subdirectory, and leaves the earlier ones as they are. Returns a sentence that says so.
+    fn divert(&mut self, subdirectory: &str) -> Result<String> {
+        let new = written::create_subdirectory(&self.path, subdirectory)?;
         for (name, file) in &mut self.files {
-            file.path = partial.join(name);
+            file.path = new.join(name);
+            fs::create_dir_all(file.path.parent().unwrap_or(&new))
+                .with_context(|| new.display().to_string())?;
         }
         if let Some((written, _)) = &mut self.written {
-            *written = Written::read(&partial)?;
+            *written = Written::read(&new)?;
         }
 
-        let earlier = self.path.display();
-        let new = partial.display();
-        say_aside(&format!(
-            "note: interrupted, so {earlier} keeps its earlier results; the new ones are in {new}"
-        ));
-        self.path = partial;
-        Ok(())
+        let earlier = std::mem::replace(&mut self.path, new);
+        Ok(format!(
+            "{} keeps its earlier results; the new ones are in {}",
+            earlier.display(),
+            self.path.display()
+        ))
     }
 
     /// Moves all files to their paths and returns these. After a signal, they replace no earlier results.
     pub(crate) fn finish(mut self) -> Result<Vec<String>> {
         let has_earlier = self.written.as_ref().is_some_and(|(written, _)| !written.is_empty());
         if KEEPS_EARLIER.load(Ordering::SeqCst) && has_earlier && !self.files.is_empty() {
-            self.divert()?;
+            say_aside(&format!("note: interrupted, so {}", self.divert("partial")?));
+        } else if let Some((written, _)) = &self.written
+            && let Err(error) = written.refuse_open()
+        {
+            // It was opened during the runs, whose results must not be lost.
+            report_lost(&anyhow!("{error}. {}", self.divert("new")?));
         }
 
         if let Some((written, _)) = &mut self.written {

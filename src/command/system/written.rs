@@ -11,6 +11,7 @@
 //! Results without a list were written by netsplit 0.1.0, or copied with `cp out/*`. Nothing tells whether they were edited, so
 //! new results do not replace them: they move to the directory `old`.
 
+use super::in_use;
 use super::terminal::say_aside;
 use anyhow::{Context, Result, bail};
 use netsplit::fingerprint::{Fingerprinter, fingerprint};
@@ -118,9 +119,17 @@ impl Written {
         self.unlisted.is_none() && !self.entries.iter().any(|(_, name)| self.directory.join(name).exists())
     }
 
+    /// Fails if one of the earlier results is open in another program.
+    pub(crate) fn refuse_open(&self) -> Result<()> {
+        let listed = self.entries.iter().map(|(_, name)| name);
+        let mut names = listed.chain(self.unlisted.iter().flatten());
+        names.try_for_each(|name| in_use::refuse(&self.directory.join(name)))
+    }
+
     /// Fails if the directory has something else under this name, unless [`Written::make_room`] can move it.
     pub(crate) fn check(&mut self, name: &str) -> Result<()> {
         let path = self.directory.join(name);
+        in_use::refuse(&path)?;
         if !path.exists() || self.is_unchanged(name) {
             return Ok(());
         }
@@ -146,7 +155,14 @@ impl Written {
     }
 
     fn is_unchanged(&self, name: &str) -> bool {
-        entry_of_file(name, &self.directory.join(name)).is_ok_and(|entry| self.entries.contains(&entry))
+        let path = self.directory.join(name);
+        if entry_of_file(name, &path).is_ok_and(|entry| self.entries.contains(&entry)) {
+            return true;
+        }
+
+        // Git on Windows checks text out with CRLF.
+        let Ok(text) = fs::read_to_string(path) else { return false };
+        self.entries.contains(&entry(name, text.replace("\r\n", "\n").as_bytes()))
     }
 
     /// Moves the earlier results that are in the way: those without a list, and those of a sweep if `new` are the results of a
