@@ -6,7 +6,7 @@ use crate::results::failure::watch_seed;
 use crate::settings::{Settings, contradiction, flags, warn_of_overridden, warn_of_parameters};
 use crate::system::memory;
 use crate::system::progress::preparing;
-use crate::system::terminal::{program, quoted};
+use crate::system::terminal::{program, quoted, quoted_path};
 use anyhow::{Context, Result, bail, ensure};
 use netsplit::check::Budgets;
 use netsplit::shrink::Options as Search;
@@ -103,7 +103,7 @@ impl ScenarioArguments {
         let finished = watch_seed(&runner, seed, &self.run_line(seed, &[]), &Observe::STORY, &|_| {})?;
 
         Saved::of_seed(runner, seed, &finished).with_context(|| {
-            let (name, flags) = (quoted(&self.scenario.to_string_lossy()), flags(&self.set.0));
+            let (name, flags) = (quoted_path(&self.scenario), flags(&self.set.0));
             format!(
                 "seed {seed} violates no check; to look for one that does:\n  {} sweep {name}{flags}",
                 program()
@@ -130,11 +130,11 @@ impl ScenarioArguments {
 
 /// Returns the line of a command with a scenario, these flags, and the `--images` of this process.
 pub(crate) fn command_line(program: &str, command: &str, scenario: &Path, flags: &str) -> String {
-    let line = format!("{program} {command} {} {flags}", quoted(&scenario.display().to_string()));
+    let line = format!("{program} {command} {} {flags}", quoted_path(scenario));
     #[cfg(not(target_family = "wasm"))]
     let line = netsplit_compose::image::places()
         .iter()
-        .fold(line, |line, place| format!("{line} --images {}", quoted(&place.display().to_string())));
+        .fold(line, |line, place| format!("{line} --images {}", quoted_path(place)));
     line
 }
 

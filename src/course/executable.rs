@@ -45,10 +45,10 @@ pub fn check(file: &Path, named: &str) -> Result<()> {
     }
     #[cfg(unix)]
     {
-        use netsplit_scenario::shell::quoted;
+        use netsplit_scenario::shell::quoted_path;
         use std::os::unix::fs::PermissionsExt;
         if file.metadata()?.permissions().mode() & 0o111 == 0 {
-            let file = quoted(&file.display().to_string());
+            let file = quoted_path(file);
             bail!("{named}: the file is not executable; run `chmod +x {file}`");
         }
     }

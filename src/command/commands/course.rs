@@ -1,7 +1,7 @@
 //! `netsplit course`: writes starter code for students.
 
 use crate::Exit;
-use crate::system::terminal::{program, quoted, say, say_aside};
+use crate::system::terminal::{program, quoted_path, say, say_aside};
 use anyhow::Result;
 use clap::builder::{PossibleValue, PossibleValuesParser};
 use netsplit_course::exercise::Exercise;
@@ -54,6 +54,6 @@ pub(crate) fn course(options: &Options) -> Result<Exit> {
         say(&format!("--exercise chooses another one: {}", others.map(|other| other.name).join(", ")));
     }
     say(&format!("\nread   {}", tasks.display()));
-    say(&format!("test   {} grade {}", program(), quoted(&shown.to_string())));
+    say(&format!("test   {} grade {}", program(), quoted_path(shown.to_string())));
     Ok(Exit::Success)
 }

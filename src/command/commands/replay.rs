@@ -9,7 +9,7 @@ use crate::results::trace::Trace;
 use crate::system::output::{Directory, say_written};
 use crate::system::progress;
 use crate::system::terminal::{
-    program, quoted, report, say, say_aside, say_caveats, say_fitted, say_heading, warn,
+    program, quoted_path, report, say, say_aside, say_caveats, say_fitted, say_heading, warn,
 };
 use anyhow::{Result, bail};
 use netsplit::check::experiment::{Reporting, Stop, Trial};
@@ -44,7 +44,7 @@ pub(crate) fn replay(models: &Models, options: Options) -> Result<Exit> {
         }
     };
     if options.shrink.shrink_runs.is_some_and(|runs| runs > 0) {
-        let shrink = format!("{} shrink {}", program(), quoted(&saved.name));
+        let shrink = format!("{} shrink {}", program(), quoted_path(&saved.name));
         warn(&format!("--shrink-runs has no effect on a failure file; `{shrink}` shrinks it"));
     }
 

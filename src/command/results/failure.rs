@@ -2,7 +2,9 @@
 
 use crate::system::memory::Growth;
 use crate::system::output::Directory;
-use crate::system::terminal::{program, quoted, report, report_lost, say_aside, say_document, warn};
+use crate::system::terminal::{
+    program, quoted, quoted_path, report, report_lost, say_aside, say_document, warn,
+};
 use crate::system::{interrupt, progress};
 use anyhow::{Context, Result};
 use netsplit::check::experiment::{Reporting, Trial};
@@ -201,10 +203,11 @@ pub(crate) fn say_replay(file: Option<&str>, again: &str) {
 
 /// Returns the command line of this process.
 pub(crate) fn own_line() -> String {
-    Vec::from_iter(std::env::args_os().map(|word| quoted(&word.to_string_lossy()))).join(" ")
+    let arguments = std::env::args_os().skip(1).map(|word| quoted(&word.to_string_lossy()));
+    Vec::from_iter([program()].into_iter().chain(arguments)).join(" ")
 }
 
 /// Returns the command that replays a failure file.
 pub(crate) fn replay_line(file: &str) -> String {
-    format!("{} replay {}", program(), quoted(file))
+    format!("{} replay {}", program(), quoted_path(file))
 }

@@ -1,10 +1,12 @@
 //! The surroundings of a command: output files, the terminal, signals and memory.
 
+mod in_use;
 pub(crate) mod interrupt;
 pub(crate) mod memory;
 #[cfg(target_family = "wasm")]
 mod no_terminal;
 pub(crate) mod output;
+mod program;
 pub(crate) mod progress;
 pub(crate) mod terminal;
 mod written;

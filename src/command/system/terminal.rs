@@ -1,5 +1,6 @@
 //! The terminal: output and progress bars.
 
+pub(crate) use super::program::{program, program_name};
 use anyhow::anyhow;
 #[cfg(not(target_family = "wasm"))]
 use indicatif::{HumanDuration, ProgressBar, ProgressDrawTarget, ProgressState, ProgressStyle};
@@ -7,7 +8,7 @@ use netsplit::check::report::{Document, terminal};
 use netsplit::simulation::Caveats;
 use netsplit_scenario::file::time_scale::describe_factors;
 use netsplit_scenario::file::{Scenario, format_long};
-pub(crate) use netsplit_scenario::shell::quoted;
+pub(crate) use netsplit_scenario::shell::{quoted, quoted_path};
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::io::{self, Write};
@@ -17,17 +18,6 @@ use std::sync::{Mutex, PoisonError};
 
 #[cfg(target_family = "wasm")]
 use super::no_terminal::{ProgressBar, ProgressDrawTarget, ProgressStyle};
-
-/// Returns the path of this program, for commands to copy. It may be the user's own and not in `PATH`.
-pub(crate) fn program() -> String {
-    quoted(&std::env::args().next().unwrap_or_else(|| "netsplit".to_string()))
-}
-
-/// Returns the name of this program without its directory, for pages, which get published.
-pub(crate) fn program_name() -> String {
-    let path = std::env::args().next().unwrap_or_else(|| "netsplit".to_string());
-    quoted(path.rsplit(std::path::is_separator).next().unwrap_or(&path))
-}
 
 /// Returns `true` only once for each remark. A sweep reads its scenario for each row, and would repeat them.
 pub(crate) fn is_new(remark: &str) -> bool {

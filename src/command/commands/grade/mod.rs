@@ -6,7 +6,9 @@ mod hints;
 use crate::Exit;
 use crate::arguments::Jobs;
 use crate::results::junit;
-use crate::system::terminal::{has_lost_output, program, quoted, report, runs_bar, say, say_aside};
+use crate::system::terminal::{
+    has_lost_output, program, quoted, quoted_path, report, runs_bar, say, say_aside,
+};
 use crate::system::{interrupt, progress};
 use anyhow::{Context, Result, bail};
 use formats::Format;
@@ -312,9 +314,9 @@ impl Options {
     }
 
     fn line_for(&self, submission: &Path, test: &str, hints: usize) -> String {
-        let mut directory = quoted(&submission.display().to_string());
+        let mut directory = quoted_path(submission);
         if let Some(tests) = &self.tests {
-            directory += &format!(" --tests {}", quoted(&tests.display().to_string()));
+            directory += &format!(" --tests {}", quoted_path(tests));
         }
         let arguments: String = self.arguments.iter().map(|word| format!(" {}", quoted(word))).collect();
         let arguments = if arguments.is_empty() { arguments } else { format!(" --{arguments}") };

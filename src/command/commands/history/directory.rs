@@ -1,6 +1,6 @@
 //! Finds the history in a result directory of Jepsen or Maelstrom.
 
-use crate::system::terminal::quoted;
+use crate::system::terminal::quoted_path;
 use anyhow::{Context, Result, bail};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -30,7 +30,7 @@ pub(crate) fn find(path: &Path) -> Result<PathBuf> {
     found.sort_unstable();
     match &found[..] {
         [] if path.join("client-1").join("operations.json").is_file() => {
-            let path = quoted(&path.display().to_string());
+            let path = quoted_path(path);
             bail!(
                 "{path}: the history is in a file for each client; join them:\n  cat {path}/client-*/operations.json > \
                  history.json"
@@ -49,7 +49,7 @@ pub(crate) fn find(path: &Path) -> Result<PathBuf> {
                 .iter()
                 .rev()
                 .take(LISTED)
-                .map(|file| format!("\n  netsplit history {}", quoted(&file.display().to_string())))
+                .map(|file| format!("\n  netsplit history {}", quoted_path(file)))
                 .collect();
             let more = files.len().saturating_sub(LISTED);
             let more = if more == 0 { String::new() } else { format!("\n  and {more} more") };

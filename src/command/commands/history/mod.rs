@@ -10,7 +10,7 @@ mod directory;
 
 use crate::Exit;
 use crate::system::output::{PartialFile, leave};
-use crate::system::terminal::{self, quoted, say, say_aside};
+use crate::system::terminal::{self, quoted_path, say, say_aside};
 use crate::system::{interrupt, progress};
 use anyhow::{Result, anyhow, bail};
 use directory::find;
@@ -248,7 +248,7 @@ fn specification_of(file: &RecordedHistory, path: &Path) -> Result<&'static str>
             )
         }
         ref several => {
-            let file = quoted(&path.display().to_string());
+            let file = quoted_path(path);
             let command = |name| format!("\n  netsplit history {file} --spec {name}");
             let commands: String = several.iter().map(command).collect();
             bail!("{}: several data types have the operations {names}; choose one:{commands}", path.display())

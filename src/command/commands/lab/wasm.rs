@@ -38,12 +38,13 @@ pub(super) fn read(file: Option<&Path>) -> Result<Vec<u8>> {
     Ok(module)
 }
 
-/// Looks beside the executable, as in an archive, and beside its directory `bin`.
+/// Looks beside the executable, as in an archive, and beside its directory `bin`. On Windows, `pip install --user` has one more level.
 fn installed() -> Result<PathBuf> {
     let executable =
         env::current_exe().and_then(fs::canonicalize).context("cannot find this command; add --wasm FILE")?;
+    let levels = if cfg!(windows) { 3 } else { 2 };
     let mut path = PathBuf::new();
-    for directory in executable.ancestors().skip(1).take(2) {
+    for directory in executable.ancestors().skip(1).take(levels) {
         path = directory.join(INSTALLED);
         if path.exists() {
             return Ok(path);

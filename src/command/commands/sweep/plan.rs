@@ -3,7 +3,7 @@
 use super::row_input::RowInput;
 use crate::arguments::{ScenarioArguments, command_line};
 use crate::consent::Consent;
-use crate::system::terminal::{quoted, warn_once};
+use crate::system::terminal::{quoted, quoted_path, warn_once};
 use crate::varied::{EXPECTED_VALUES, vary};
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use clap::builder::ArgPredicate;
@@ -209,7 +209,7 @@ impl Plan {
 
     /// Returns the command that measures all its runs again.
     pub(super) fn plot_line(&self, program: &str) -> String {
-        let mut flags = Vec::from_iter(self.others.iter().map(|other| quoted(&other.to_string_lossy())));
+        let mut flags = Vec::from_iter(self.others.iter().map(|other| quoted_path(other)));
         flags.push(format!("--seeds {:?}{}", self.seeds, self.input.flags(&[])));
         for Key { name, values } in &self.vary {
             // Names that no list can express, such as `a, b`, come from a `--vary` without values.

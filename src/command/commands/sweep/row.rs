@@ -5,7 +5,7 @@ use super::plan::Plan;
 use super::row_input::RowInput;
 use super::{choice, comparison, theory};
 use crate::arguments::PlotOptions;
-use crate::system::terminal::{quoted, say_aside};
+use crate::system::terminal::{quoted_path, say_aside};
 use anyhow::{Result, anyhow, bail};
 use netsplit::check::Way;
 use netsplit::check::driver::{Event, Remark};
@@ -317,7 +317,7 @@ impl Failure {
     pub(super) fn replay(&self, program: &str, row: &Row) -> Option<String> {
         let seed = self.found.finding.seed().filter(|_| !row.has_other_engine);
         match &self.file {
-            Some(file) => Some(format!("{program} replay {}", quoted(file))),
+            Some(file) => Some(format!("{program} replay {}", quoted_path(file))),
             None => Some(row.input.run_line(program, seed?)),
         }
     }

@@ -40,10 +40,9 @@ impl Document {
         self.lines(text.as_ref(), Syntax::Rust);
     }
 
-    /// Adds a shell command after a prefix such as `"  replay  "`.
+    /// Adds a shell command after a prefix such as `"  replay  "`. It stays on one line, because shells continue lines in different ways.
     pub fn command(&mut self, prefix: impl AsRef<str>, line: impl AsRef<str>) {
-        let (prefix, text) = (prefix.as_ref().to_string(), line.as_ref().to_string());
-        self.0.push(Block::Line { prefix, text, syntax: Syntax::Shell });
+        self.verbatim(format!("{}{}", prefix.as_ref(), line.as_ref()));
     }
 
     /// Adds lines that are never wrapped, such as the drawing of a history.
@@ -172,16 +171,9 @@ mod tests {
     }
 
     #[test]
-    fn a_command_is_wrapped_outside_of_quotes_and_comments() {
-        let command =
-            r"netsplit run x --set 'title=it'\''s one two three' --seed 1 # a b c d e f g h i j k l m n o";
-        let lines = [
-            r"  replay  netsplit run x --set \",
-            r"      'title=it'\''s one two three' \",
-            r"      --seed 1 \",
-            "      # a b c d e f g h i j k l m n o",
-        ];
-        assert_eq!(rendered(40, |it| it.command("  replay  ", command)), lines.join("\n"));
+    fn a_command_is_never_wrapped() {
+        let command = format!("netsplit run {WORDS}");
+        assert_eq!(rendered(40, |it| it.command("  replay  ", &command)), format!("  replay  {command}"));
     }
 
     #[test]

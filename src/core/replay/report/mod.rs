@@ -3,6 +3,7 @@
 mod cause;
 mod document;
 mod progress;
+pub mod shell;
 pub mod terminal;
 mod wrap;
 

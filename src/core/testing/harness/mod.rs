@@ -1,15 +1,14 @@
 //! The current test: its name, its output directory, and the command that runs it.
 
 mod cargo;
-mod shell;
 
+pub(super) use crate::replay::report::shell::Variable;
 pub(crate) use cargo::Target;
-pub(super) use shell::Variable;
 
-use shell::Shell;
+use crate::replay::report::shell::{self, Shell};
 use std::backtrace::Backtrace;
 use std::cell::RefCell;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, Mutex};
 use std::{env, thread};
@@ -116,11 +115,21 @@ pub(super) fn is_nextest() -> bool {
     env::var_os("NEXTEST").is_some()
 }
 
-/// Returns the directory for pages and cases: `target/netsplit`, or a temporary directory of the user if Cargo has not built the test.
+/// Returns the directory for pages and cases: `target/netsplit`, or a temporary directory of the user if the test has no lasting `target`.
 pub(super) fn directory() -> PathBuf {
-    let user = || env::var("USER").or(env::var("USERNAME")).unwrap_or_default();
-    let temporary = || env::temp_dir().join(format!("netsplit-{}", user()));
-    cargo::profile_directory().map_or_else(temporary, |profile| profile.with_file_name("netsplit"))
+    if let Some(profile) = cargo::profile_directory()
+        && !is_in_nextest_archive(&profile)
+    {
+        return profile.with_file_name("netsplit");
+    }
+
+    let user = env::var("USER").or(env::var("USERNAME")).unwrap_or_default();
+    env::temp_dir().join(format!("netsplit-{user}"))
+}
+
+/// nextest unpacks an archive into a directory of such a name, and deletes it after the tests.
+fn is_in_nextest_archive(path: &Path) -> bool {
+    is_nextest() && path.iter().any(|name| name.to_string_lossy().starts_with("nextest-archive-"))
 }
 
 /// Returns the line that runs the current test with these variables, from any directory of its workspace.
@@ -141,7 +150,7 @@ pub(super) fn command(variables: &[Variable]) -> String {
 
     words.push("--".to_string());
     match test() {
-        Some(name) => words.push(format!("--exact {}", Shell::NATIVE.word(&name))),
+        Some(name) => words.push(format!("--exact {}", shell::quoted(&name))),
         None if Test::current().thread.as_deref() == Some("main") => {}
         None => missing.push("--exact and the name of the test, which its thread does not tell"),
     }
@@ -153,7 +162,7 @@ pub(super) fn command(variables: &[Variable]) -> String {
         words.push("--nocapture".to_string());
     }
 
-    let line = Shell::NATIVE.line(variables, &words.join(" "));
+    let line = Shell::of_user().line(variables, &words.join(" "));
     if missing.is_empty() { line } else { format!("{line} # add {}", missing.join(", and ")) }
 }
 
