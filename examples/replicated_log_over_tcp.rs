@@ -188,7 +188,7 @@ fn kill(replica: &mut Child) -> io::Result<()> {
 fn main() -> io::Result<()> {
     if let Ok(id) = env::var("REPLICA") {
         let [ports, journal] = ["PORTS", "JOURNAL"].map(|name| env::var(name).expect("set for a replica"));
-        let ports: Vec<u16> = ports.split(' ').map(|port| port.parse().expect("a port")).collect();
+        let ports = Vec::from_iter(ports.split(' ').map(|port| port.parse::<u16>().expect("a port")));
         return replica(id.parse().expect("the number of a replica"), &ports, &journal);
     }
 

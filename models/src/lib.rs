@@ -21,7 +21,7 @@ pub mod prelude;
 pub mod zoo;
 
 #[cfg(doctest)]
-#[doc = include_str!("stories.md")]
+#[doc = include_str!("../../docs/stories.md")]
 mod stories {}
 
 pub use netsplit_models_causality::{broadcast, chandy_lamport, clocks};

@@ -10,7 +10,7 @@ macro_rules! pages {
             () => {
                 concat!(
                     $("[", $page, "]: ../", stringify!($module), "/index.html\n",)*
-                    "[commands]: ../index.html\n[model]: ../model/index.html\n[models]: ../index.html\n[scenarios]: ../index.html\n\n"
+                    "[commands]: ../index.html\n[models]: ../index.html\n[scenarios]: ../index.html\n\n"
                 )
             };
         }
@@ -37,6 +37,9 @@ pages! {
     limits "limits",
     liveness "liveness",
     measures "measures",
+    // Its example needs `netsplit-scenario`, which tests it.
+    #[cfg(not(doctest))]
+    model "model",
     output "output",
     #[cfg(any(feature = "plot", not(doctest)))]
     plots "plots",
@@ -87,11 +90,4 @@ merged! {
     parts => services,
     threads => program_faults,
     traffic => program_checks,
-}
-
-pub mod model {
-    //! # Add a model to the command
-    //!
-    //! The command line is a library, `netsplit-command`, which also runs the models of your own crate.
-    //! `netsplit guide model` shows how to write one.
 }

@@ -1,6 +1,6 @@
-//! The interface between models and scenarios.
+//! The interface between models and scenarios. [The manual](netsplit::guide::model) shows how to write a model.
 //!
-#![cfg_attr(any(doc, doctest), doc = include_str!("docs/model.md"))]
+#![cfg_attr(doctest, doc = include_str!("../../docs/model.md"))]
 
 pub use crate::ended::Ended;
 pub use crate::timer::Timer;
