@@ -75,7 +75,7 @@ show() {
 
 # Packages the crates that can be published, and unpacks each into $out/packages/NAME-VERSION.
 unpack_packages() {
-  show cargo package --workspace --exclude=netsplit-{instructions,mutants,site,tests} --no-verify --allow-dirty --target-dir "$out/target"
+  show .ci/package "$out"
   mkdir "$out/packages"
   for archive in "$out"/target/package/*.crate; do tar -xzf "$archive" -C "$out/packages"; done
 }

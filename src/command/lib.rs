@@ -168,7 +168,7 @@ Examples:
 The result is that of a sweep on one machine, but searches get the effort of at most 10,000 seeds.
 It names the parts that are missing.
 Exit status: as for `sweep`, but 3 if parts are missing and no check is violated in the others.
-Example: netsplit merge part-* --out out")]
+Example: netsplit merge part-1 part-2 --out out")]
     Merge(WithImages<merge::Options>),
     /// Run correct models under random harsh settings until one breaks
     #[command(after_help = "\
