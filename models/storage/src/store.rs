@@ -58,6 +58,7 @@ mod node;
 mod options;
 mod outcome;
 mod protocol;
+mod seen;
 mod status;
 mod text;
 

@@ -8,18 +8,17 @@
 mod asking;
 mod backoff;
 mod coordinator;
-mod seen;
 
 pub use asking::Timer;
 pub(super) use coordinator::{Call, Phase, Step};
 
+use super::seen::Seen;
 use super::{Message, Numbered, Options};
 use backoff::Backoff;
 use netsplit::client::RequestId;
 use netsplit::prelude::*;
 use netsplit::sorted::Map;
 use netsplit::storage::StorageError;
-use seen::Seen;
 
 /// A process that can run these rules.
 pub(super) trait Node: Process<Message = Message, Timer = Timer> {}
@@ -35,7 +34,7 @@ pub(super) struct Replica {
     pub stored: Map<u64, Numbered>,
     /// The operations that it coordinates.
     pub calls: Map<RequestId, Call>,
-    /// All requests since its start, to recognise copies. After a restart, the writes that it stores.
+    /// The requests that it has seen, to recognise copies. A crash loses all but the writes in its log.
     pub seen: Seen,
     pub backoff: Backoff,
 }
@@ -100,6 +99,7 @@ impl Replica {
 /// Adds an entry of the log to the stored values and their writes. A torn entry was never acknowledged, so it is skipped.
 fn replay((stored, writes): &mut (Map<u64, Numbered>, Seen), entry: Result<(u64, Numbered), StorageError>) {
     let Ok((key, value)) = entry else { return };
+    // The value of a write is the id of its request.
     writes.insert(value.value);
     let newest = stored.entry(key).or_insert(value);
     *newest = value.max(*newest);

@@ -1,6 +1,6 @@
 //! The private set of a replica's requests. The library has no unit tests, which would compile it twice.
 
-#[path = "../../src/store/protocol/seen.rs"]
+#[path = "../../src/store/seen.rs"]
 mod private;
 
 use netsplit::client::RequestId;

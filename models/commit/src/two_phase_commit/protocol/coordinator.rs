@@ -68,6 +68,7 @@ impl Coordinator {
             Message::Prepared(transaction) => return self.on_prepared(from, transaction, ctx),
             Message::Refused(transaction) => return self.on_refused(from, transaction),
             Message::Inquire(transaction) => return self.on_inquire(from, transaction, ctx),
+            // A participant acknowledges a decision by sending it back.
             Message::Decided(transaction, _) => self.on_ack(from, transaction, ctx),
             Message::Prepare(_) | Message::Reply(..) => {}
         }

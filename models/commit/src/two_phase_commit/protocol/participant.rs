@@ -165,7 +165,7 @@ impl Participant {
         }
     }
 
-    /// In the presumed variants, passes a client's request to the coordinator in place of both steps. Returns whether it has.
+    /// In the presumed variants, passes a client's request to the coordinator, and does not vote on it yet. Returns whether it has.
     pub fn forward(&self, message: &Message, ctx: &mut Context<impl Node>) -> bool {
         // A presumption holds only for transactions that the coordinator has begun.
         let must_forward = matches!(message, Message::Begin(_)) && self.variant != Variant::Basic;

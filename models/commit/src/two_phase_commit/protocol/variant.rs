@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 pub enum Variant {
     /// It keeps track of all, and needs no acknowledgements.
     Basic,
-    /// Abort, although it treats both decisions alike.
+    /// Participants acknowledge both decisions. It still answers "abort" for a transaction that it does not know.
     PresumedNothing,
     PresumedAbort,
     PresumedCommit,

@@ -55,7 +55,11 @@ impl Process for Consumer {
     fn on_timer(&mut self, timer: ConsumerTimer, ctx: &mut Context<Self>) {
         match timer {
             ConsumerTimer::Served => {
-                let (tag, id) = self.protocol.process(ctx);
+                let (tag, id) = self.protocol.end_service();
+                // Very long runs save the memory of the log, unless the consumer itself reads it.
+                if self.protocol.options.audit || self.guarantee() == Guarantee::ExactlyOnce {
+                    self.protocol.take_effect(tag, id, ctx);
+                }
                 ctx.mark(id, Mark::Processed);
                 self.protocol.acknowledge(tag, ctx);
             }

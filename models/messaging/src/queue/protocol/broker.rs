@@ -16,7 +16,7 @@ use std::collections::VecDeque;
 
 /// A process that can run these rules.
 pub trait Node: Process<Message = Message, Timer = BrokerTimer> {
-    /// Sees the broker after each round of assignments, before the sync that they wait for.
+    /// Lets the node look at the broker between an assignment and its sync. No rule depends on it.
     fn on_assigned(broker: &Broker, ctx: &mut Context<Self>);
 }
 
@@ -119,7 +119,7 @@ impl Broker {
         }
     }
 
-    /// Step 2 after a crash: begins a new incarnation, which is stable before it is sent.
+    /// After a crash and [`Broker::recover`], begins a new incarnation, which is stable before it is sent.
     pub fn begin_incarnation(&mut self, ctx: &mut Context<impl Node>) {
         let last: Option<u64> = ctx.read(INCARNATION).expect("the incarnation was written as a number");
         self.incarnation = last.unwrap_or(0) + 1;

@@ -1,6 +1,6 @@
 //! A consumer: serves one message after the other, and acknowledges each after processing it.
 //!
-//! Processing a message appends its effect to the log. Runs that are too long for that turn it off with `audit`.
+//! Processing a message appends its effect to the log.
 
 use crate::queue::{ConsumerOptions, Guarantee, Known, Message, MessageId, Tag, Window};
 use netsplit::prelude::*;
@@ -99,18 +99,20 @@ impl Consumer {
         }
     }
 
-    /// Step 1 on [`ConsumerTimer::Served`]: the message takes effect. Effect and tag are one log entry, so that a crash keeps both or neither.
-    pub fn process(&mut self, ctx: &mut Context<impl Node>) -> (Tag, MessageId) {
+    /// Step 1 on [`ConsumerTimer::Served`]: returns the message whose service is over.
+    pub fn end_service(&mut self) -> (Tag, MessageId) {
         let (tag, id) = self.in_hand.pop_front().expect("the served message is in hand");
         self.deliveries.set(tag, Stage::Processed);
-        if self.options.audit || self.options.guarantee == Guarantee::ExactlyOnce {
-            ctx.append(&Effect { tag, id });
-            ctx.sync();
-        }
         (tag, id)
     }
 
-    /// Step 2, once the effect is stable: acknowledges the delivery, and turns to the next message.
+    /// Step 2: the message takes effect. Effect and tag are one log entry, so that a crash keeps both or neither.
+    pub fn take_effect(&self, tag: Tag, id: MessageId, ctx: &mut Context<impl Node>) {
+        ctx.append(&Effect { tag, id });
+        ctx.sync();
+    }
+
+    /// Step 3, once the effect is stable: acknowledges the delivery, and turns to the next message.
     pub fn acknowledge(&mut self, tag: Tag, ctx: &mut Context<impl Node>) {
         ctx.send(self.broker, Message::Acknowledge(tag));
         self.serve(ctx);

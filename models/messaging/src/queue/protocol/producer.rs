@@ -31,11 +31,13 @@ pub struct Open {
 pub struct Producer {
     pub broker: NodeId,
     pub options: ProducerOptions,
-    /// The number of the last publication.
+    /// The number of the last publication. A message can have several.
     pub number: u64,
     /// The last known incarnation of the broker.
     pub incarnation: u64,
+    /// The open messages, by their sequence numbers.
     pub open: LargeMap<u64, Open>,
+    /// The numbers of their latest publications.
     pub open_numbers: LargeSet<u64>,
 }
 

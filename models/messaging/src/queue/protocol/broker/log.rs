@@ -46,7 +46,7 @@ struct Replay {
 
 impl Replay {
     fn apply(&mut self, entry: Result<LogEntry, StorageError>) {
-        // Other entries are payloads of a part, or torn: these were never synced, so no message depends on them.
+        // A torn entry was never synced, so no message depends on it. The contents of messages are entries of another type.
         let Ok(entry) = entry else { return };
         let (item, status) = match entry {
             LogEntry::Accepted(item) => {
@@ -76,7 +76,7 @@ impl Broker {
         }
     }
 
-    /// Step 1 after a crash: restores the publications, the queue and the deliveries from the log.
+    /// After a crash, restores the publications, the queue and the deliveries from the log.
     pub fn recover(&mut self, ctx: &Context<impl Node>) {
         let Replay { publications, first_accepted, pending } = ctx.fold_log(Replay::apply);
         self.publications = publications;

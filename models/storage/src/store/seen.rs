@@ -1,4 +1,4 @@
-//! The requests that a replica has seen. They grow for ever, but each crash hashes them, and each restart copies them.
+//! The set of requests that a replica has seen. It only grows, and each crash hashes and copies it, so both must be cheap.
 
 use netsplit::client::RequestId;
 use netsplit::fingerprint::fingerprint;
