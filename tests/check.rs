@@ -109,13 +109,9 @@ fn the_lowest_failing_seed_is_reported() {
 #[test]
 fn a_failure_says_property_seed_time_plan_state_story_and_how_to_replay_it() {
     let violation = careless_violation();
-    let text = violation.to_string().replace("nextest run", "test");
+    let text = netsplit_tests::as_on_linux(&violation.to_string()).replace("nextest run", "test");
     let seed = violation.seed;
-    let variable = if cfg!(windows) {
-        format!("try {{ $env:NETSPLIT_SEED='{seed}';")
-    } else {
-        format!("NETSPLIT_SEED={seed}")
-    };
+    let variable = format!("NETSPLIT_SEED={seed}");
     for part in [
         "`an answer is not forgotten` is violated: it does not hold at ".to_string(),
         format!("seed    {seed}, the lowest that fails (engine {})", netsplit::ENGINE),

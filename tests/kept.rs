@@ -262,7 +262,8 @@ impl Project {
 
 fn said(command: &mut Command) -> (bool, String) {
     let output = command.output().expect("it can be run");
-    (output.status.success(), String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned())
+    let said = [output.stdout, output.stderr].concat();
+    (output.status.success(), netsplit_tests::as_on_linux(&String::from_utf8_lossy(&said)))
 }
 
 const AGAIN: &str = "fails again: `an order is charged once`";

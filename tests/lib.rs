@@ -3,9 +3,11 @@
 #[path = "../src/core/base/test_sizes.rs"]
 mod sizes;
 pub mod skip;
+mod windows;
 
 pub use sizes::{is_full, sample, sized};
 use std::path::Path;
+pub use windows::as_on_linux;
 
 /// Returns the root of the repository.
 pub fn root() -> &'static Path {

@@ -52,9 +52,7 @@ fn the_readme_shows_these_programs_and_what_they_print() {
     assert!(story.split("\n\n").all(|part| stories.contains(part)), "{story}");
     assert!(source.contains(program), "tests/readme.rs does not have this program:\n{program}");
     let panic = std::panic::catch_unwind(a_request_is_counted_once).expect_err("it fails");
-    let printed = panic
-        .downcast_ref::<String>()
-        .expect("a message")
+    let printed = netsplit_tests::as_on_linux(panic.downcast_ref::<String>().expect("a message"))
         .replace("the_readme_shows_these_programs_and_what_they_print", "a_request_is_counted_once");
     let (report, command) = printed.rsplit_once(" cargo ").expect("a replay line");
     let (flags, arguments) = command.split_once(" -- ").expect("the name of the test");

@@ -11,7 +11,7 @@ use netsplit_tests::{is_full, root, sample};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
-use support::{Capture, command, empty_directory};
+use support::{Capture, command, empty_directory, words};
 
 const HASHES: &str = "reports/figures/hashes.txt";
 const REGENERATE: &str = "NETSPLIT_REGENERATE=1 cargo test --release -p netsplit-models --test reports";
@@ -46,16 +46,6 @@ fn commands(page: &str) -> Vec<Written> {
             Written { arguments: arguments.to_vec(), directory: format!("reports/figures/{directory}") }
         })
         .collect()
-}
-
-/// Splits a command into its arguments, which may be in single quotes.
-fn words(line: &str) -> Vec<String> {
-    let parts = line.split('\'').enumerate();
-    let words = parts.flat_map(|(place, part)| match place % 2 {
-        0 => part.split_whitespace().map(str::to_string).collect(),
-        _ => vec![part.to_string()],
-    });
-    words.collect()
 }
 
 /// Returns the files in `reports/figures` that a page links. `tests/manual.rs` checks that links resolve.

@@ -178,8 +178,8 @@ fn ballots_are_counted_together_if_two_accepts_reach_one_acceptor_each_and_the_f
     assert_eq!(violation(bug.scenario, check, &in_time), None, "{in_time}");
 }
 
-#[cfg(unix)]
 #[test]
+#[cfg_attr(not(unix), ignore = "needs signals")]
 fn an_interrupt_says_under_how_many_seeds_the_correct_models_hold() {
     let arguments = ["zoo", "lock_no_fencing", "lock_trusts_clock", "--correct", "1000000"];
     let child = command(root(), &arguments).spawn_piped();

@@ -1,6 +1,6 @@
 //! The examples of the README and the help show their point. `.ci/examples` only checks their exit status.
 
-use crate::support::{Capture, Output, empty_directory, netsplit, shell};
+use crate::support::{Output, empty_directory, netsplit, netsplit_quoted};
 use netsplit_tests::root;
 use std::fs;
 use std::path::Path;
@@ -10,7 +10,7 @@ fn run_example(text: &str, start: &str, flags: &str) -> Output {
     let from = text.find(&format!("netsplit {start}")).expect(start) + "netsplit".len();
     let arguments = text[from..].split(['\n', '`']).next().expect("a line");
     let directory = empty_directory(&start.replace(' ', "-"));
-    shell(&directory, &format!("$0 {arguments} {flags}")).capture()
+    netsplit_quoted(&directory, &format!("{arguments} {flags}"))
 }
 
 fn help() -> String {

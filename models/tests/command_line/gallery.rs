@@ -1,6 +1,6 @@
 //! The commands of `docs/gallery.md` draw its pictures. `NETSPLIT_BLESS=1` rewrites the pictures.
 
-use crate::support::{Capture, Output, command, empty_directory};
+use crate::support::{Capture, Output, command, empty_directory, words};
 use netsplit_tests::root;
 use serde_json::Value as Json;
 use std::fs;
@@ -22,15 +22,10 @@ fn gallery(name: &str) -> (String, PathBuf) {
     (gallery, directory)
 }
 
-/// Runs a command whose arguments may be in single quotes, without the searches that no figure depends on.
+/// Runs a command without the searches that no figure depends on.
 fn draw(directory: &Path, line: &str) -> Output {
-    let line = line.replace("\\\n", "");
-    let words = line.split('\'').enumerate().flat_map(|(place, part)| match place % 2 {
-        0 => part.split_whitespace().collect(),
-        _ => vec![part],
-    });
     let search = if line.starts_with("run") { None } else { Some("--search-states=0") };
-    command(directory, &[]).args(words).args(search).capture()
+    command(directory, &[]).args(words(line)).args(search).capture()
 }
 
 fn succeeds(directory: &Path, line: &str) -> String {

@@ -211,8 +211,8 @@ fn values_are_taken_as_people_type_them() {
     assert!(serde_json::from_slice::<serde_json::Value>(&trace).is_ok(), "lines of JSON");
 }
 
-#[cfg(unix)]
 #[test]
+#[cfg_attr(not(unix), ignore = "needs /dev/stdin")]
 fn a_scenario_can_come_from_a_pipe() {
     let folder = empty_directory("pipe");
     for arguments in

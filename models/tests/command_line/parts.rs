@@ -92,9 +92,9 @@ fn a_merge_names_missing_doubled_and_foreign_parts() {
     assert!(status == Some(2) && errors.contains("differs from the scenario as it is now"), "{errors}");
 }
 
-#[cfg(unix)]
 #[test]
-#[ignore = "takes seconds; `.ci/run slow` runs it"]
+#[cfg_attr(unix, ignore = "takes seconds; `.ci/run slow` runs it")]
+#[cfg_attr(not(unix), ignore = "needs signals")]
 fn an_interrupted_part_resumes_and_ends_with_the_same_bytes() {
     let here = folder("resumed", "parts");
     let flags =
@@ -211,8 +211,8 @@ fn a_sweep_resumes_after_a_change_that_no_run_depends_on() {
     assert_eq!(resume(&shown, "0..4"), "");
 }
 
-#[cfg(unix)]
 #[test]
+#[cfg_attr(not(unix), ignore = "needs signals")]
 fn parts_of_two_sweeps_do_not_replace_each_other() {
     let here = folder("foreign", "parts");
     let part = ["--part", "1/2", "--out", "out"];

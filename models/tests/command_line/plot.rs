@@ -1,6 +1,6 @@
 //! `netsplit plot` gives the numbers of a sweep, and few figures that say what they show.
 
-use crate::support::{Capture, empty_directory, netsplit, netsplit_line, shell};
+use crate::support::{empty_directory, netsplit, netsplit_line, netsplit_quoted};
 use netsplit_tests::sample;
 use std::fs;
 use std::path::Path;
@@ -76,7 +76,8 @@ fn merge_prints_the_command_that_has_values_over_time() {
     let output = netsplit_line(&directory, "merge plots/abd --plot x=time,y=p50");
     output.assert_code(2).assert_contains("no values over time").assert_contains("size=slide");
     let line = output.stderr.lines().last().unwrap();
-    shell(&directory, &format!("PATH=$(dirname \"$0\"):$PATH; {line}")).capture().assert_code(0);
+    let (_, arguments) = line.split_once(" plot ").unwrap();
+    netsplit_quoted(&directory, &format!("plot {arguments}")).assert_code(0);
     assert_eq!(figures(&directory.join("plots/abd")), ["p50-over-time"]);
 }
 

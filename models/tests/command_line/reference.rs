@@ -28,7 +28,7 @@ fn printed(arguments: &[&str]) -> String {
 
 /// Returns the help of a command and of those below it.
 fn help(command: &[&str]) -> String {
-    let text = printed(&[command, &["--help"]].concat());
+    let text = printed(&[command, &["--help"]].concat()).replace("Usage: netsplit.exe", "Usage: netsplit");
     let below = text
         .lines()
         .skip_while(|line| *line != "Commands:")

@@ -3,17 +3,27 @@
 //! Those of a later release are in a directory with the name of its commit.
 
 use crate::support::{empty_directory, netsplit_line};
-use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::{fs, io};
 
 /// Copies the files to a folder of the test.
 fn copy(test: &str) -> PathBuf {
-    let from = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released/.");
     let to = empty_directory(test);
-    let copied = Command::new("cp").arg("-r").args([&from, &to]).status().expect("`cp` can be started");
-    assert!(copied.success(), "cannot copy the files to {}", to.display());
+    copy_all(&Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released"), &to)
+        .expect("the files can be copied");
     to
+}
+
+fn copy_all(from: &Path, to: &Path) -> io::Result<()> {
+    if from.is_file() {
+        return fs::copy(from, to).map(drop);
+    }
+    fs::create_dir_all(to)?;
+    for entry in fs::read_dir(from)? {
+        let name = entry?.file_name();
+        copy_all(&from.join(&name), &to.join(&name))?;
+    }
+    Ok(())
 }
 
 /// Returns the rows of a table, each with its cells by the names of the columns.

@@ -1,6 +1,6 @@
 //! The first figure of `netsplit plot` is fit for a slide: it and its table show what was asked, in English.
 
-use crate::support::{Capture, Output, empty_directory, netsplit_line, shell};
+use crate::support::{Output, empty_directory, netsplit_line, netsplit_quoted};
 use netsplit::metrics::Words;
 use netsplit::plot::sweep::{Key, Runs, SweepData, Table};
 use netsplit::plot::{Measure, Plot};
@@ -14,11 +14,11 @@ struct Plotted {
     out: PathBuf,
 }
 
-/// Runs `netsplit plot` with arguments that a shell splits.
+/// Runs `netsplit plot` with arguments that may have quotes.
 fn plot(name: &str, arguments: &str) -> Plotted {
     let directory = empty_directory(&format!("slides-{name}"));
-    let script = format!("\"$0\" plot {arguments} --out out");
-    Plotted { output: shell(&directory, &script).capture(), out: directory.join("out") }
+    let output = netsplit_quoted(&directory, &format!("plot {arguments} --out out"));
+    Plotted { output, out: directory.join("out") }
 }
 
 impl Plotted {

@@ -343,9 +343,9 @@ fn a_fault_of_a_flag_that_touches_nothing_gets_a_warning_from_every_command() {
     }
 }
 
-#[cfg(unix)]
 #[test]
-#[ignore = "takes seconds; `.ci/run slow` runs it"]
+#[cfg_attr(unix, ignore = "takes seconds; `.ci/run slow` runs it")]
+#[cfg_attr(not(unix), ignore = "needs signals")]
 fn an_interrupt_keeps_what_is_finished_and_says_how_much_that_is() {
     let folder = folder("interrupt");
     let sweep = ["sweep", "commit.toml", "--seeds", "0..1000000", "--jobs", "2", "--out", "out"];
@@ -368,9 +368,9 @@ fn an_interrupt_keeps_what_is_finished_and_says_how_much_that_is() {
     assert_eq!(whole["rows"], json["rows"]);
 }
 
-#[cfg(unix)]
 #[test]
-#[ignore = "takes seconds; `.ci/run slow` runs it"]
+#[cfg_attr(unix, ignore = "takes seconds; `.ci/run slow` runs it")]
+#[cfg_attr(not(unix), ignore = "needs signals")]
 fn rows_take_turns_so_that_an_interrupt_leaves_each_with_as_many_seeds() {
     let folder = folder("turns");
     let sweep = ["sweep", "commit.toml", "--seeds", "0..1000000", "--jobs", "2", "--out", "out"];

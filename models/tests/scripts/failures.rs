@@ -147,7 +147,7 @@ fn a_failure_after_a_script_shrinks_replays_and_is_kept() {
         let mut command = Command::new(env::current_exe().unwrap());
         command.args(["--ignored", "--exact", "failures::searched", "--nocapture"]).current_dir(directory);
         let output = command.envs(variables.iter().copied()).output().unwrap();
-        (output.status.success(), String::from_utf8(output.stderr).unwrap())
+        (output.status.success(), netsplit_tests::as_on_linux(str::from_utf8(&output.stderr).unwrap()))
     };
 
     let (_, report) = run(&[("NETSPLIT_KEEP", "1")]);

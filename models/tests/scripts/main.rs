@@ -15,7 +15,7 @@ fn fails<T>(words: &[&str], test: impl FnOnce() -> T) -> String {
     let Err(panic) = catch_unwind(AssertUnwindSafe(test)) else { panic!("it passes; expected {words:?}") };
     let report = match panic.downcast_ref::<&str>() {
         Some(text) => text.to_string(),
-        None => *panic.downcast::<String>().unwrap(),
+        None => netsplit_tests::as_on_linux(&panic.downcast::<String>().unwrap()),
     };
     assert!(words.iter().all(|word| report.contains(word)), "expected {words:?} in:\n{report}");
     report

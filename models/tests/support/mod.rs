@@ -49,6 +49,27 @@ pub fn netsplit_line(directory: &Path, line: &str) -> Output {
     netsplit(directory, &Vec::from_iter(line.split_whitespace()))
 }
 
+/// Like [`netsplit_line`], but quotes enclose a word.
+pub fn netsplit_quoted(directory: &Path, line: &str) -> Output {
+    command(directory, &[]).args(words(line)).capture()
+}
+
+/// Splits a line as all shells do: at whitespace outside of single or double quotes. Windows has no `sh` to ask.
+pub fn words(line: &str) -> Vec<String> {
+    let mut words = vec![String::new()];
+    let mut open = None;
+    for letter in line.chars() {
+        match open {
+            Some(quote) if letter == quote => open = None,
+            None if letter == '\'' || letter == '"' => open = Some(letter),
+            None if letter.is_whitespace() => words.push(String::new()),
+            _ => words.last_mut().expect("there is a word").push(letter),
+        }
+    }
+    words.retain(|word| !word.is_empty());
+    words
+}
+
 pub trait Capture {
     /// Runs the command to its end.
     fn capture(&mut self) -> Output;

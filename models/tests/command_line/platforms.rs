@@ -1,0 +1,102 @@
+//! What differs on Windows and macOS: open files, line ends, and the program's own name.
+
+use crate::skip;
+use crate::support::{BINARY, Capture, Output, command, empty_directory, netsplit_line, words};
+use std::fs;
+use std::path::Path;
+use std::process::Command;
+
+fn plot(directory: &Path, utilizations: &str) -> Output {
+    let line = format!(
+        "plot mm1 --seeds 1 --duration 11s --vary utilization={utilizations} --plot y=p99,name=it --out out"
+    );
+    netsplit_line(directory, &line)
+}
+
+/// The workspace does not compile these tests on other systems, so this says that they are missing.
+#[test]
+fn other_systems_name_the_tests_that_they_skip() {
+    if !cfg!(target_os = "linux") {
+        skip::announce("the tests of real programs, grading, JUnit, memory and whole reports need Linux");
+    }
+    if !cfg!(unix) {
+        skip::announce(
+            "the tests of signals, pipes, symbolic links and pasted replay lines need a POSIX shell",
+        );
+    }
+
+    let output =
+        netsplit_line(netsplit_tests::root(), "run examples/programs/redis_crash.toml --duration 1ms");
+    assert_eq!(output.text().contains("need Linux"), !cfg!(target_os = "linux"), "{}", output.text());
+}
+
+#[test]
+fn results_with_the_line_ends_of_windows_are_unchanged() {
+    let directory = empty_directory("crlf");
+    plot(&directory, "0.1,0.5").assert_code(0);
+    for entry in fs::read_dir(directory.join("out")).unwrap() {
+        let path = entry.unwrap().path();
+        if let Ok(text) = fs::read_to_string(&path) {
+            fs::write(path, text.replace('\n', "\r\n")).unwrap();
+        }
+    }
+    netsplit_line(&directory, "merge out --out again").assert_code(0);
+    plot(&directory, "0.1,0.6").assert_code(0);
+
+    fs::write(directory.join("out/it.csv"), "edited\r\n").unwrap();
+    plot(&directory, "0.1,0.7").assert_code(2).assert_contains("has changed since netsplit wrote it");
+}
+
+#[test]
+#[cfg(windows)]
+fn a_result_that_is_open_is_named_before_the_runs() {
+    use std::os::windows::fs::OpenOptionsExt;
+    const SHARE_READ: u32 = 1;
+    const SHARE_WRITE: u32 = 2;
+
+    let directory = empty_directory("open");
+    plot(&directory, "0.1,0.5").assert_code(0);
+    let figure = fs::read(directory.join("out/it.svg")).unwrap();
+
+    for (name, sharing) in [("it.pdf", SHARE_READ), ("it.csv", SHARE_READ | SHARE_WRITE), ("sweep.csv", 0)] {
+        let _open = fs::File::options()
+            .read(true)
+            .share_mode(sharing)
+            .open(directory.join("out").join(name))
+            .unwrap();
+        let output = plot(&directory, "0.1,0.9");
+        output.assert_code(2).assert_contains(&format!("{name} is open in another program; close it"));
+        assert_eq!(output.stdout, "");
+        assert_eq!(fs::read(directory.join("out/it.svg")).unwrap(), figure);
+    }
+    plot(&directory, "0.1,0.9").assert_code(0);
+}
+
+#[test]
+fn a_replay_line_has_the_bare_name_of_a_program_that_path_finds() {
+    let directory = empty_directory("path");
+    let binary = std::path::absolute(BINARY).unwrap();
+    let replay_line = |path: &Path| {
+        let mut run = Command::new(&binary);
+        run.current_dir(&directory).args([
+            "run",
+            "zoo/commit_presumed",
+            "--seed",
+            "0",
+            "--no-shrink",
+            "--out",
+            "a b",
+        ]);
+        let output = run.env("PATH", path).env_remove("CARGO").capture();
+        let line = output.stdout.lines().find_map(|line| line.strip_prefix("  replay  "));
+        words(line.unwrap_or_else(|| panic!("{output:?}")).trim_start_matches("& "))
+    };
+
+    let found = replay_line(binary.parent().unwrap());
+    assert_eq!(found[..2], ["netsplit", "replay"]);
+    assert!(found[2].starts_with("a b/commit_presumed"), "{found:?}");
+    command(&directory, &["replay", &found[2]]).capture().assert_code(0);
+
+    let not_found = replay_line(&directory);
+    assert_eq!(not_found[0], binary.display().to_string().replace('\\', "/"));
+}
