@@ -138,11 +138,17 @@ impl Durations {
     /// Returns the percentile at `rank` without the values of `part`, which must be among its own.
     pub fn percentile_without(&self, part: &Durations, rank: f64) -> Option<u64> {
         let wanted = (rank * (self.mean.whole() - part.mean.whole())).ceil().max(1.0) as u64;
-        let mut left_out = part.counts().peekable();
+        let mut left_out = &part.steps.0[..];
         let mut below = 0;
         for (value, count) in self.counts() {
-            let same = left_out.next_if(|(other, _)| *other == value);
-            below += count.saturating_sub(same.map_or(0, |(_, count)| count));
+            if let [(other, [same, ..]), rest @ ..] = left_out
+                && *other == value
+            {
+                below += count.saturating_sub(*same);
+                left_out = rest;
+            } else {
+                below += count;
+            }
             if below >= wanted {
                 return Some(value);
             }

@@ -69,9 +69,9 @@ impl Levels {
             *rise = rise.or(above_zero.map(|(time, _)| *time));
         }
 
-        for (key, gauge) in metrics.gauges().iter().filter(|((name, _), _)| metrics.prices.contains(name)) {
+        for (key, gauge) in metrics.gauges.iter().filter(|((name, _), _)| metrics.prices.contains(name)) {
             let (integral, is_queue) =
-                self.prices.entry(*key).or_insert_with(|| (self.empty_price.clone(), false));
+                self.prices.entry(key).or_insert_with(|| (self.empty_price.clone(), false));
             integral.add(gauge, &part);
             *is_queue |=
                 gauge.steps().windows(2).any(|pair| pair[1].0 < until && (1..pair[0].1).contains(&pair[1].1));

@@ -301,7 +301,7 @@ impl Active {
         }
         let id = RequestId { client: core.id, operation: number };
         let letter = mail.put_any(call.request.message(id));
-        core.effects.push(Effect::Send { to: call.servers[call.server], letter });
+        core.push(Effect::Send { to: call.servers[call.server], letter });
         let timer = CallTimer { id, is_backoff: false, site: call.site };
         let after = call.timeout;
         self.set_timer(timer, after, core);
@@ -340,7 +340,7 @@ impl Active {
 
     fn set_timer(&mut self, timer: CallTimer, after: Duration, core: &mut Core<'_>) {
         let slot = self.timers.set(timer) + FIRST_SLOT;
-        core.effects.push(Effect::SetTimer { slot, after, is_work: false });
+        core.push(Effect::SetTimer { slot, after, is_work: false });
     }
 
     fn cancel_timers(&mut self, operation: u64, core: &mut Core<'_>) {

@@ -67,6 +67,7 @@ impl<P: Process> Context<'_, P> {
         self.report_fact(Replication::Stored { key, version });
     }
 
+    #[inline]
     fn time(&mut self, name: &'static str, subject: impl Hash, edge: Edge) {
         if self.core.environment.observed() {
             self.core.request(Other::Timing(Timing::new(name, &subject, edge)));

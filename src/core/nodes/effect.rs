@@ -13,6 +13,7 @@ use crate::base::time::Time;
 use crate::faults::fault::{Fault, ThreadFault};
 use std::cell::Cell;
 use std::fmt;
+use std::mem::ManuallyDrop;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -169,6 +170,20 @@ pub(crate) enum Other {
 }
 
 impl Effect {
+    /// Returns true only if it has nothing to drop.
+    #[inline]
+    pub(crate) fn is_plain(&self) -> bool {
+        match self {
+            Effect::Send { .. }
+            | Effect::SetTimer { .. }
+            | Effect::CancelTimer { .. }
+            | Effect::Sync { .. } => true,
+            Effect::Other(other) => {
+                matches!(other, Other::Gauge { .. } | Other::Mark(..) | Other::Timeout(_) | Other::Timing(_))
+            }
+        }
+    }
+
     pub(crate) fn is_resume(&self) -> bool {
         matches!(self, Effect::Other(Other::Resume))
     }
@@ -285,8 +300,10 @@ impl Core<'_> {
         }
     }
 
+    #[inline]
     pub(crate) fn mark(&mut self, operation: RequestId, mark: Mark) {
-        if mark.is_recorded(self.environment.observed(), self.environment.position().is_some()) {
+        let is_observed = self.environment.observed();
+        if is_observed || mark.is_recorded(is_observed, self.environment.position().is_some()) {
             self.request(Other::Mark(operation, mark));
         }
     }
@@ -311,8 +328,25 @@ impl Core<'_> {
         self.request(Other::Write(write));
     }
 
-    #[inline]
+    #[inline(always)]
     pub(crate) fn request(&mut self, other: Other) {
-        self.effects.push(Effect::Other(other));
+        self.push(Effect::Other(other));
     }
+
+    /// Appends an effect. `Vec::push` would build it on the stack, to drop it if growing panics, and copying it from there stalls the CPU.
+    #[inline(always)]
+    pub(crate) fn push(&mut self, effect: Effect) {
+        let effect = ManuallyDrop::new(effect);
+        let effects = &mut *self.effects;
+        // Unlike `if`, this tells the compiler that there is room.
+        while effects.len() == effects.capacity() {
+            grow(effects);
+        }
+        effects.push(ManuallyDrop::into_inner(effect));
+    }
+}
+
+#[cold]
+fn grow(effects: &mut Vec<Effect>) {
+    effects.reserve(1);
 }

@@ -331,7 +331,7 @@ impl<P: Process> Context<'_, P> {
         let (id, to, count) = (self.core.id, to.into(), self.core.count);
         assert!(to.index() < count, "{id} sends to {to}: there is no such node, there are {count}");
         let letter = self.mail.put(message);
-        self.core.effects.push(Effect::Send { to, letter });
+        self.core.push(Effect::Send { to, letter });
     }
 
     /// Like [`send`](Self::send), but traces and drawings print `label` in place of the message. It is for messages whose meaning only
@@ -344,7 +344,7 @@ impl<P: Process> Context<'_, P> {
         let (id, to, count) = (self.core.id, to.into(), self.core.count);
         assert!(to.index() < count, "{id} sends to {to}: there is no such node, there are {count}");
         let letter = self.mail.put_labelled(message, label);
-        self.core.effects.push(Effect::Send { to, letter });
+        self.core.push(Effect::Send { to, letter });
     }
 
     /// Sends a copy of `message` to each node in `to`, in order.
@@ -363,7 +363,7 @@ impl<P: Process> Context<'_, P> {
     /// The timer goes on while the node is paused, as a timeout does. For a service time, use [`start_work`](Self::start_work).
     pub fn set_timer(&mut self, timer: P::Timer, after: Duration) {
         let slot = self.timers.set(timer);
-        self.core.effects.push(Effect::SetTimer { slot, after, is_work: false });
+        self.core.push(Effect::SetTimer { slot, after, is_work: false });
     }
 
     /// Like [`set_timer`](Self::set_timer), for the next part of a timeout whose timer has just fired. A script that
@@ -380,13 +380,13 @@ impl<P: Process> Context<'_, P> {
     /// jobs at once. A [`Station`](crate::process::station::Station) limits that number.
     pub fn start_work(&mut self, timer: P::Timer, duration: Duration) {
         let slot = self.timers.set(timer);
-        self.core.effects.push(Effect::SetTimer { slot, after: duration, is_work: true });
+        self.core.push(Effect::SetTimer { slot, after: duration, is_work: true });
     }
 
     /// Cancels `timer` if it is set.
     pub fn cancel_timer(&mut self, timer: &P::Timer) {
         if let Some(slot) = self.timers.cancel(timer) {
-            self.core.effects.push(Effect::CancelTimer { slot });
+            self.core.push(Effect::CancelTimer { slot });
         }
     }
 
@@ -540,7 +540,7 @@ impl<P: Process> Context<'_, P> {
     /// Effects requested after this call are held back until then, and the node handles no other event meanwhile.
     pub fn sync(&mut self) {
         self.core.stores.set(true);
-        self.core.effects.push(Effect::Sync { writes: 0 });
+        self.core.push(Effect::Sync { writes: 0 });
     }
 
     /// Returns how the node's disk behaves now, for a process that keeps files of its own. Outside a timed simulation, the disk has no

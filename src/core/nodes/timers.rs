@@ -64,6 +64,7 @@ impl<T: Eq + Hash> Timers<T> {
     }
 
     /// Returns the slot of `timer`. Sets the timer if it is not set.
+    #[inline]
     pub(crate) fn set(&mut self, timer: T) -> usize {
         if self.index.is_some() {
             return self.set_indexed(timer);
@@ -111,20 +112,23 @@ impl<T: Eq + Hash> Timers<T> {
         slot
     }
 
+    #[inline]
     fn find(&self, timer: &T) -> Option<usize> {
         let is_timer = |slot: &usize| self.slots[*slot].0.as_ref() == Some(timer);
         match &self.index {
-            None => (0..self.slots.len()).find(is_timer),
+            None => self.slots.iter().position(|(set, _)| set.as_ref() == Some(timer)),
             Some(index) => index.find(hash(timer), &is_timer),
         }
     }
 
+    #[inline]
     pub(crate) fn cancel(&mut self, timer: &T) -> Option<usize> {
         let slot = self.find(timer)?;
         self.take(slot);
         Some(slot)
     }
 
+    #[inline]
     pub(crate) fn take(&mut self, slot: usize) -> Option<T> {
         let timer = self.slots.get_mut(slot)?.0.take();
         if let (Some(index), Some(timer)) = (&mut self.index, &timer) {

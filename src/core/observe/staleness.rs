@@ -164,6 +164,12 @@ impl Staleness {
 
 impl Observer for Staleness {
     fn observe(&mut self, record: Record<'_>) {
+        self.add(&record);
+    }
+}
+
+impl Staleness {
+    pub(crate) fn add(&mut self, record: &Record<'_>) {
         self.step += 1;
         match record.what {
             What::Invoked { client, operation, value } => {

@@ -233,8 +233,8 @@ impl<'j> Judge<'j> {
     }
 
     /// Evaluates the properties after an event. Returns whether one that must always hold is violated for the first time.
+    #[inline]
     pub(crate) fn ask(&mut self, world: &World, now: Time) -> bool {
-        let mut is_news = false;
         self.events += 1;
         let is_due = std::mem::take(&mut self.is_due);
         if now == Time::ZERO || self.is_deserted {
@@ -243,6 +243,11 @@ impl<'j> Judge<'j> {
 
         let asks_eventual = !self.settled && now >= self.healed && world.is_whole();
         self.settled |= asks_eventual;
+        !self.judged.is_empty() && self.ask_each(world, now, is_due, asks_eventual)
+    }
+
+    fn ask_each(&mut self, world: &World, now: Time, is_due: bool, asks_eventual: bool) -> bool {
+        let mut is_news = false;
         for judged in &mut self.judged {
             if judged.property.skips(self.events) && !is_due {
                 // All eventual properties must be seen to hold together.

@@ -85,8 +85,19 @@ impl Engine {
                 Effect::Other(ref other) => self.perform_other(node, other),
             }
         }
-        effects.clear();
-        self.effects = effects;
+
+        // Most effects own nothing, nor does the placeholder of their list. Calling a destructor costs more than these tests.
+        while let Some(last) = effects.last() {
+            if last.is_plain() {
+                std::mem::forget(effects.pop());
+            } else {
+                effects.truncate(effects.len() - 1);
+            }
+        }
+        let placeholder = std::mem::replace(&mut self.effects, effects);
+        if placeholder.capacity() == 0 {
+            std::mem::forget(placeholder);
+        }
         self.check_pending();
     }
 

@@ -150,6 +150,7 @@ impl Distribution {
     ///
     /// Log-normal and Pareto samples are limited to ten years, so that [`Time`](crate::time::Time) does not
     /// overflow.
+    #[inline]
     pub fn sample(&self, number: u64) -> Duration {
         Duration::from_nanos(self.nanoseconds(number))
     }

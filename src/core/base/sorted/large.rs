@@ -98,6 +98,7 @@ impl<K, V> LargeMap<K, V> {
 
 #[allow(missing_docs, reason = "the methods are those of BTreeMap")]
 impl<K: Ord, V> LargeMap<K, V> {
+    #[inline]
     fn place<Q: Ord + ?Sized>(&self, key: &Q) -> Result<Place, Place>
     where
         K: Borrow<Q>,

@@ -192,6 +192,17 @@ impl<K: Ord, V> Map<K, V> {
     }
 }
 
+impl<V: Default> Map<&'static str, V> {
+    /// Like `entry(name).or_default()`, for a few names that are constants. Addresses compare several times faster than texts.
+    #[inline]
+    pub(crate) fn of_constant(&mut self, name: &'static str) -> &mut V {
+        match self.entries.iter().position(|(own, _)| std::ptr::eq(*own, name)) {
+            Some(place) => &mut self.entries[place].1,
+            None => self.entry(name).or_default(),
+        }
+    }
+}
+
 #[allow(missing_docs, reason = "the methods are those of BTreeMap's entries")]
 impl<'m, K, V> Entry<'m, K, V> {
     pub fn and_modify(self, modify: impl FnOnce(&mut V)) -> Self {

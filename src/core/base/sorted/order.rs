@@ -37,6 +37,7 @@ impl Order {
         Order { blocks: (0..len).step_by(BLOCK).map(block).collect() }
     }
 
+    #[inline]
     pub(super) fn end(&self) -> Place {
         self.blocks.last().map_or(Place(0, 0), |last| Place(self.blocks.len() - 1, last.len()))
     }
@@ -61,6 +62,11 @@ impl Order {
 
     #[inline(never)]
     fn bisect(&self, compare: &dyn Fn(usize) -> Ordering) -> Result<Place, Place> {
+        // A queue removes its lowest key.
+        if compare(self.get(Place(0, 0))).is_eq() {
+            return Ok(Place(0, 0));
+        }
+
         let is_before = |block: &Vec<u32>| block.last().is_none_or(|last| compare(*last as usize).is_lt());
         let block = self.blocks[..self.blocks.len() - 1].partition_point(is_before);
         let offset = self.blocks[block].binary_search_by(|index| compare(*index as usize));
@@ -81,7 +87,12 @@ impl Order {
             self.blocks.push(Vec::new());
         }
         let indices = &mut self.blocks[block];
-        indices.insert(offset, u32::try_from(index).expect("a map has fewer than four billion entries"));
+        let index = u32::try_from(index).expect("a map has fewer than four billion entries");
+        if offset == indices.len() {
+            indices.push(index);
+        } else {
+            indices.insert(offset, index);
+        }
 
         if indices.len() > BLOCK {
             let upper = indices.split_off(BLOCK / 2);
@@ -90,8 +101,15 @@ impl Order {
     }
 
     pub(super) fn remove(&mut self, Place(block, offset): Place) -> usize {
-        let index = self.blocks[block].remove(offset);
-        if self.blocks[block].is_empty() && self.blocks.len() > 1 {
+        let indices = &mut self.blocks[block];
+        let index = indices[offset];
+        // Unlike `Vec::remove`, this does not call `memmove` for the last index.
+        if offset + 1 < indices.len() {
+            indices.copy_within(offset + 1.., offset);
+        }
+        indices.pop();
+
+        if indices.is_empty() && self.blocks.len() > 1 {
             self.blocks.remove(block);
         }
         index as usize

@@ -49,6 +49,7 @@ impl Backlog {
         self.count(probe);
     }
 
+    #[inline]
     fn count(&mut self, probe: &Probe) {
         for part in &mut self.parts {
             let Range { start, end } = part.interval;

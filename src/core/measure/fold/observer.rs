@@ -100,7 +100,7 @@ impl Observer for Folding {
         if self.records.is_multiple_of(RECORDS_PER_POLL) {
             self.poll();
         }
-        self.metrics.observe(record);
+        self.metrics.add(&record);
     }
 
     fn observe_mark(&mut self, time: Time, operation: RequestId, mark: Mark) {

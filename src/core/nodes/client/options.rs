@@ -39,6 +39,7 @@ impl Arrivals {
     /// Returns the time until the next operation, with spans drawn by `sample`.
     ///
     /// It counts from the last invocation in an open loop, and from the last response in a closed loop.
+    #[inline]
     pub fn wait(&self, burst: &mut Burst, mut sample: impl FnMut(&Distribution) -> Duration) -> Duration {
         let (mut interval, on, off) = match self {
             Arrivals::Closed(interval) | Arrivals::Open(interval) => return sample(interval),

@@ -72,6 +72,7 @@ pub enum NextOperation {
 
 impl NextOperation {
     /// Returns what the process of `ctx` must invoke next, from number `operation` on.
+    #[inline]
     pub fn from<P: Process>(operation: u64, ctx: &mut Context<P>) -> NextOperation {
         let mut at = |operation, slot| Draws::new(&mut *ctx.core.environment, operation, 0, slot).number();
         match at(operation, NEXT_WRITTEN) {
@@ -110,6 +111,7 @@ impl Arrivals {
     }
 
     /// Returns whether the next operation waits for the outcome of the last one.
+    #[inline]
     pub fn is_closed<P: Process>(&self, ctx: &mut Context<P>) -> bool {
         matches!(self, Arrivals::Closed(_)) && !NextOperation::is_replayed(ctx)
     }
@@ -121,6 +123,7 @@ impl<'a> Draws<'a> {
         Draws { environment, address: operation << 24 | u64::from(attempt) << 8 | slot }
     }
 
+    #[inline]
     fn number(&mut self) -> Option<u64> {
         self.address += 1;
         self.environment.client_number(self.address - 1)
@@ -168,6 +171,7 @@ impl<'a> Draws<'a> {
     }
 
     /// Returns a span drawn from `distribution`.
+    #[inline]
     pub fn sample(&mut self, distribution: &Distribution) -> Duration {
         match self.number() {
             Some(number) => distribution.sample(number),

@@ -170,7 +170,7 @@ impl<'a, P: Process> Context<'a, P> {
     /// Sends the response to a call. A process receives calls if its message type is [`Call`] or [`AnyMessage`].
     pub fn reply<R: Request>(&mut self, call: &Call<R>, response: R::Response) {
         let letter = self.mail.put_any(Answer::message(call.id, response));
-        self.core.effects.push(Effect::Send { to: call.id.client, letter });
+        self.core.push(Effect::Send { to: call.id.client, letter });
     }
 }
 

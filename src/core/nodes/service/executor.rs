@@ -300,10 +300,10 @@ fn perform(actions: &mut Vec<Action>, Outlets { core, timers, mail, calls }: Out
     let mut syncs = false;
     for action in actions.drain(..) {
         match action {
-            Action::Send(to, message) => core.effects.push(Effect::Send { to, letter: mail.put(message) }),
+            Action::Send(to, message) => core.push(Effect::Send { to, letter: mail.put(message) }),
             Action::SetTimer(timer, after) => {
                 let is_work = timer.is_work();
-                core.effects.push(Effect::SetTimer { slot: timers.set(timer), after, is_work });
+                core.push(Effect::SetTimer { slot: timers.set(timer), after, is_work });
             }
             Action::CancelTimer(timer) => {
                 core.effects.extend(timers.cancel(&timer).map(|slot| Effect::CancelTimer { slot }));
@@ -327,7 +327,7 @@ fn perform(actions: &mut Vec<Action>, Outlets { core, timers, mail, calls }: Out
     // Last, so that it covers the writes of all tasks.
     if syncs {
         core.stores.set(true);
-        core.effects.push(Effect::Sync { writes: 0 });
+        core.push(Effect::Sync { writes: 0 });
         core.request(Other::Resume);
     }
 }

@@ -186,6 +186,7 @@ impl<J: Copy + Ord> Station<J> {
 
     /// Accounts for the service up to now. Call it before each change. Only an order that preempts reads the `clock`, which is
     /// [`work_clock`](crate::process::Context::work_clock) so that a pause serves nobody.
+    #[inline]
     pub fn advance(&mut self, clock: impl FnOnce() -> Time) {
         if self.order.preempts() {
             let now = clock();
@@ -196,6 +197,7 @@ impl<J: Copy + Ord> Station<J> {
     }
 
     /// Adds a job to the queue. Its `work` can be left open until it starts, unless the order is [by size](Order::is_by_size).
+    #[inline]
     pub fn arrive(&mut self, job: J, class: u32, work: Option<Duration>) {
         let rank = match self.order {
             order if order.is_by_size() => work.map_or(0, nanoseconds_of),
@@ -207,6 +209,7 @@ impl<J: Copy + Ord> Station<J> {
     }
 
     /// Returns the job that can start now.
+    #[inline]
     pub fn upcoming(&self) -> Option<J> {
         if self.order == Order::ShortestRemaining && self.ends.len() == self.servers {
             let (job, demand) = self.waiting.entries().next()?;
@@ -218,6 +221,7 @@ impl<J: Copy + Ord> Station<J> {
 
     /// Starts the upcoming job, and returns it with its work. Call it until it returns `None`. It takes open work from `sample`, and drops
     /// copies of the jobs that are being served.
+    #[inline]
     pub fn start(&mut self, sample: impl FnOnce() -> Duration) -> Option<(J, Duration)> {
         let (job, demand) = loop {
             let job = self.upcoming()?;
@@ -280,6 +284,7 @@ impl<J: Copy + Ord> Station<J> {
     }
 
     /// If the order preempts, returns the job that finishes next, and the time until then.
+    #[inline]
     pub fn next_to_finish(&self) -> Option<(J, Duration)> {
         let &(end, job) = self.ends.first()?;
         let left = u128::from(end.saturating_sub(self.attained));
@@ -290,6 +295,7 @@ impl<J: Copy + Ord> Station<J> {
     /// Returns whether the work of a job is done, when its timer has expired. Other jobs can have delayed it since.
     ///
     /// The job keeps its server until it [leaves](Self::leave), unless the order preempts.
+    #[inline]
     pub fn finish(&mut self, job: J) -> bool {
         if !self.order.preempts() {
             return true;
@@ -299,6 +305,7 @@ impl<J: Copy + Ord> Station<J> {
     }
 
     /// Removes a job that has started, finished or not. Returns whether there was one.
+    #[inline]
     pub fn leave(&mut self, job: J) -> bool {
         let Some(key) = self.serving.remove(&job) else { return false };
         if self.order.preempts() {

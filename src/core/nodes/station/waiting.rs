@@ -41,11 +41,13 @@ impl<J: Copy + Ord> Waiting<J> {
         if self.is_list() { &self.list } else { self.tree.list() }
     }
 
+    #[inline]
     pub fn first(&self) -> Option<J> {
         if self.is_list() { self.list.front().copied() } else { self.tree.first() }
     }
 
     /// Adds a job behind those of its rank, or before them if it `overtakes`.
+    #[inline]
     pub fn insert(&mut self, job: J, demand: Demand, overtakes: bool) {
         let is_ahead = |other: &Demand| other.rank < demand.rank || other.rank == demand.rank && !overtakes;
         if self.is_list() && self.demands.back().is_none_or(is_ahead) {
@@ -62,6 +64,7 @@ impl<J: Copy + Ord> Waiting<J> {
     }
 
     /// Removes the first job.
+    #[inline]
     pub fn pop(&mut self) -> Option<Demand> {
         self.list.pop_front();
         self.demands.pop_front().or_else(|| self.tree.pop())

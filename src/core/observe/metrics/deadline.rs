@@ -26,6 +26,7 @@ impl Deadlines {
         Deadlines { shortest: deadline, longest: deadline }
     }
 
+    #[inline]
     pub(crate) fn join(self, others: Deadlines) -> Deadlines {
         Deadlines { shortest: self.shortest.min(others.shortest), longest: self.longest.max(others.longest) }
     }
@@ -109,6 +110,7 @@ impl Metrics {
         }
     }
 
+    #[inline]
     pub(crate) fn add_timeout(&mut self, client: NodeId, reported: &AttemptTimeout) {
         let Some(index) = self.indices.for_change(RequestId { client, operation: reported.operation }) else {
             return;

@@ -76,8 +76,9 @@ pub(super) struct Durations {
 }
 
 impl Durations {
+    #[inline]
     pub fn report(&mut self, time: Time, node: NodeId, Timing { name, subject, edge }: Timing) {
-        let series = self.series.entry(name).or_default();
+        let series = self.series.of_constant(name);
         match edge {
             Edge::Start => series.start((Some(node), subject), node, time),
             Edge::End => series.end((Some(node), subject), time),

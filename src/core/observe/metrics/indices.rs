@@ -13,6 +13,8 @@ pub(super) struct Indices {
     forgotten: Map<NodeId, u64>,
     /// Whether a forgotten operation may have been meant to change.
     pub has_missed_change: bool,
+    /// The last insertion. Most marks and timeouts directly follow their invocation.
+    latest: Option<(RequestId, usize)>,
 }
 
 /// Returns the place of a number, or where it belongs. Most clients count without gaps, which needs no search.
@@ -26,6 +28,11 @@ fn place(own: &[(u64, usize)], number: u64) -> Result<usize, usize> {
 impl Indices {
     #[inline]
     pub fn get(&self, id: RequestId) -> Option<usize> {
+        if let Some((latest, index)) = self.latest
+            && latest == id
+        {
+            return Some(index);
+        }
         let own = self.pairs.get(&id.client)?;
         Some(own[place(own, id.operation).ok()?].1)
     }
@@ -41,6 +48,7 @@ impl Indices {
 
     #[inline]
     pub fn insert(&mut self, id: RequestId, index: usize) {
+        self.latest = Some((id, index));
         let own = self.pairs.entry(id.client).or_default();
         match place(own, id.operation) {
             Ok(place) => own[place].1 = index,
@@ -49,6 +57,7 @@ impl Indices {
     }
 
     pub fn remove(&mut self, id: RequestId) {
+        self.latest = None;
         if let Some(own) = self.pairs.get_mut(&id.client)
             && let Ok(place) = place(own, id.operation)
         {
@@ -57,6 +66,7 @@ impl Indices {
     }
 
     pub fn clear(&mut self) {
+        self.latest = None;
         self.pairs.clear();
         self.has_missed_change |= !self.forgotten.is_empty();
     }
@@ -64,6 +74,7 @@ impl Indices {
     /// Forgets the first `count` operations.
     #[cfg(feature = "plot")]
     pub fn shift(&mut self, count: usize) {
+        self.latest = None;
         for (client, own) in self.pairs.iter_mut() {
             if let Some((number, _)) = own.iter().rfind(|(_, index)| *index < count) {
                 let highest = self.forgotten.entry(*client).or_default();

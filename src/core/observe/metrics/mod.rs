@@ -7,6 +7,7 @@ mod attempts;
 mod deadline;
 mod durations;
 mod gauge;
+mod gauges;
 mod indices;
 mod kinds;
 mod measures;
@@ -180,7 +181,7 @@ pub struct Metrics {
     messages: messages::Messages,
     syncs: u64,
     synced_writes: u64,
-    gauges: BTreeMap<(&'static str, NodeId), Gauge>,
+    pub(crate) gauges: gauges::Gauges,
     #[cfg_attr(not(feature = "plot"), allow(dead_code))]
     pub(crate) prices: Vec<&'static str>,
     #[cfg_attr(not(feature = "plot"), allow(dead_code))]
@@ -295,18 +296,12 @@ impl Metrics {
 
     /// Returns all gauges by name and node; see [`Context::gauge`](crate::process::Context::gauge).
     pub fn gauges(&self) -> &BTreeMap<(&'static str, NodeId), Gauge> {
-        &self.gauges
+        self.gauges.listed()
     }
 
     /// Returns the sum of each gauge over all nodes, by name.
     pub fn totals(&self) -> BTreeMap<&'static str, Gauge> {
-        let gauges: Vec<(&'static str, &Gauge)> =
-            self.gauges.iter().map(|(&(name, _), gauge)| (name, gauge)).collect();
-        let mut totals = BTreeMap::new();
-        for of_one_name in gauges.chunk_by(|(one, _), (other, _)| one == other) {
-            totals.insert(of_one_name[0].0, Gauge::sum(of_one_name.iter().map(|&(_, gauge)| gauge)));
-        }
-        totals
+        self.gauges.totals()
     }
 
     /// Returns the number of operations with this outcome.
@@ -504,6 +499,38 @@ impl Metrics {
         (0..).zip(windows).map(rate).collect()
     }
 
+    /// Observes a record without copying it: reading a whole record that was just written field by field stalls the CPU.
+    pub(crate) fn add(&mut self, record: &Record<'_>) {
+        let time = record.time;
+        let is_running = self.drain.is_none();
+        if is_running {
+            self.last = self.last.max(time);
+        }
+
+        match record.what {
+            What::Invoked { client, operation, value } => {
+                self.invoke(RequestId { client, operation }, value, record)
+            }
+            What::Responded { client, operation, outcome, .. } => {
+                self.respond(RequestId { client, operation }, outcome, record)
+            }
+            What::Fault { fault, .. } => self.fault(time, fault),
+            What::Added { node, name, client } if is_running => self.add_node(node, name, client),
+            What::Gauge { node, name, value } if is_running => self.gauges.set(time, node, name, value),
+            What::Sent { address, message } if is_running => self.messages.sent(time, address, message),
+            What::Delivered { address, message, .. } if is_running => {
+                self.messages.delivered(time, address, message)
+            }
+            What::Dropped { address, .. } if is_running => self.messages.dropped(time, address),
+            What::Duplicated { address } if is_running => self.messages.duplicated(time, address),
+            What::Syncing { writes, .. } if is_running && time >= self.start => {
+                self.syncs += 1;
+                self.synced_writes += writes as u64;
+            }
+            _ => {}
+        }
+    }
+
     #[cold]
     fn add_node(&mut self, node: NodeId, name: &str, is_client: bool) {
         self.names.insert(node, name.to_string());
@@ -514,14 +541,6 @@ impl Metrics {
             self.clients.push(node);
         } else {
             self.messages.add(node);
-        }
-    }
-
-    #[inline(never)]
-    fn set_gauge(&mut self, time: Time, node: NodeId, name: &'static str, value: u64) {
-        match self.gauges.get_mut(&(name, node)) {
-            Some(gauge) => gauge.set(time, value),
-            None => self.gauges.entry((name, node)).or_default().set(time, value),
         }
     }
 
@@ -568,34 +587,7 @@ pub fn percentile<T: Copy>(sorted: &[T], rank: f64) -> Option<T> {
 
 impl Observer for Metrics {
     fn observe(&mut self, record: Record<'_>) {
-        let Record { time, what } = record;
-        let is_running = self.drain.is_none();
-        if is_running {
-            self.last = self.last.max(time);
-        }
-
-        match what {
-            What::Invoked { client, operation, value } => {
-                self.invoke(RequestId { client, operation }, value, record)
-            }
-            What::Responded { client, operation, outcome, .. } => {
-                self.respond(RequestId { client, operation }, outcome, record)
-            }
-            What::Fault { fault, .. } => self.fault(time, fault),
-            What::Added { node, name, client } if is_running => self.add_node(node, name, client),
-            What::Gauge { node, name, value } if is_running => self.set_gauge(time, node, name, value),
-            What::Sent { address, message } if is_running => self.messages.sent(time, address, message),
-            What::Delivered { address, message, .. } if is_running => {
-                self.messages.delivered(time, address, message)
-            }
-            What::Dropped { address, .. } if is_running => self.messages.dropped(time, address),
-            What::Duplicated { address } if is_running => self.messages.duplicated(time, address),
-            What::Syncing { writes, .. } if is_running && time >= self.start => {
-                self.syncs += 1;
-                self.synced_writes += writes as u64;
-            }
-            _ => {}
-        }
+        self.add(&record);
     }
 
     fn observe_mark(&mut self, time: Time, operation: RequestId, mark: Mark) {

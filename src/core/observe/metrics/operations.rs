@@ -5,7 +5,7 @@ use crate::base::node::NodeId;
 use crate::base::time::{Duration, Time, seconds};
 use crate::nodes::client::RequestId;
 use crate::nodes::process::{AnyValue, Mark, Outcome};
-use crate::observe::record::{Observer, Record};
+use crate::observe::record::Record;
 
 /// The drain of a short run follows operations for at least this long.
 const MIN_PATIENCE: Duration = seconds(10);
@@ -53,9 +53,9 @@ impl Metrics {
     }
 
     #[inline(never)]
-    pub(super) fn invoke(&mut self, id: RequestId, value: &dyn AnyValue, record: Record<'_>) {
+    pub(super) fn invoke(&mut self, id: RequestId, value: &dyn AnyValue, record: &Record<'_>) {
         // A measured read can return any write.
-        self.staleness.observe(record);
+        self.staleness.add(record);
         let is_counted = self.has_server_calls
             || self.clients.is_empty()
             || self.clients.binary_search(&id.client).is_ok();
@@ -76,7 +76,7 @@ impl Metrics {
     }
 
     #[inline(never)]
-    pub(super) fn respond(&mut self, id: RequestId, outcome: Outcome, record: Record<'_>) {
+    pub(super) fn respond(&mut self, id: RequestId, outcome: Outcome, record: &Record<'_>) {
         // Only the first response counts.
         let is_open = |index: &usize| self.operations[*index].responded.is_none();
         let Some(index) = self.indices.get(id).filter(is_open) else { return };
@@ -84,10 +84,11 @@ impl Metrics {
         self.last_outcome = record.time;
 
         let earlier = self.staleness.reads().len();
-        self.staleness.observe(record);
+        self.staleness.add(record);
         self.details[index].is_stale = self.staleness.reads().get(earlier).map(|read| read.stale.is_some());
     }
 
+    #[inline]
     pub(super) fn mark(&mut self, time: Time, operation: RequestId, mark: Mark) {
         let Some(index) = self.indices.for_change(operation) else { return };
         let details = &mut self.details[index];

@@ -53,7 +53,7 @@ impl Probe {
 impl Metrics {
     /// Returns all operations, in the order of invocation.
     pub(crate) fn probes(&self) -> impl Iterator<Item = Probe> {
-        self.detailed().map(|(operation, details)| self.probe(operation, details))
+        self.operations.iter().zip(&self.details).map(|(operation, details)| self.probe(operation, details))
     }
 
     /// Returns a queued operation as one that ends when it is processed, unless the queue has rejected it.
@@ -68,21 +68,21 @@ impl Metrics {
             Some(Outcome::Failed) => Some((probe.ended, Outcome::Failed)),
             _ => None,
         };
-        Some(self.probe(Operation { client, invoked, responded }, details))
+        Some(self.probe(&Operation { client, invoked, responded }, &details))
     }
 
-    #[inline]
-    fn probe(&self, operation: Operation, mut details: Details) -> Probe {
-        let Operation { client, invoked, responded } = operation;
+    #[inline(always)]
+    fn probe(&self, operation: &Operation, details: &Details) -> Probe {
+        let Operation { client, invoked, responded } = *operation;
         // A client that has crashed or paused asks for no service.
-        details.is_unfinished = self.is_given_up(&operation) && self.next_halt(client, invoked).is_none();
+        let is_unfinished = self.is_given_up(operation) && self.next_halt(client, invoked).is_none();
         Probe {
             client,
             invoked,
-            ended: self.end_of(&operation),
+            ended: self.end_of(operation),
             outcome: responded.map(|(_, outcome)| outcome),
-            details,
-            answer: self.answer(&operation, &details),
+            details: Details { is_unfinished, ..*details },
+            answer: self.answer(operation, details),
         }
     }
 

@@ -21,7 +21,7 @@ impl Metrics {
         self.indices.shift(count);
         self.durations.forget(self.last);
         self.visibility.forget(self.last);
-        self.gauges.values_mut().for_each(|gauge| gauge.forget(self.last));
+        self.gauges.forget(self.last);
     }
 
     /// Returns whether a mark came for an operation that was forgotten.
