@@ -318,7 +318,7 @@ fn edits_without_effect_are_not_reported_and_a_long_case_is_in_the_log() {
     let case = format!("seed 0; drop n1>n0#2 (Other); delay n1>n0#3 (Add) 1ms{pauses}");
     let (_, report) = run(&format!("NETSPLIT_SHRINK=1 NETSPLIT_CASE='{case}'"), "long_subject");
     let logged = report.lines().find(|line| line.starts_with("seed 0; ")).expect(&report);
-    assert!(report.contains(".case' ") && logged.contains("#3 (Add)") && !logged.contains("#2"), "{report}");
+    assert!(report.contains(".case ") && logged.contains("#3 (Add)") && !logged.contains("#2"), "{report}");
 
     let (_, replay) = run(&format!("NETSPLIT_CASE='{logged}'"), "long_subject");
     assert!(!rows(&report).is_empty() && rows(&replay) == rows(&report), "{report}\n{replay}");
