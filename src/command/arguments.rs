@@ -103,7 +103,8 @@ impl ScenarioArguments {
         let finished = watch_seed(&runner, seed, &self.run_line(seed, &[]), &Observe::STORY, &|_| {})?;
 
         Saved::of_seed(runner, seed, &finished).with_context(|| {
-            let (name, flags) = (quoted_path(&self.scenario), flags(&self.set.0));
+            let name = quoted_path(&self.scenario);
+            let flags = flags(&self.set.0);
             format!(
                 "seed {seed} violates no check; to look for one that does:\n  {} sweep {name}{flags}",
                 program()

@@ -1,4 +1,4 @@
-//! What differs on Windows and macOS: open files, line ends, and the program's own name.
+//! Differences between systems: open files, line ends, and the program's own name.
 
 use crate::skip;
 use crate::support::{BINARY, Capture, Output, command, empty_directory, netsplit_line, words};
