@@ -78,7 +78,6 @@ fn scenario_files() -> Vec<PathBuf> {
 }
 
 /// Waits until a command has got so far, but at most a minute or two.
-#[cfg(unix)]
 fn wait_until(holds: impl Fn() -> bool) {
     let is_asleep = || Command::new("sleep").arg("0.01").status().is_ok();
     assert!((0..6_000).any(|_| holds() || !is_asleep()), "the command has not got so far");
