@@ -1,6 +1,5 @@
 //! Differences between systems: open files, line ends, and the program's own name.
 
-use crate::skip;
 use crate::support::{BINARY, Capture, Output, command, empty_directory, netsplit_line, words};
 use std::fs;
 use std::path::Path;
@@ -13,21 +12,19 @@ fn plot(directory: &Path, utilizations: &str) -> Output {
     netsplit_line(directory, &line)
 }
 
-/// The workspace does not compile these tests on other systems, so this says that they are missing.
+/// The workspace does not compile many tests on other systems, so this one says that they are missing.
 #[test]
-fn other_systems_name_the_tests_that_they_skip() {
-    if !cfg!(target_os = "linux") {
-        skip::announce("the tests of real programs, grading, JUnit, memory and whole reports need Linux");
-    }
+#[cfg(not(target_os = "linux"))]
+fn real_programs_are_refused_and_their_tests_skipped() {
+    crate::skip::announce("the tests of real programs, grading, JUnit, memory and whole reports need Linux");
     if !cfg!(unix) {
-        skip::announce(
-            "the tests of signals, pipes, symbolic links and pasted replay lines need a POSIX shell",
+        crate::skip::announce(
+            "the tests of signals, pipes, links and pasted replay lines need a POSIX shell",
         );
     }
 
-    let output =
-        netsplit_line(netsplit_tests::root(), "run examples/programs/redis_crash.toml --duration 1ms");
-    assert_eq!(output.text().contains("need Linux"), !cfg!(target_os = "linux"), "{}", output.text());
+    let output = netsplit_line(netsplit_tests::root(), "run examples/programs/redis_crash.toml");
+    output.assert_code(2).assert_contains("need Linux");
 }
 
 #[test]

@@ -174,7 +174,7 @@ fn an_interrupted_sweep_goes_on() {
     let whole =
         netsplit_line(&folder, &rest.replace(" --resume", "").replace("--out interrupted", "--out whole"));
     let [resumed, whole] = [resumed, whole].map(|output| {
-        let text = output.stdout.replace("interrupted/", "whole/");
+        let text = output.stdout.replace("interrupted/", "whole/").replace("interrupted\\", "whole\\");
         serde_json::from_str::<serde_json::Value>(&text).expect("a summary as JSON")["rows"][0].take()
     });
     assert_eq!(resumed["seeds"], 400);
