@@ -209,7 +209,7 @@ impl Plan {
 
     /// Returns the command that measures all its runs again.
     pub(super) fn plot_line(&self, program: &str) -> String {
-        let mut flags = Vec::from_iter(self.others.iter().map(|other| quoted_path(other)));
+        let mut flags = Vec::from_iter(self.others.iter().map(quoted_path));
         flags.push(format!("--seeds {:?}{}", self.seeds, self.input.flags(&[])));
         for Key { name, values } in &self.vary {
             // Names that no list can express, such as `a, b`, come from a `--vary` without values.
