@@ -1,6 +1,6 @@
 //! The command, `run` and `expect_violation` find the same case for each bug of the zoo in the four subjects and Raft.
 
-use crate::support::{empty_directory, netsplit};
+use crate::support::{empty_directory, netsplit, words};
 use netsplit::time::milliseconds;
 use netsplit_models::prelude::{Scenario, scenario};
 use netsplit_models::zoo::KNOWN_BUGS;
@@ -38,8 +38,8 @@ fn report<T>(bug: &str, test: impl FnOnce() -> T) -> String {
 
 /// Returns the lines of the case in a replay line.
 fn case_of(report: &str) -> Vec<String> {
-    let line = report.rsplit("NETSPLIT_CASE='").next().unwrap().split('\'').next().unwrap();
-    let text = if line.ends_with(".case") { fs::read_to_string(line).unwrap() } else { line.to_string() };
+    let line = words(report.rsplit("NETSPLIT_CASE=").next().unwrap()).remove(0);
+    let text = if line.ends_with(".case") { fs::read_to_string(line).unwrap() } else { line };
     let items = text.split("; ").filter(|item| !item.starts_with("check ") && !item.starts_with("sweep "));
     items.map(String::from).collect()
 }

@@ -1,7 +1,7 @@
 //! The four first lessons say only what their runs show. Each caption, and each number in their text, has a claim with its evidence.
 
 use super::{run, shipped, solved};
-use crate::support::{empty_directory, netsplit_line};
+use crate::support::{empty_directory, netsplit_quoted};
 use netsplit_tests::root;
 use serde_json::{Value as Json, json};
 use std::fs;
@@ -199,7 +199,7 @@ fn each_further_experiment_runs() {
     for text in LESSONS.map(lesson) {
         for command in text.lines().filter_map(|line| line.strip_prefix("netsplit ")) {
             let has_bug = command.contains("zoo/") || command.contains("mistake=");
-            let printed = netsplit_line(&directory, command).assert_code(i32::from(has_bug)).text();
+            let printed = netsplit_quoted(&directory, command).assert_code(i32::from(has_bug)).text();
             assert!(!command.contains("mistake=") || printed.contains("two values are chosen"), "{printed}");
         }
     }

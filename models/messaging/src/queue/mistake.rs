@@ -1,29 +1,13 @@
 //! Bugs that can be injected into the queue, for `netsplit zoo`. Each replaces a rule of the protocol with a faulty one.
 //!
-//! They reach the nodes as options. A consumer that forgets what it has processed simply runs the rules of at least once.
+//! `parameters.rs` lists them, and they reach the nodes as options. A consumer that forgets what it has processed simply runs the rules of at least once.
 
 use super::protocol::broker::{self, Broker};
 use super::protocol::consumer::{self, Consumer};
 use super::{BrokerTimer, Guarantee, Known, Message, Tag};
 use netsplit::prelude::*;
-use serde::{Deserialize, Serialize};
 
-/// An injected bug, for `netsplit zoo`.
-#[derive(Clone, Copy, Debug, Default, Hash, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Mistake {
-    /// None.
-    #[default]
-    None,
-    /// A consumer acknowledges a message before it has processed it.
-    AcknowledgesFirst,
-    /// A consumer forgets in a crash which messages it has processed.
-    ForgetsProcessed,
-    /// The broker puts a message that is taken back from a consumer at the end of the line.
-    RedeliversLast,
-}
-
-/// Lets a consumer handle a message, with [`Mistake::AcknowledgesFirst`] if its options say so.
+/// Lets a consumer handle a message, with the bug `AcknowledgesFirst` if its options say so.
 pub(super) fn deliver_to_consumer(
     consumer: &mut Consumer,
     message: Message,
@@ -39,7 +23,7 @@ pub(super) fn deliver_to_consumer(
     consumer.on_message(message, ctx);
 }
 
-/// Lets a broker handle a message, with [`Mistake::RedeliversLast`] if its options say so.
+/// Lets a broker handle a message, with the bug `RedeliversLast` if its options say so.
 pub(super) fn deliver_to_broker(
     broker: &mut Broker,
     from: NodeId,

@@ -8,9 +8,23 @@ use netsplit::client::Arrivals;
 use netsplit::distribution::{Distribution, constant, exponential};
 use netsplit::node::Handle;
 use netsplit::prelude::*;
+use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
-pub use super::mistake::Mistake;
+/// An injected bug, for `netsplit zoo`.
+#[derive(Clone, Copy, Debug, Default, Hash, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Mistake {
+    /// None.
+    #[default]
+    None,
+    /// A consumer acknowledges a message before it has processed it.
+    AcknowledgesFirst,
+    /// A consumer forgets in a crash which messages it has processed.
+    ForgetsProcessed,
+    /// The broker puts a message that is taken back from a consumer at the end of the line.
+    RedeliversLast,
+}
 
 netsplit_models_common::parameters! {
     /// The parameters of [`Queue`].
