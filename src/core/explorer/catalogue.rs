@@ -297,9 +297,11 @@ impl<'s> Catalogue<'s> {
                         sends.push(envelope);
                     }
                     Effect::Other(other) => client_events.extend(match other {
-                        Other::Invoke { operation, value } => Some(ClientEvent::Invoke(operation, value)),
+                        Other::Invoke { operation, value } => {
+                            Some(ClientEvent::Invoke(operation, value.shared()))
+                        }
                         Other::Respond { operation, outcome, value } => {
-                            Some(ClientEvent::Respond(operation, outcome, value))
+                            Some(ClientEvent::Respond(operation, outcome, value.shared()))
                         }
                         _ => None,
                     }),

@@ -62,9 +62,6 @@ mod as_text {
     }
 }
 
-/// A merge looks at so many entries before it searches.
-const NEAR: usize = 16;
-
 /// The number of different values up to which they are exact.
 const MOST_EXACT: usize = 10_000;
 
@@ -167,15 +164,7 @@ pub(super) fn merge_sorted<T: Copy>(
     let mut new: Vec<(usize, (u64, T))> = Vec::new();
     let mut at = 0;
     for (key, value) in others {
-        // After a long run, the next key is usually near.
-        let near = list.len().min(at + NEAR);
-        while at < near && list[at].0 < key {
-            at += 1;
-        }
-        if at == near {
-            at += list[at..].partition_point(|entry| entry.0 < key);
-        }
-
+        at += count_below(&list[at..], key);
         match (list.get_mut(at), new.last_mut()) {
             (Some((own, sum)), _) | (_, Some((_, (own, sum)))) if *own == key => add(sum, value),
             _ => new.push((at, (key, value))),
@@ -190,6 +179,16 @@ pub(super) fn merge_sorted<T: Copy>(
         list[at + earlier] = entry;
         end = at;
     }
+}
+
+/// Returns the number of entries with a lower key. The search gallops, since a merge usually finds few.
+#[inline]
+fn count_below<T>(list: &[(u64, T)], key: u64) -> usize {
+    let mut end = 4;
+    while list.get(end).is_some_and(|entry| entry.0 < key) {
+        end *= 4;
+    }
+    list[..end.min(list.len())].partition_point(|entry| entry.0 < key)
 }
 
 /// Returns the indices in a sorted sample of `count` values between which the median of the population lies with a

@@ -48,17 +48,16 @@ impl Durations {
     /// Returns the sums of a run with these sorted nanoseconds.
     pub fn of_run(values: &[u64], round: impl Fn(u64) -> u64) -> Durations {
         let all = values.len() as u64;
-        let mut steps: Vec<(u64, [u64; 3])> = Vec::with_capacity(values.len().min(1 << 12));
-        for (below, value) in (0..).zip(values) {
-            let value = round(*value);
-            if steps.last().is_none_or(|(last, _)| *last != value) {
-                steps.push((value, [0; 3]));
-            }
-            let Some((_, [count, squares, products])) = steps.last_mut() else { continue };
-            *count += 1;
-            *squares += 2 * below + 1;
-            *products += all;
+        let rounded = Vec::from_iter(values.iter().copied().map(round));
+
+        let mut steps = Vec::with_capacity(values.len().min(1 << 12));
+        let mut below = 0;
+        for equal in rounded.chunk_by(|one, next| one == next) {
+            let count = equal.len() as u64;
+            steps.push((equal[0], [count, count * (2 * below + count), count * all]));
+            below += count;
         }
+
         let sum: u128 = values.iter().copied().map(u128::from).sum();
         Durations { steps: Steps(steps), mean: Ratio::of_run(sum, all) }
     }

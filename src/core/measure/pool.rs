@@ -274,9 +274,7 @@ impl Pool {
                 self.conflicts.estimate(self.conflicts.mean_band(slack), 1e18)
             }
             _ => {
-                // The band of the mean comes from the runs alone, and this is a pass over all latencies.
-                let cluster_size =
-                    if *measure == Measure::Mean { 1.0 } else { self.whole.latencies.cluster_size() };
+                let cluster_size = self.whole.latencies.cluster_size();
                 let doubt = Doubt { cluster_size, random_faults, miscount: self.cut_operations() };
                 let value = self.whole.value(measure, doubt)?;
                 let is_open = self.is_lower_bound() && measure.quantity() == "latency";

@@ -14,6 +14,7 @@ use crate::base::node::NodeId;
 use crate::base::outlined::Outlined;
 use crate::base::sorted::Map;
 use crate::base::time::seconds;
+use crate::nodes::value::Held;
 use std::any::TypeId;
 use std::collections::BTreeMap;
 use std::fmt;
@@ -160,7 +161,10 @@ impl Calls {
             past.replies.push(replies);
         }
         if !call.is_part {
-            core.request(Other::Invoke { operation: number, value: call.request.operation().0 });
+            core.request(Other::Invoke {
+                operation: number,
+                value: Held::Shared(call.request.operation().0),
+            });
             core.report_timeout(number, call.timeout);
         }
         if call.is_open_loop {
@@ -177,7 +181,7 @@ impl Calls {
         past.count += 1;
         let operation = past.count;
         self.active().operations.insert(key, operation);
-        core.request(Other::Invoke { operation, value: request.0 });
+        core.request(Other::Invoke { operation, value: Held::Shared(request.0) });
     }
 
     pub(crate) fn end_operation(
@@ -188,7 +192,7 @@ impl Calls {
         core: &mut Core<'_>,
     ) {
         let operation = self.active().operations.remove(&key).expect("the operation has begun");
-        core.request(Other::Respond { operation, outcome, value: response.0 });
+        core.request(Other::Respond { operation, outcome, value: Held::Shared(response.0) });
     }
 
     /// Gives up the call that an async node no longer waits for.
@@ -329,7 +333,7 @@ impl Active {
             core.mark(RequestId { client: core.id, operation: number }, Mark::Refused);
         }
         if !call.is_part {
-            core.request(Other::Respond { operation: number, outcome, value: response.0 });
+            core.request(Other::Respond { operation: number, outcome, value: Held::Shared(response.0) });
         }
 
         match call.then {

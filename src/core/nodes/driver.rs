@@ -206,9 +206,11 @@ impl<P: Process> Driver<P> {
                     self.is_dirty = true;
                     Some(Effect::Store(write.to_journal()))
                 }
-                Other::Invoke { operation, value } => Some(Effect::Invoke { operation, value }),
+                Other::Invoke { operation, value } => {
+                    Some(Effect::Invoke { operation, value: value.shared() })
+                }
                 Other::Respond { operation, outcome, value } => {
-                    Some(Effect::Respond { operation, outcome, value })
+                    Some(Effect::Respond { operation, outcome, value: value.shared() })
                 }
                 Other::Note(_)
                 | Other::Fact(_)

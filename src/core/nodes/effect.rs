@@ -6,7 +6,7 @@ use super::mail::Letter;
 use super::request::RequestId;
 use super::storage::{Storage, Write};
 use super::timing::Timing;
-use super::value::AnyValue;
+use super::value::{AnyValue, Held};
 use crate::base::distribution::Distribution;
 use crate::base::node::NodeId;
 use crate::base::time::Time;
@@ -66,8 +66,8 @@ pub enum Mark {
 
 impl Mark {
     /// Refusals count for progress, and a verdict must not depend on observers.
-    pub(crate) fn is_recorded(self, is_observed: bool, is_timed: bool) -> bool {
-        is_observed || is_timed && self == Mark::Refused
+    pub(crate) fn is_recorded(self, is_observed: bool, is_timed: impl FnOnce() -> bool) -> bool {
+        is_observed || self == Mark::Refused && is_timed()
     }
 }
 
@@ -149,12 +149,12 @@ pub(crate) enum Other {
     Fact(Arc<dyn AnyValue>),
     Invoke {
         operation: u64,
-        value: Arc<dyn AnyValue>,
+        value: Held,
     },
     Respond {
         operation: u64,
         outcome: Outcome,
-        value: Arc<dyn AnyValue>,
+        value: Held,
     },
     Gauge {
         name: &'static str,
@@ -302,8 +302,7 @@ impl Core<'_> {
 
     #[inline]
     pub(crate) fn mark(&mut self, operation: RequestId, mark: Mark) {
-        let is_observed = self.environment.observed();
-        if is_observed || mark.is_recorded(is_observed, self.environment.position().is_some()) {
+        if mark.is_recorded(self.environment.observed(), || self.environment.position().is_some()) {
             self.request(Other::Mark(operation, mark));
         }
     }

@@ -14,6 +14,7 @@ use crate::base::distribution::Distribution;
 use crate::base::names;
 use crate::base::node::{NodeId, Nodes};
 use crate::base::time::Time;
+use crate::nodes::value::Held;
 use serde::{Serialize, de::DeserializeOwned};
 use std::fmt::{self, Display};
 use std::sync::Arc;
@@ -598,7 +599,7 @@ impl<P: Process> Context<'_, P> {
     ///
     /// Metrics and histories are made from these records and those of [`respond`](Context::respond).
     pub fn invoke<T: Value>(&mut self, operation: u64, value: T) {
-        self.core.request(Other::Invoke { operation, value: Arc::new(value) });
+        self.core.request(Other::Invoke { operation, value: Held::Boxed(Box::new(value)) });
     }
 
     /// Records the outcome of operation number `operation`.
@@ -606,7 +607,7 @@ impl<P: Process> Context<'_, P> {
     /// The first response decides the outcome. A client may record a second one if it hears of an operation
     /// whose outcome was unknown. The manual says [which outcome to choose](crate::guide::protocol#outcomes).
     pub fn respond<T: Value>(&mut self, operation: u64, outcome: Outcome, value: T) {
-        self.core.request(Other::Respond { operation, outcome, value: Arc::new(value) });
+        self.core.request(Other::Respond { operation, outcome, value: Held::Boxed(Box::new(value)) });
     }
 
     /// Tells [`Metrics`](crate::metrics::Metrics) how to count an operation. Any node may mark it after its invocation.

@@ -69,6 +69,41 @@ impl dyn AnyValue {
     }
 }
 
+/// The value of an operation or a response. Most are only looked at, and a box needs neither atomics nor memory for `()`.
+pub(crate) enum Held {
+    Boxed(Box<dyn AnyValue>),
+    Shared(Arc<dyn AnyValue>),
+}
+
+impl Held {
+    pub(crate) fn shared(&self) -> Arc<dyn AnyValue> {
+        match self {
+            Held::Boxed(value) => value.to_shared(),
+            Held::Shared(value) => value.clone(),
+        }
+    }
+
+    #[inline]
+    pub(crate) fn get(&self) -> &dyn AnyValue {
+        match self {
+            Held::Boxed(value) => &**value,
+            Held::Shared(value) => &**value,
+        }
+    }
+}
+
+impl Clone for Held {
+    fn clone(&self) -> Held {
+        Held::Shared(self.shared())
+    }
+}
+
+impl Debug for Held {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.get().fmt(f)
+    }
+}
+
 /// A message that prints as its label, and is the message in all other ways.
 pub(super) struct Labelled {
     pub(super) message: Arc<dyn AnyValue>,

@@ -152,16 +152,16 @@ impl Engine {
             Other::Timeout(timeout) => self.record_fact(node, &timeout),
             Other::Invoke { operation, ref value } => {
                 self.checking.has_invoked = true;
-                self.number_write(&**value);
-                self.record(What::Invoked { client: node, operation, value: &**value });
+                self.number_write(value.get());
+                self.record(What::Invoked { client: node, operation, value: value.get() });
                 if let Some(operations) = &mut self.checking.operations {
-                    operations.invoke((node, operation), value.clone(), self.now);
+                    operations.invoke((node, operation), value.shared(), self.now);
                 }
             }
             Other::Respond { operation, outcome, ref value } => {
-                self.record(What::Responded { client: node, operation, outcome, value: &**value });
+                self.record(What::Responded { client: node, operation, outcome, value: value.get() });
                 if let Some(operations) = &mut self.checking.operations {
-                    operations.respond((node, operation), outcome, value.clone(), &self.world);
+                    operations.respond((node, operation), outcome, value.shared(), &self.world);
                 }
             }
         }

@@ -21,16 +21,19 @@ pub(crate) struct Message {
 }
 
 /// A scheduled event.
+///
+/// A tag of a whole word keeps the copies of the fields aligned. Reading across two earlier writes stalls the CPU.
 #[derive(Clone, Copy, Debug)]
+#[repr(u64)]
 pub(super) enum Pending {
     Start(NodeId),
     /// A message arrives, or is handled if it has arrived before.
     Message(Message),
     /// `order` is that of the [`Alarm`](crate::nodes::timers::Alarm).
     Fire {
-        node: NodeId,
         slot: usize,
         order: u64,
+        node: NodeId,
         /// Whether a pause suspends the timer. It is `false` once the timer is overdue.
         is_work: bool,
     },

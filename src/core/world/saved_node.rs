@@ -75,9 +75,9 @@ fn feed_other(other: &Other, hasher: &mut Fingerprinter) {
     match other {
         Other::Write(write) => write.hash(hasher),
         Other::Note(text) => text.hash(hasher),
-        Other::Invoke { operation, value } => (operation, value.fingerprint()).hash(hasher),
+        Other::Invoke { operation, value } => (operation, value.get().fingerprint()).hash(hasher),
         Other::Respond { operation, outcome, value } => {
-            (operation, outcome, value.fingerprint()).hash(hasher);
+            (operation, outcome, value.get().fingerprint()).hash(hasher);
         }
         Other::Gauge { name, value } => (name, value).hash(hasher),
         Other::Caveat(kind, what) => (kind, what).hash(hasher),

@@ -87,12 +87,7 @@ impl Order {
             self.blocks.push(Vec::new());
         }
         let indices = &mut self.blocks[block];
-        let index = u32::try_from(index).expect("a map has fewer than four billion entries");
-        if offset == indices.len() {
-            indices.push(index);
-        } else {
-            indices.insert(offset, index);
-        }
+        indices.insert(offset, u32::try_from(index).expect("a map has fewer than four billion entries"));
 
         if indices.len() > BLOCK {
             let upper = indices.split_off(BLOCK / 2);
@@ -101,15 +96,8 @@ impl Order {
     }
 
     pub(super) fn remove(&mut self, Place(block, offset): Place) -> usize {
-        let indices = &mut self.blocks[block];
-        let index = indices[offset];
-        // Unlike `Vec::remove`, this does not call `memmove` for the last index.
-        if offset + 1 < indices.len() {
-            indices.copy_within(offset + 1.., offset);
-        }
-        indices.pop();
-
-        if indices.is_empty() && self.blocks.len() > 1 {
+        let index = self.blocks[block].remove(offset);
+        if self.blocks[block].is_empty() && self.blocks.len() > 1 {
             self.blocks.remove(block);
         }
         index as usize

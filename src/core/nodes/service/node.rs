@@ -355,7 +355,7 @@ impl<S: Value> Node<S> {
     #[track_caller]
     pub fn mark(self, operation: RequestId, mark: Mark) {
         with(|runtime| {
-            if mark.is_recorded(runtime.forecast.is_observed, runtime.forecast.clocks.is_some()) {
+            if mark.is_recorded(runtime.forecast.is_observed, || runtime.forecast.clocks.is_some()) {
                 runtime.actions.push(Action::Other(Box::new(Other::Mark(operation, mark))));
             }
         });
