@@ -4,9 +4,15 @@ use netsplit::check::report::shell;
 use netsplit_scenario::shell::quoted;
 use std::env::{self, consts::EXE_SUFFIX};
 use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
 
 /// Returns the start of a command that runs this program: its name if `PATH` finds it, or else the path that it was started by.
 pub(crate) fn program() -> String {
+    static PROGRAM: LazyLock<String> = LazyLock::new(find_program);
+    PROGRAM.clone()
+}
+
+fn find_program() -> String {
     let path = started_as();
     // PowerShell starts each program by its full path. On Windows, `cargo run` extends `PATH`, but not for the user's shell.
     if path.is_absolute() && env::var_os("CARGO").is_none() && is_first_in_path(&path) {

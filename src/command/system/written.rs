@@ -32,6 +32,9 @@ pub(crate) const SWEEP_TABLE: &str = "sweep.csv";
 /// The max number of removed files that a note names.
 const MAX_NAMED: usize = 8;
 
+/// The max size of a file that is read whole to compare its line endings.
+const MAX_CHECKED_OUT: u64 = 100 << 20;
+
 /// The fingerprint of a file, and its name.
 pub(crate) type Entry = (String, String);
 
@@ -160,7 +163,10 @@ impl Written {
             return true;
         }
 
-        // Git on Windows checks text out with CRLF.
+        // Git on Windows checks text out with CRLF. Code hosts refuse files as large as the limit.
+        if fs::metadata(&path).is_ok_and(|file| file.len() > MAX_CHECKED_OUT) {
+            return false;
+        }
         let Ok(text) = fs::read_to_string(path) else { return false };
         self.entries.contains(&entry(name, text.replace("\r\n", "\n").as_bytes()))
     }

@@ -201,8 +201,11 @@ impl FromStr for Plot {
 
 /// Splits a text at the commas outside of brackets and quotes.
 fn split(text: &str) -> Result<Vec<&str>, PlotError> {
-    let (mut parts, mut start) = (Vec::new(), 0);
-    let (mut depth, mut is_quoted) = (0, false);
+    let mut parts = Vec::new();
+    let mut start = 0;
+    let mut depth = 0;
+    let mut is_quoted = false;
+
     let mut letters = text.char_indices();
     while let Some((at, letter)) = letters.next() {
         let before = &text[..at];

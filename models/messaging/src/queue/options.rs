@@ -10,7 +10,7 @@ use std::time::Duration;
 pub struct BrokerOptions {
     /// How often a message may take effect.
     pub guarantee: Guarantee,
-    /// What it keeps through a crash.
+    /// Which messages are durable, and so survive a crash.
     pub durability: Durability,
     /// Whether publications that arrive during a sync share the next one.
     pub group_commit: bool,
