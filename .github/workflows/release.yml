@@ -32,6 +32,10 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
+      # For the playground. Debian's version is too old.
+      - uses: actions/setup-node@v7
+        with:
+          node-version: 20
       - name: The tag is the version of the crates
         run: grep -x "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
       - run: .ci/artifacts artifacts "$TARGET"

@@ -195,6 +195,9 @@ pub(crate) struct Jobs {
 
 impl Jobs {
     pub(crate) fn threads(&self) -> usize {
+        if cfg!(target_family = "wasm") {
+            return 1;
+        }
         let cores = || thread::available_parallelism().map_or(1, usize::from);
         self.jobs.map_or_else(cores, usize::from)
     }

@@ -9,6 +9,8 @@
 //! [`model`] shows how to write a model. The manual, which `netsplit guide` prints, describes the commands and scenario files.
 
 mod arguments;
+#[cfg(target_os = "wasi")]
+pub mod browser;
 mod commands;
 mod consent;
 mod inspection;
@@ -26,6 +28,9 @@ pub use commands::explore::{Looked, look_for};
 #[allow(deprecated)]
 pub use netsplit_scenario::expect;
 pub use netsplit_scenario::{KnownBug, Models, model, parameters, scenarios, test::Scenario};
+#[cfg(not(target_family = "wasm"))]
+#[doc(hidden)]
+pub use results::book::book_chapter;
 pub use results::change::Portable;
 pub use results::document::document;
 #[cfg(not(target_family = "wasm"))]

@@ -147,5 +147,9 @@ fn read_file(path: &Path, settings: &[Setting]) -> Result<Scenario> {
 
 #[cfg(target_family = "wasm")]
 fn read_file(path: &Path, settings: &[Setting]) -> Result<Scenario> {
+    // The services of a compose file are programs.
+    if path.extension().is_some_and(|extension| extension == "yaml" || extension == "yml") {
+        netsplit_course::executable::check_platform()?;
+    }
     Scenario::read(path, settings)
 }

@@ -101,6 +101,7 @@ fn unsupported() -> io::Error {
         "windows" => {
             "Linux: install it with `wsl --install`, and run netsplit there, as `netsplit guide install` shows"
         }
+        _ if cfg!(target_family = "wasm") => "Linux: a browser cannot run them, so install netsplit",
         _ => "Linux: run netsplit in its container image, as `netsplit guide install` shows",
     };
     io::Error::new(io::ErrorKind::Unsupported, format!("programs as nodes need {needed}"))

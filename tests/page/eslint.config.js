@@ -7,6 +7,6 @@ export default [
   js.configs.recommended,
   { rules: { eqeqeq: ["error", "smart"], "no-var": "error", "prefer-const": "error" } },
   // Tests of the trace viewer run in Node.js, and pass functions to the browser.
-  { files: ["src/core/viewer/web/**", "tests/page/**"], languageOptions: { globals: globals.browser } },
-  { ignores: ["src/core/viewer/web/**"], languageOptions: { globals: globals.node } },
+  { files: ["src/core/viewer/web/**", "models/site/playground/**", "tests/page/**"], languageOptions: { globals: globals.browser } },
+  { ignores: ["src/core/viewer/web/**", "models/site/playground/**"], languageOptions: { globals: globals.node } },
 ];

@@ -2,14 +2,14 @@
 // The command must have its WebAssembly, as that of a wheel has.
 
 import assert from "node:assert/strict";
-import { execFileSync, spawn } from "node:child_process";
-import { once } from "node:events";
+import { execFileSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { createInterface } from "node:readline";
 import { pathToFileURL } from "node:url";
 import { assertAccessible } from "./axe.js";
 import { start } from "./browser.js";
+import { serve } from "./server.js";
+import { followed, shownFigure } from "./visitor.js";
 
 const [netsplit, directory] = process.argv.slice(2).map((path) => resolve(path));
 
@@ -50,17 +50,16 @@ async function study(page, address) {
 
 publish();
 const browser = await start();
-const server = spawn("python3", ["-u", "-m", "http.server", "--bind", "127.0.0.1", "0"], {
-  cwd: directory,
-  stdio: ["ignore", "pipe", "ignore"],
-});
 try {
-  const [line] = await once(createInterface(server.stdout), "line");
   const page = await browser.newPage();
   page.setDefaultTimeout(120_000);
-  await study(page, `http://127.0.0.1:${/port (\d+)/.exec(line)?.[1]}/site/`);
   await study(page, pathToFileURL(join(directory, "site/index.html")).href);
+  const origin = await serve(directory);
+  await study(page, `${origin}site/`);
+
+  await page.getByRole("link", { name: "Change this figure" }).click();
+  await followed(page);
+  assert.equal(await shownFigure(page), readFileSync(join(directory, "ballot.svg"), "utf8"));
 } finally {
-  server.kill();
   await browser.close();
 }

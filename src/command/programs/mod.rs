@@ -29,11 +29,8 @@ use printed::{never_prints, prints};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-/// Returns these models with the two that every command line has, `programs` and `maelstrom`. Browsers cannot run those.
+/// Returns these models with the two that every command line has, `programs` and `maelstrom`.
 pub(crate) fn with_programs(models: &Models) -> Models {
-    if cfg!(target_family = "wasm") {
-        return models.clone();
-    }
     let both: [Arc<dyn AnyModel>; 2] = [Arc::new(Programs), Arc::new(Maelstrom)];
     let missing = both.into_iter().filter(|model| models.find(model.name()).is_none());
     missing.fold(models.clone().topic("Real programs"), Models::with_any)

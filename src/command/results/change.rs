@@ -135,7 +135,7 @@ pub(crate) fn page(runner: &Runner, runner_with: RunnerWith<'_>) -> Result<Page>
 }
 
 /// Returns the keys that readers can change.
-fn controls(model: &dyn AnyModel, scenario: &Scenario) -> Result<Vec<Parameter>> {
+pub(crate) fn controls(model: &dyn AnyModel, scenario: &Scenario) -> Result<Vec<Parameter>> {
     let parameters = model.parameters(Some(scenario))?.into_iter().map(|mut parameter| {
         // A setting named like a section of the scenario would change that section.
         if Content::names().contains(&&*parameter.name) {

@@ -1,6 +1,8 @@
 //! Results that several commands print or write: failures, traces, counts, and the pages of the lab.
 
 pub(crate) mod assertions;
+#[cfg(not(target_family = "wasm"))]
+pub(crate) mod book;
 pub(crate) mod change;
 pub(crate) mod diagram;
 pub(crate) mod document;

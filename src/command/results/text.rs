@@ -1,6 +1,6 @@
 //! The built-in lessons and the manual as HTML.
 
-use super::markdown::{Addresses, Call, Reference, render};
+use super::markdown::{Addresses, Call, Reference, playground, render};
 use super::{manual, url};
 
 const HOME: &str =
@@ -73,6 +73,7 @@ impl Addresses for Links<'_> {
         let (directory, file) =
             path.strip_prefix("../").map_or(Some((self.directory, path)), |path| path.split_once('/'))?;
         match (directory, file.strip_suffix(".md").filter(|name| !name.contains('/'))) {
+            _ if file == playground::PAGE => Some(url.to_string()),
             (_, Some(_)) if self.is_alone => None,
             ("docs", Some(name)) => Some(format!("guide-{name}.html{anchor}")),
             ("docs", None) => Some(format!("data:image/svg+xml,{}", url::encoded(manual::picture(file)?))),

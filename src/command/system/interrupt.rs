@@ -140,8 +140,11 @@ pub(crate) fn supervise(
     ticking(tick, work).map(|()| report())
 }
 
-/// Calls `work`, while another thread calls `tick` several times in each second.
+/// Calls `work`, while another thread calls `tick` several times in each second. Browsers have no other thread.
 pub(crate) fn ticking<T>(mut tick: impl FnMut() + Send, work: impl FnOnce() -> T) -> T {
+    if cfg!(target_family = "wasm") {
+        return work();
+    }
     thread::scope(|scope| {
         let (_is_working, ended) = channel::<()>();
         scope.spawn(move || {

@@ -4,7 +4,7 @@ mod in_use;
 pub(crate) mod interrupt;
 pub(crate) mod memory;
 #[cfg(target_family = "wasm")]
-mod no_terminal;
+pub(crate) mod no_terminal;
 pub(crate) mod output;
 mod program;
 pub(crate) mod progress;

@@ -1,25 +1,39 @@
 //! Stand-ins for `indicatif` and `ctrlc` in builds for the browser, which have no terminal.
 
 use std::fmt;
+use std::sync::OnceLock;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
-pub(crate) struct ProgressBar;
+/// Gets the number of finished runs, and that of all runs or else 0.
+pub(crate) static ON_PROGRESS: OnceLock<fn(u64, u64)> = OnceLock::new();
+
+pub(crate) struct ProgressBar {
+    position: AtomicU64,
+    length: Option<u64>,
+}
+
 pub(crate) struct ProgressDrawTarget;
 pub(crate) struct ProgressStyle;
 
 #[allow(clippy::unused_self, reason = "as in `indicatif`")]
 impl ProgressBar {
-    pub(crate) fn with_draw_target(_: Option<u64>, _: ProgressDrawTarget) -> Self {
-        ProgressBar
+    pub(crate) fn with_draw_target(length: Option<u64>, _: ProgressDrawTarget) -> Self {
+        ProgressBar { position: AtomicU64::new(0), length }
     }
     pub(crate) fn set_style(&self, _: ProgressStyle) {}
     pub(crate) fn set_message(&self, _: String) {}
     pub(crate) fn message(&self) -> String {
         String::new()
     }
-    pub(crate) fn inc(&self, _: u64) {}
+    pub(crate) fn inc(&self, runs: u64) {
+        self.position.fetch_add(runs, Relaxed);
+        if let Some(on_progress) = ON_PROGRESS.get() {
+            on_progress(self.position(), self.length.unwrap_or(0));
+        }
+    }
     pub(crate) fn tick(&self) {}
     pub(crate) fn position(&self) -> u64 {
-        0
+        self.position.load(Relaxed)
     }
     pub(crate) fn finish_and_clear(&self) {}
 }

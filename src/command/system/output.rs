@@ -97,7 +97,8 @@ impl PartialFile {
             return Ok(PartialFile { path, temporary: None, writer: BufWriter::new(file) });
         }
         let mut name = path.file_name().unwrap_or_default().to_os_string();
-        name.push(format!(".partial-{}", std::process::id()));
+        let process = if cfg!(target_family = "wasm") { 0 } else { std::process::id() };
+        name.push(format!(".partial-{process}"));
         let created = Unfinished::create(path.with_file_name(name), |path| File::create(path));
         let (temporary, file) = created.with_context(cannot)?;
         Ok(PartialFile { path, temporary: Some(temporary), writer: BufWriter::new(file) })

@@ -70,13 +70,17 @@ pub(crate) fn caught_with_limit<R>(body: impl FnOnce() -> R) -> Result<R, (Strin
 
 /// Returns true if the current panic of this thread will be caught and reported.
 pub(crate) fn is_catching() -> bool {
+    // As in browsers, where the message would otherwise be lost.
+    if cfg!(panic = "abort") {
+        return false;
+    }
     if IS_ABORTING.get() { ABORT_CATCHERS.load(SeqCst) > 0 } else { CATCHING.get() }
 }
 
 /// Panics for the user's code at `at`, which is no longer on the stack.
 pub(crate) fn panic_at(at: &Location<'_>, message: std::fmt::Arguments<'_>) -> ! {
     let message = format!("{message} at {at}");
-    assert!(CATCHING.get(), "{message}");
+    assert!(CATCHING.get() && cfg!(panic = "unwind"), "{message}");
 
     // This skips the hook, which would add the location of this line.
     CAUGHT.set(message.clone());

@@ -168,6 +168,10 @@ fn end_in_time(limit: Duration, options: &Options, model: Model, file: &Recorded
         false => format!("unknown: the time limit is over; try more than --budget {}", options.budget),
     };
     let (sender, is_over) = mpsc::channel();
+    if cfg!(target_family = "wasm") {
+        return sender;
+    }
+
     let start = Instant::now();
     thread::spawn(move || {
         let waits = |span| is_over.recv_timeout(span) == Err(RecvTimeoutError::Timeout);

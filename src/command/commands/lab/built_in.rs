@@ -21,8 +21,8 @@ pub(super) fn all(lab: &Lab<'_>) -> Site {
     let course = Course { contents: &contents, address: &address };
     for (file, text) in lab.models.lessons() {
         match file.strip_suffix(".md").filter(|name| !name.contains('/')) {
-            Some("README") => site.add_text(INDEX, course.page("README", text).0),
-            Some(name) => site.add_text(&format!("{name}.html"), course.page(name, text).0),
+            Some("README") => site.add_text(INDEX, course.page("README", &lab.linked(text)).0),
+            Some(name) => site.add_text(&format!("{name}.html"), course.page(name, &lab.linked(text)).0),
             None => site.add_text(file, *text),
         }
     }
@@ -41,7 +41,8 @@ pub(super) fn lesson(lab: &Lab<'_>, lesson: &Lesson) -> Site {
         site.borrow_mut().items.insert(lab.path_of(&name), Item::Run(run));
         Some(lab.address_of(&name, INDEX))
     };
-    let (page, used) = Course { contents: "", address: &address }.page_alone(lesson.file, lesson.text);
+    let (page, used) =
+        Course { contents: "", address: &address }.page_alone(lesson.file, &lab.linked(lesson.text));
 
     let mut site = site.into_inner();
     site.add_text(INDEX, page);
@@ -72,7 +73,9 @@ fn with_scenarios(lab: &Lab<'_>, files: &[PathBuf], contents: &str) -> Site {
     let mut site = Site::default();
     let runs = (1..=lab.models.zoo().len()).map(exercise).chain(files.iter().map(|file| named(file)));
     site.items.extend(runs.map(|(name, run)| (lab.path_of(&name), Item::Run(run))));
-    site.items.extend(manual_files().map(|(path, markdown)| (path, Item::File(File::Manual(markdown)))));
+    site.items.extend(
+        manual_files().map(|(path, markdown)| (path, Item::File(File::Manual(lab.linked(markdown))))),
+    );
 
     let head = "<h1>netsplit lab</h1>\n<p>Open a scenario to watch its run and to change it, or read the \
                 <a href=\"guide-README.html\">manual</a>.</p>\n<h2>Scenarios</h2>\n";

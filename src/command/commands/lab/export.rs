@@ -1,7 +1,8 @@
 //! Writes a site into a directory. Its pages run the simulator as WebAssembly.
 
 use super::site::{INDEX, Item, Lab, Site};
-use super::wasm;
+use super::{playground, wasm};
+use crate::results::markdown::playground::PAGE;
 use crate::results::url;
 use crate::system::output::Directory;
 use crate::system::terminal::{progress_bar, say, warn};
@@ -11,7 +12,11 @@ use netsplit_scenario::file::{Scenario, inputs};
 use netsplit_scenario::runner::Runner;
 use std::path::Path;
 
-pub(super) fn export(lab: &Lab<'_>, site: &Site, out: &Path, wasm: Option<&Path>) -> Result<()> {
+pub(super) fn export(lab: &Lab<'_>, mut site: Site, out: &Path, wasm: Option<&Path>) -> Result<()> {
+    if lab.has_playground {
+        playground::add(&mut site, &wasm::path(wasm)?)?;
+    }
+
     let (mut files, mut runs) = (Vec::new(), Vec::new());
     for (path, item) in &site.items {
         match item {
@@ -29,7 +34,7 @@ pub(super) fn export(lab: &Lab<'_>, site: &Site, out: &Path, wasm: Option<&Path>
         );
     }
     let mut directory = Directory::for_site(out, site.items.keys())?;
-    if runs.iter().any(|(.., runner)| why_not_in_browser(runner).is_none()) {
+    if lab.has_playground || runs.iter().any(|(.., runner)| why_not_in_browser(runner).is_none()) {
         let module = wasm::read(wasm)?;
         directory.add(wasm::SCRIPT, format!("netsplitEngine=\"{}\"", base64(&module)))?;
         directory.add(wasm::FILE, module)?;
@@ -56,10 +61,13 @@ pub(super) fn export(lab: &Lab<'_>, site: &Site, out: &Path, wasm: Option<&Path>
         "{}\n\nOpen this file in a browser, or copy its directory to any web server.",
         front.display()
     ));
+    if lab.has_playground {
+        say(&format!("The playground, {PAGE}, needs a web server."));
+    }
     Ok(())
 }
 
-fn why_not_in_browser(runner: &Runner) -> Option<&'static str> {
+pub(super) fn why_not_in_browser(runner: &Runner) -> Option<&'static str> {
     if runner.model.runs_programs() {
         return Some("browsers cannot run programs");
     }

@@ -5,6 +5,7 @@
 mod built_in;
 mod export;
 mod own;
+mod playground;
 mod server;
 mod site;
 mod wasm;
@@ -41,11 +42,19 @@ pub(crate) struct Options {
     /// The simulator as WebAssembly, for --out [default: share/netsplit/netsplit.wasm of this installation]
     #[arg(long, value_name = "FILE", requires = "out")]
     wasm: Option<PathBuf>,
+    /// Add the playground to the site, and link figures to it; see `netsplit guide playground`
+    #[arg(long, requires = "out")]
+    playground: bool,
 }
 
 pub(crate) fn lab(models: &Models, options: &Options) -> Result<Exit> {
-    let lab =
-        Lab { models, settings: &options.set.0, consent: &options.consent, is_static: options.out.is_some() };
+    let lab = Lab {
+        models,
+        settings: &options.set.0,
+        consent: &options.consent,
+        is_static: options.out.is_some(),
+        has_playground: options.playground,
+    };
     if lab.is_static && options.scenario.is_none() {
         say_aside(
             "note: all built-in lessons take minutes and hundreds of megabytes; `lab NAME --out DIR` writes one",
@@ -54,7 +63,7 @@ pub(crate) fn lab(models: &Models, options: &Options) -> Result<Exit> {
 
     let site = || site_of(&lab, options.scenario.as_deref());
     match &options.out {
-        Some(out) => export::export(&lab, &site()?, out, options.wasm.as_deref())?,
+        Some(out) => export::export(&lab, site()?, out, options.wasm.as_deref())?,
         None => server::serve(&lab, &site, options.port)?,
     }
     Ok(Exit::Success)

@@ -1,8 +1,9 @@
 //! The site of a user's lesson: its page, and all that it refers to inside its directory.
 
 use super::site::{File, INDEX, Item, Lab, Run, Site};
-use super::wasm;
+use super::{playground, wasm};
 use crate::resolve::{Named, resolve};
+use crate::results::markdown::playground::{Command, Files, PAGE, with_links};
 use crate::results::markdown::{Addresses, Call, Reference, render};
 use crate::results::url;
 use crate::system::terminal::warn_once;
@@ -37,7 +38,10 @@ pub(super) fn site(lab: &Lab<'_>, file: &Path) -> Result<Site> {
     while let Some(lesson) = reader.unread.pop_front() {
         reader.lesson.clone_from(&lesson);
         match read_text_up_to(LARGEST_SCENARIO, &directory.join(&lesson), "the lesson") {
-            Ok(text) => pages.push((path_of(&lesson), render(&lesson, &text, &mut reader).document())),
+            Ok(text) => {
+                let text = reader.linked(text);
+                pages.push((path_of(&lesson), render(&lesson, &text, &mut reader).document()));
+            }
             Err(error) => reader.mistakes.push(format!("{error:#}")),
         }
     }
@@ -125,6 +129,10 @@ impl Reader<'_> {
     fn link(&mut self, url: &str, reference: Reference) -> Result<String> {
         let (path, anchor) = url::split(url);
         let file = self.beside(&url::decoded(path))?;
+        if self.lab.has_playground && file == PAGE {
+            return Ok(url.to_string());
+        }
+
         check_inside(&self.root, &self.directory.join(&file))?;
         ensure!(
             !(reference.is_embedded && file.ends_with(".toml")),
@@ -172,6 +180,36 @@ impl Reader<'_> {
         self.lab.check(&run)?;
         self.add(&self.lab.path_of(&page), Item::Run(run))?;
         Ok(Some(self.lab.address_of(&page, &self.lesson)))
+    }
+
+    /// Returns the current lesson, whose figures link to the playground if the site has it.
+    fn linked(&self, text: String) -> String {
+        if !self.lab.has_playground {
+            return text;
+        }
+        with_links(&text, &url::relative(&self.lesson, PAGE), &|command| {
+            let inputs = self.inputs(command);
+            if let Err(error) = &inputs {
+                warn_once(&format!(
+                    "{}: `{}` gets no link to the playground: {error:#}",
+                    self.lesson, command.line
+                ));
+            }
+            inputs.ok()
+        })
+    }
+
+    /// Returns the user's files that a command of the current lesson needs.
+    fn inputs(&self, command: &Command) -> Result<Files> {
+        // `merge` needs only the files of the commands whose runs it draws.
+        let Some(Call { scenario, settings, .. }) = Call::parse(&command.line)? else {
+            return Ok(Files::new());
+        };
+        let (_, name) = self.scenario(&scenario)?;
+        let runner = self.lab.runner(&Run::OfLesson { name, settings, root: self.root.clone() }, &[])?;
+
+        let lesson = self.root.join(&self.lesson);
+        playground::inputs(&runner, lesson.parent().unwrap_or(&self.root))
     }
 
     fn placed(&self, line: usize, problem: impl Display) -> String {

@@ -3,6 +3,7 @@
 use crate::commands::exercises::{exercise, exercise_page};
 use crate::consent::Consent;
 use crate::resolve::{self, Rules};
+use crate::results::markdown::playground;
 use crate::results::slider::Slider;
 use crate::results::text::manual_page;
 use crate::results::{change, url};
@@ -39,7 +40,7 @@ pub(super) enum Item {
 pub(super) enum File {
     Text(String),
     /// The Markdown of a page of the manual, which is rendered on demand.
-    Manual(&'static str),
+    Manual(String),
     Copy(PathBuf),
 }
 
@@ -78,6 +79,7 @@ pub(super) struct Lab<'a> {
     pub(super) settings: &'a [String],
     pub(super) consent: &'a Consent,
     pub(super) is_static: bool,
+    pub(super) has_playground: bool,
 }
 
 impl Lab<'_> {
@@ -89,6 +91,14 @@ impl Lab<'_> {
     /// Returns the address of the run with this name, for a link in `page`.
     pub(super) fn address_of(&self, name: &str, page: &str) -> String {
         url::relative(page, &self.path_of(name))
+    }
+
+    /// Returns a built-in page, whose figures link to the playground if the site has it.
+    pub(super) fn linked(&self, markdown: &str) -> String {
+        if !self.has_playground {
+            return markdown.to_string();
+        }
+        playground::with_built_in_links(markdown, playground::PAGE)
     }
 
     /// Reads the scenario of a run with the settings of a reader.

@@ -23,7 +23,7 @@ Then add `--wasm target/wasm32-unknown-unknown/site/netsplit_site.wasm`";
 
 /// Reads this file, or else the installed one. Another version would give other runs than the pages show.
 pub(super) fn read(file: Option<&Path>) -> Result<Vec<u8>> {
-    let path = file.map_or_else(installed, |file| Ok(file.to_path_buf()))?;
+    let path = path(file)?;
     let shown = path.display();
     netsplit_scenario::file::inputs::record(&path);
     let module = fs::read(&path).with_context(|| format!("{shown}: cannot read the WebAssembly"))?;
@@ -36,6 +36,11 @@ pub(super) fn read(file: Option<&Path>) -> Result<Vec<u8>> {
         "{shown} is from netsplit {version}, engine {engine}; expected the WebAssembly of {VERSION}, engine {ENGINE}\n{HOW_TO_BUILD}"
     );
     Ok(module)
+}
+
+/// Returns this file, or else the installed one.
+pub(super) fn path(file: Option<&Path>) -> Result<PathBuf> {
+    file.map_or_else(installed, |file| Ok(file.to_path_buf()))
 }
 
 /// Looks beside the executable, as in an archive, and beside its directory `bin`. On Windows, `pip install --user` has one more level.

@@ -58,7 +58,7 @@ fn problem(code: &str, error: &clap::Error) -> String {
 }
 
 /// Splits a command at the spaces outside of quotes. A backslash escapes nothing, because paths of Windows have it.
-fn words(command: &str) -> Result<Vec<String>> {
+pub(super) fn words(command: &str) -> Result<Vec<String>> {
     let (mut words, mut word, mut quote) = (Vec::new(), None::<String>, None);
     for c in command.chars() {
         match quote {

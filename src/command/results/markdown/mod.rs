@@ -4,6 +4,7 @@ mod call;
 mod formulas;
 mod front_matter;
 mod macros;
+pub(crate) mod playground;
 mod raw_html;
 mod slips;
 mod tex;
@@ -73,7 +74,7 @@ pub(crate) fn render(name: &str, markdown: &str, addresses: &mut dyn Addresses) 
     }
 }
 
-type Events<'t> = Vec<(Event<'t>, Range<usize>)>;
+pub(crate) type Events<'t> = Vec<(Event<'t>, Range<usize>)>;
 
 const OPTIONS: Options = Options::ENABLE_TABLES
     .union(Options::ENABLE_FOOTNOTES)
@@ -81,7 +82,7 @@ const OPTIONS: Options = Options::ENABLE_TABLES
     .union(Options::ENABLE_MATH);
 
 /// Parses a text. A block of HTML is one event, because tags and comments can span lines. So is a block of `math`.
-fn parse(text: &str) -> Events<'_> {
+pub(crate) fn parse(text: &str) -> Events<'_> {
     let mut events = Events::new();
     for (event, source) in Parser::new_ext(text, OPTIONS).into_offset_iter() {
         match (events.last_mut(), event) {

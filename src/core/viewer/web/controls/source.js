@@ -114,14 +114,24 @@ function answerQuestions() {
   let exports;
 
   /**
-   * Creates an instance. Libraries import parts of the browser that the simulator never calls.
+   * Creates an instance. A run needs no system, so it gets no files, no variables, and no randomness for hash tables.
    * @param {WebAssembly.Module} module
    */
   async function instance(module) {
+    const BAD_FILE = 8;
+    /** @type {Record<string, (...addresses: number[]) => number>} */
+    const wasi = {
+      random_get: () => 0,
+      environ_sizes_get: (...sizes) => {
+        for (const size of sizes) new DataView(exports?.memory.buffer).setUint32(size, 0);
+        return 0;
+      },
+    };
+
     /** @type {WebAssembly.Imports} */
     const imports = {};
     for (const { module: from, name } of WebAssembly.Module.imports(module)) {
-      imports[from] = { ...imports[from], [name]: () => 0 };
+      imports[from] = { ...imports[from], [name]: wasi[name] ?? (() => BAD_FILE) };
     }
     return (await WebAssembly.instantiate(module, imports)).exports;
   }

@@ -1,0 +1,68 @@
+//! The command for the playground, whose worker gives it arguments and files through WASI.
+
+use crate::Arguments;
+use crate::consent::Consent;
+use crate::resolve::{self, Rules};
+use crate::results::change::controls;
+use crate::settings::Settings;
+use crate::system::no_terminal::ON_PROGRESS;
+use anyhow::{Context, Result, bail};
+use clap::{CommandFactory, FromArgMatches};
+use netsplit::page::Parameter;
+use netsplit_scenario::Models;
+use netsplit_scenario::file::overrides::Setting;
+use netsplit_scenario::file::{Scenario, shipped};
+use serde_json::json;
+use std::path::PathBuf;
+use std::process::ExitCode;
+
+/// Runs the command line, and returns its exit status. `on_progress` gets the number of finished runs, and that of all or else 0.
+pub fn main(models: Models, on_progress: fn(u64, u64)) -> u8 {
+    _ = ON_PROGRESS.set(on_progress);
+    let exit = crate::main(models);
+    (0..=u8::MAX).find(|status| ExitCode::from(*status) == exit).unwrap_or(u8::MAX)
+}
+
+/// Returns the scenario of the command line and its parameters, as JSON.
+///
+/// # Errors
+/// If the command line names no valid scenario.
+pub fn parameters(models: &Models) -> Result<String> {
+    shipped::provide(models.scenarios());
+    let matches = Arguments::command().try_get_matches()?;
+    let Some(("plot" | "run" | "sweep", flags)) = matches.subcommand() else {
+        bail!("expected plot, run or sweep");
+    };
+    let name = flags.try_get_one::<PathBuf>("scenario")?.context("expected a scenario")?;
+
+    let settings = Setting::all(&Settings::from_arg_matches(flags)?.0);
+    let scenario =
+        resolve::read(models, name, &settings, Rules::FollowingTimers, &Consent::default(), false)?;
+
+    let model = models.of(&scenario)?;
+    let all = controls(&*model, &scenario)?.into_iter().chain(times_of_faults(&scenario));
+    let as_json = |Parameter { name, value, help, choices }| json!({"name": name, "value": value, "help": help, "choices": choices});
+    let parameters = Vec::from_iter(all.map(as_json));
+    Ok(json!({"scenario": name, "model": model.name(), "about": model.about(), "parameters": parameters})
+        .to_string())
+}
+
+fn times_of_faults(scenario: &Scenario) -> Vec<Parameter> {
+    let mut times = Vec::new();
+    for (index, fault) in scenario.content.faults.iter().enumerate() {
+        let kind = fault.get_ref().counted_as().unwrap_or("fault".to_string());
+        for (key, help) in
+            [("at", format!("when the {kind} begins")), ("for", format!("how long the {kind} lasts"))]
+        {
+            let Some(place) = scenario.text.find(&["faults", &index.to_string(), key]) else { continue };
+            let name = format!("faults.{index}.{key}");
+            times.push(Parameter {
+                name,
+                value: scenario.text.text[place].to_string(),
+                help,
+                choices: Vec::new(),
+            });
+        }
+    }
+    times
+}

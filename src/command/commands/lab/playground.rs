@@ -1,0 +1,53 @@
+//! Adds the playground to a site. Its files are in a directory beside the WebAssembly, where `.ci/playground` writes them.
+
+use super::export::why_not_in_browser;
+use super::site::{File, Item, Site};
+use crate::results::markdown::playground::{Files, PAGE};
+use anyhow::{Context, Result, bail, ensure};
+use netsplit_scenario::file::inputs::check_inside;
+use netsplit_scenario::file::read_text;
+use netsplit_scenario::runner::Runner;
+use std::fs;
+use std::path::Path;
+
+const DIRECTORY: &str = "playground";
+
+const HOW_TO_BUILD: &str = "\
+Wheels and archives contain it. To build it, run `.ci/playground DIR` in the source of this version,
+and add `--wasm DIR/netsplit.wasm`";
+
+pub(super) fn add(site: &mut Site, wasm: &Path) -> Result<()> {
+    let installation = wasm.parent().unwrap_or(Path::new(""));
+    let page = installation.join(PAGE);
+    ensure!(page.is_file(), "--playground: {} is missing\n{HOW_TO_BUILD}", page.display());
+
+    let mut unread = vec![DIRECTORY.to_string()];
+    while let Some(path) = unread.pop() {
+        let source = installation.join(&path);
+        if source.is_file() {
+            let earlier = site.items.insert(path.clone(), Item::File(File::Copy(source)));
+            ensure!(earlier.is_none(), "the playground needs the path {path}; rename your file");
+            continue;
+        }
+        for entry in fs::read_dir(&source).with_context(|| source.display().to_string())? {
+            unread.push(format!("{path}/{}", entry?.file_name().display()));
+        }
+    }
+    Ok(())
+}
+
+/// Returns the user's files that a run needs, relative to the canonical `directory` of its lesson. Fails if a browser cannot run it.
+pub(super) fn inputs(runner: &Runner, directory: &Path) -> Result<Files> {
+    if let Some(why) = why_not_in_browser(runner) {
+        bail!(why);
+    }
+
+    let mut files = Files::new();
+    // Built-in scenarios and tables are no files.
+    for path in runner.scenario.inputs.iter().filter(|path| path.is_file()) {
+        check_inside(directory, path)?;
+        let name = path.canonicalize()?.strip_prefix(directory)?.to_string_lossy().replace('\\', "/");
+        files.insert(name, read_text(path, "the file")?);
+    }
+    Ok(files)
+}
