@@ -23,7 +23,7 @@ pub(crate) struct CannotStart(pub(crate) String);
 
 impl fmt::Display for CannotStart {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "cannot start {} in a container (see `netsplit guide install`)", self.0)
+        write!(f, "cannot start {} in a container (see `netsplit guide program-setup`)", self.0)
     }
 }
 

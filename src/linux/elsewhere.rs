@@ -99,10 +99,10 @@ fn unsupported() -> io::Error {
     let needed = match std::env::consts::OS {
         "linux" => "Linux on x86-64 or ARM64",
         "windows" => {
-            "Linux: install it with `wsl --install`, and run netsplit there, as `netsplit guide install` shows"
+            "Linux: install it with `wsl --install`, and run netsplit there, as `netsplit guide program-setup` shows"
         }
         _ if cfg!(target_family = "wasm") => "Linux: a browser cannot run them, so install netsplit",
-        _ => "Linux: run netsplit in its container image, as `netsplit guide install` shows",
+        _ => "Linux: run netsplit in its container image, as `netsplit guide program-setup` shows",
     };
     io::Error::new(io::ErrorKind::Unsupported, format!("programs as nodes need {needed}"))
 }

@@ -1,5 +1,5 @@
 # Runs the public tests on each push. The variable NETSPLIT_IMAGE of the repository or of its organization names the image of
-# the course: see `netsplit guide install`.
+# the course: see `netsplit guide program-setup`.
 name: netsplit
 on: [push, workflow_dispatch]
 permissions:

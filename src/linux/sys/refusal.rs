@@ -113,7 +113,7 @@ impl System<'_> {
                 let outside = "Run netsplit outside of the sandbox or service that has it";
                 format!("a seccomp filter forbids that. {}", self.restart().unwrap_or(outside.to_string()))
             }
-            (_, EPERM | EACCES | ENOSYS) => "`netsplit guide install` lists what the system must allow".to_string(),
+            (_, EPERM | EACCES | ENOSYS) => "`netsplit guide program-setup` lists what the system must allow".to_string(),
             _ => return None,
         })
     }
