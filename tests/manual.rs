@@ -1,17 +1,27 @@
-//! The manual is plain Markdown that works on a code host and in a terminal.
+//! The manual is plain Markdown that works on a code host and in a terminal. mdBook makes a book of it.
+
+mod how_a_run_works;
 
 use netsplit_tests::root;
 use netsplit_tests::skip;
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::{env, fs};
 
-/// The page with which a newcomer begins, for each of the three uses.
-const FIRST_PAGES: [&str; 4] = ["stories", "test", "replay", "figures"];
+/// The page with which a newcomer begins, for each of the three uses, and the rules of a run.
+const SHORT_PAGES: [&str; 5] = ["stories", "test", "replay", "figures", "how-a-run-works"];
 
 fn read(path: impl AsRef<Path>) -> String {
     let path = root().join(path);
     fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
+}
+
+/// Asserts that a generated file has this text. `NETSPLIT_BLESS=1` rewrites it.
+fn assert_current(path: &str, text: &str) {
+    if env::var_os("NETSPLIT_BLESS").is_some() {
+        fs::write(root().join(path), text).expect("it can be written");
+    }
+    assert!(read(path) == text, "{path} is stale; NETSPLIT_BLESS=1 rewrites it");
 }
 
 fn entries(directory: &str) -> Vec<PathBuf> {
@@ -22,7 +32,19 @@ fn entries(directory: &str) -> Vec<PathBuf> {
 /// Returns the name and the text of each page in `docs/`.
 fn pages() -> Vec<(String, String)> {
     let files = entries("docs").into_iter().filter(|path| path.extension().is_some_and(|end| end == "md"));
-    files.map(|path| (path.file_stem().expect("a name").display().to_string(), read(&path))).collect()
+    let pages = files.filter(|path| !path.ends_with("SUMMARY.md"));
+    pages.map(|path| (path.file_stem().expect("a name").display().to_string(), read(&path))).collect()
+}
+
+/// Returns the parts of the manual, each with the names of its pages. `docs/README.md` lists them.
+fn parts() -> Vec<(String, Vec<String>)> {
+    let mut parts = Vec::new();
+    for section in read("docs/README.md").split("\n## ").skip(1) {
+        let (title, table) = section.split_once('\n').expect("a table of pages");
+        let rows = table.lines().filter_map(|row| row.strip_prefix("| [")?.split_once(']'));
+        parts.push((title.to_string(), rows.map(|(name, _)| name.to_string()).collect()));
+    }
+    parts
 }
 
 /// Returns the READMEs below `directory`, without those of installed packages.
@@ -76,19 +98,53 @@ fn anchors(text: &str) -> Vec<String> {
 
 #[test]
 fn each_page_has_one_title_and_is_listed() {
-    let (index, readme) = (read("docs/README.md"), read("README.md"));
+    let index = read("docs/README.md");
     for (name, text) in pages() {
         let titles = prose(&text).lines().filter(|line| line.starts_with("# ")).count();
         assert!(text.starts_with("# ") && titles == 1, "docs/{name}.md must begin with its only title");
         let row = format!("\n| [{name}]({name}.md) | ");
         assert!(name == "README" || index.contains(&row), "docs/README.md has no row for {name}");
-        assert!(readme.contains(&format!("(docs/{name}.md)")), "README.md does not link docs/{name}.md");
+    }
+}
+
+#[test]
+fn the_readme_links_each_page() {
+    let readme = read("README.md");
+    let mut missing = Vec::from_iter(pages().into_iter().map(|(name, _)| format!("(docs/{name}.md)")));
+    missing.retain(|link| !readme.contains(link));
+    assert!(missing.is_empty(), "README.md lacks links to {missing:?}");
+}
+
+#[test]
+fn the_sidebar_of_the_book_is_current() {
+    let mut summary = "<!-- tests/manual.rs generates this file from README.md. -->\n\n".to_string();
+    summary += "# Summary\n\n[Contents](README.md)\n";
+    for (part, names) in parts() {
+        summary += &format!("\n# {part}\n\n");
+        for name in names {
+            let text = read(format!("docs/{name}.md"));
+            let title = text.lines().next().and_then(|line| line.strip_prefix("# ")).expect("a title");
+            summary += &format!("- [{title}]({name}.md)\n");
+        }
+    }
+    assert_current("docs/SUMMARY.md", &summary);
+}
+
+#[test]
+fn the_parts_before_real_programs_only_link_to_them() {
+    let parts = parts();
+    let first = parts.iter().position(|(title, _)| title == "Real programs").expect("the part");
+    for name in parts[..first].iter().flat_map(|(_, names)| names) {
+        let prose = prose(&read(format!("docs/{name}.md")));
+        for line in prose.lines().filter(|line| line.to_lowercase().contains("program")) {
+            assert!(line.contains("[program"), "docs/{name}.md: move this to a page on programs: {line}");
+        }
     }
 }
 
 #[test]
 fn the_first_pages_are_short() {
-    for name in FIRST_PAGES {
+    for name in SHORT_PAGES {
         let text = read(format!("docs/{name}.md"));
         let words = text.split_whitespace().count();
         assert!(words <= 1_500, "docs/{name}.md has {words} words");

@@ -21,6 +21,10 @@ fn list(directory: &Path, extension: &str, out: &Path) -> io::Result<()> {
     let mut entries = Vec::new();
     for file in fs::read_dir(directory)? {
         let file = file?;
+        // This is the sidebar of the book, and no page.
+        if file.file_name() == "SUMMARY.md" {
+            continue;
+        }
         if let Some(name) = file.file_name().to_str().and_then(|name| name.strip_suffix(extension)) {
             entries.push(format!("({name:?}, include_str!({:?}))", file.path()));
         }

@@ -32,6 +32,7 @@ pages! {
     figures "figures",
     gallery "gallery",
     glossary "glossary",
+    how_a_run_works "how-a-run-works",
     install "install",
     lessons "lessons",
     limits "limits",
@@ -41,10 +42,12 @@ pages! {
     #[cfg(not(doctest))]
     model "model",
     output "output",
+    playground "playground",
     #[cfg(any(feature = "plot", not(doctest)))]
     plots "plots",
     program_checks "program-checks",
     program_faults "program-faults",
+    program_setup "program-setup",
     programs "programs",
     #[cfg(any(feature = "checker", not(doctest)))]
     protocol "protocol",

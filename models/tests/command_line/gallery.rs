@@ -128,8 +128,8 @@ fn each_picture_is_what_the_command_above_it_writes() {
         pictures += 1;
     }
 
-    // A test of `tests/scenarios` checks the diagrams of stories.
-    pictures += gallery.matches("```rust").count();
+    // A test of `tests/scenarios` checks the diagrams of stories, and `tests/how_a_run_works.rs` that of its page.
+    pictures += gallery.matches("```rust").count() + 1;
     assert_eq!(pictures, fs::read_dir(docs().join("figures")).expect("the pictures").count());
 }
 

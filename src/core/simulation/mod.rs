@@ -5,27 +5,7 @@
 //! `faults.rs`. `event_loop.rs` takes the events in order, `effects.rs` applies them, and `transmission.rs` is the path
 //! of a message from sending to delivery.
 //!
-//! # The meaning of a run
-//!
-//! - **Time** is a whole number of nanoseconds. Events at the same time happen in the order in which they were
-//!   scheduled, and faults happen before them.
-//! - **Partitions** drop a message when it is sent, and also when it arrives.
-//! - **The effects of a handler** take place in order. After `ctx.sync()`, the rest of them and all further events of
-//!   the node wait until its writes are durable. If nothing was written, this takes no time. The sync of an async
-//!   node stops only the task that awaits it.
-//! - **A crash** removes the process, its timers, and the messages that wait for it. It keeps a random prefix of the
-//!   unsynced writes, and may tear the next one if that is an append. A restart calls `on_restart` on a copy of the
-//!   process as it was added.
-//! - **A paused node** handles nothing. Its events wait, and are handled in order when it resumes. Its work stands
-//!   still: processing, and the timers of `ctx.start_work`. Its other timers and its sync go on.
-//! - **A timer** is known by its value: setting an equal one replaces it.
-//! - **A node has two clocks.** `ctx.now()` reads the wall clock, which can jump and drift. Timers run on a clock
-//!   that can only drift. A crash changes neither. Syncs, processing and the network take true time.
-//! - **A disk fault** outlasts crashes. A slow disk delays the syncs that begin while it lasts.
-//! - **A node with a processing time** is busy for that long before it handles a message. Later messages queue up.
-//! - **At most five million events** may be pending, and a hundred more for each node. They take about a gigabyte. A run
-//!   with more panics and names them.
-//! - **An aimed fault** chooses its node when it happens. It is saved as an ordinary fault of that node.
+//! [How a run works](crate::guide::how_a_run_works) has the rules for time, randomness, the network, crashes, pauses and disks.
 
 mod aims;
 mod backlog;
