@@ -16,11 +16,12 @@ const OPTIONS = {
 /**
  * Asserts that a page as it is now, without its frames, violates no rule in the light and in the dark theme.
  * @param {Page} page
+ * @param {("dark" | "light")[]} colorSchemes
  */
-export async function assertAccessible(page) {
+export async function assertAccessible(page, colorSchemes = ["dark", "light"]) {
   await page.evaluate(axe.source);
   const found = [];
-  for (const colorScheme of /** @type {const} */ (["dark", "light"])) {
+  for (const colorScheme of colorSchemes) {
     await page.emulateMedia({ colorScheme });
     const { violations } = await page.evaluate((options) => window.axe.run(options), OPTIONS);
     for (const { id, nodes } of violations) found.push(...nodes.map(({ target }) => `${colorScheme}: ${id}: ${target}`));
