@@ -345,6 +345,19 @@ fn the_line_names_its_target_and_no_thread_that_the_test_has_spawned() {
 }
 
 #[test]
+fn the_page_of_a_failure_outlasts_an_archive_of_nextest() {
+    let archive = format!("{}/nextest-archive-{}", env!("CARGO_TARGET_TMPDIR"), std::process::id());
+    let tests = format!("{archive}/target/release/deps");
+    std::fs::create_dir_all(&tests).unwrap();
+    let test = format!("NEXTEST=1 '{tests}'/library-* --exact replays::subject --ignored");
+    let (_, output) = shell(&format!("ln \"$TEST\" '{tests}' && {test}"));
+    std::fs::remove_dir_all(&archive).unwrap();
+
+    let page = output.split_whitespace().find(|word| word.ends_with(".html")).expect(&output);
+    assert!(std::path::Path::new(page.trim_start_matches("file://")).is_file(), "{output}");
+}
+
+#[test]
 fn an_empty_variable_is_unset() {
     let (passed, output) = run("CHANGE=fix NETSPLIT_SEED= NETSPLIT_CASE=' ' NETSPLIT_PART=", "subject");
     assert!(passed && output.contains("passed under 100 seeds"), "{output}");

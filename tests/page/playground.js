@@ -31,7 +31,7 @@ let page;
 let problems;
 beforeEach(async () => {
   page = await browser.newPage({ viewport: { width: 1280, height: 720 } });
-  page.setDefaultTimeout(300_000);
+  page.setDefaultTimeout(120_000);
   problems = [];
   page.on("pageerror", (error) => problems.push(error.message));
   page.on("request", (request) => /^(data|blob):/.test(request.url()) || request.url().startsWith(origin) || problems.push(request.url()));
@@ -161,7 +161,7 @@ visit("a failure replays from its printed line, and from a dropped file", {}, as
   await drop(page, "my failure.json", natively(sweep).get(path));
   assert.match(await ended(page), /^Done/);
   assert.match(await terminal(), /^reproduced$/m);
-  await page.frameLocator("#view iframe").locator("canvas").first().waitFor();
+  await page.frameLocator("#view iframe").locator("#sketch", { hasText: "coordinator" }).waitFor();
 });
 
 visit("a run shows its progress, and Stop ends its worker", {}, async () => {
@@ -212,7 +212,7 @@ visit("markup in a link stays text, and a page cannot reach the playground", {},
 });
 
 visit("real programs are refused with the reason", {}, async () => {
-  const files = { "a.toml": 'model = "programs"\nduration = "1s"\nnodes.a.command = ["true"]\n', "compose.yaml": "services: {}\n" };
+  const files = { "a.toml": 'duration = "1s"\nnodes.a.command = ["true"]\n', "compose.yaml": "services: {}\n" };
   for (const file of Object.keys(files)) {
     await open(page, playground + linkTo(`netsplit run ${file}`, files));
     await followed(page);

@@ -95,7 +95,7 @@ export class Parameters {
 
     return element(
       "div",
-      { class: "parameter" },
+      { class: value.startsWith("{") ? "parameter table" : "parameter" },
       element("label", { for: id }, element("code", {}, name)),
       field,
       element("datalist", { id: `${id}-choices` }, ...choices.map((choice) => element("option", { value: plain(choice) }))),

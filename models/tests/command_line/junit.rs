@@ -60,6 +60,16 @@ const SCENARIO: &str =
 const CHECK: &str = "always: no program fails";
 
 #[test]
+fn a_class_has_no_dot_at_which_jenkins_would_split_it() {
+    let directory = empty_directory("junit-class");
+    let line = "\"$0\" sweep paxos --seeds 1 --search-states 0 --vary loss=0.01 --junit report.xml";
+    shell(&directory, line).capture().assert_code(0);
+
+    let report = fs::read_to_string(directory.join("report.xml")).expect("a report");
+    assert!(report.contains("classname=\"paxos loss=0\u{2024}01\""), "{report}");
+}
+
+#[test]
 #[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_sweep_has_a_suite_for_each_row_and_its_failures_replay() {
     let Some(place) = Place::new("sweep", &[("s.toml", SCENARIO)]) else { return };
