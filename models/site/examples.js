@@ -4,7 +4,7 @@ import { execFileSync } from "node:child_process";
 import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { commandsOf } from "./playground/command.js";
+import { argumentsOf } from "./playground/command.js";
 
 const EXAMPLES = [
   {
@@ -40,7 +40,7 @@ mkdirSync(target);
 let engine = "";
 const examples = EXAMPLES.map((example) => {
   const cwd = mkdtempSync(join(tmpdir(), "netsplit-example-"));
-  const words = commandsOf(example.command)[0].map(({ text }) => text);
+  const words = argumentsOf(example.command)[0];
   const terminal = execFileSync(netsplit, words, { cwd, argv0: "netsplit", encoding: "utf8" });
 
   copyFileSync(join(cwd, "out", example.figure), join(target, example.figure));

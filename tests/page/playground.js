@@ -7,7 +7,7 @@ import { mkdtempSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync
 import { tmpdir } from "node:os";
 import { basename, dirname, join, resolve } from "node:path";
 import { after, afterEach, beforeEach, test } from "node:test";
-import { commandsOf, withSetting } from "../../models/site/playground/command.js";
+import { argumentsOf, withSetting } from "../../models/site/playground/command.js";
 import { assertAccessible } from "./axe.js";
 import { start } from "./browser.js";
 import { serve } from "./server.js";
@@ -50,7 +50,7 @@ function visit(name, options, body) {
 function natively(command, inputs = {}) {
   const cwd = mkdtempSync(join(tmpdir(), "netsplit-playground-"));
   for (const [name, content] of Object.entries(inputs)) writeFileSync(join(cwd, name), content);
-  const words = commandsOf(command)[0].map(({ text }) => text);
+  const words = argumentsOf(command)[0];
   spawnSync(netsplit, words, { cwd, argv0: "netsplit", env: {} });
 
   const isResult = (path) => !(path in inputs) && !basename(path).startsWith(".") && statSync(join(cwd, path)).isFile();
@@ -128,6 +128,21 @@ visit("a visitor varies a parameter, opens a point, and shares the figure", {}, 
 
   await open(page, link.replace(`engine=${engine}`, "engine=1"));
   assert.match(await page.locator("#notice").textContent(), new RegExp(`version 1 .* version ${engine}`));
+});
+
+visit("Back returns to the run before, and an invalid link still has its fields", {}, async () => {
+  await open(page, playground + linkTo(SMALL));
+  await followed(page);
+  assert.equal(await page.getByLabel("network.delay").inputValue(), "0ms");
+  await page.getByLabel("servers", { exact: true }).fill("-1");
+  await page.keyboard.press("Enter");
+  assert.match(await ended(page), /status 2/);
+
+  await page.reload();
+  assert.equal(await page.getByLabel("servers", { exact: true }).inputValue(), "-1");
+  await page.goBack();
+  await page.locator("#view img").waitFor();
+  assert.equal(await command(), SMALL);
 });
 
 visit("a built-in scenario can be edited, and use a dropped table", {}, async () => {

@@ -16,6 +16,8 @@ const QUOTED = /\\(.)|'([^']*)'|"((?:[^"\\]|\\.)*)"/g;
 /** The starts of commands in the manual and the README. */
 const PROGRAMS = [["$"], ["netsplit"], ["cargo", "run", "--release", "--"]];
 
+const LACKING = ["guide", "lab"];
+
 /** Each of these is a flag, and stands for a key. */
 const SHORT_KEYS = new Map([
   ["loss", "network.loss_probability"],
@@ -28,7 +30,7 @@ const SHORT_KEYS = new Map([
  * @param {string} text
  * @returns {Word[][]}
  */
-export function commandsOf(text) {
+function commandsOf(text) {
   /** @type {Word[][]} */
   const commands = [[]];
   for (const { groups, index } of text.matchAll(TOKENS)) {
@@ -37,6 +39,19 @@ export function commandsOf(text) {
     if (groups?.word) commands.at(-1)?.push({ text: unquoted(groups.word), start: index, end: index + groups.word.length });
   }
   return commands.filter((words) => words.length > 0).map(withoutProgram);
+}
+
+/**
+ * Returns the arguments of the commands to run. Throws an error for the visitor if the playground cannot run them.
+ * @param {string} text
+ */
+export function argumentsOf(text) {
+  const commands = commandsOf(text).map((words) => words.map(({ text }) => text));
+  if (commands.length === 0) throw new Error("Type a command, or choose an example.");
+
+  const lacking = commands.find(([name]) => LACKING.includes(name));
+  if (lacking) throw new Error(`Only the installed netsplit has the command ${lacking[0]}.`);
+  return commands;
 }
 
 /** @param {string} word */

@@ -1,7 +1,7 @@
 // The playground: connects the address, the visitor's input, the simulator and the results.
 
 import { readLink, writeLink } from "./address.js";
-import { commandsOf, firstCommand, quoted, withWord } from "./command.js";
+import { argumentsOf, firstCommand, quoted, withWord } from "./command.js";
 import { byId, copyButton, element, fill } from "./dom.js";
 import { acceptFiles, showFiles } from "./files.js";
 import { Parameters } from "./parameters.js";
@@ -26,8 +26,10 @@ const commandField = byId("command");
 const input = { command: "", files: new Map(), engine, figure: "" };
 const parameters = new Parameters(input, setCommand);
 
-/** @type {Map<string, Uint8Array>} */
-let written = new Map();
+/** @type {Map<string, Uint8Array>} The results of all runs that may be failure files. */
+const failures = new Map();
+/** Whether the input of this entry in the browser's history has been run or opened, so that an edit begins a new entry. */
+let isSettled = true;
 let running = new AbortController();
 let isRunning = false;
 /** The timer that stops the command of a link. */
@@ -37,6 +39,7 @@ let typing = 0;
 /** Shows what the address holds, or else the first example. */
 function openAddress() {
   running.abort();
+  isSettled = true;
   const link = readLink(location.hash);
   Object.assign(input, link.command ? link : linkOf(examples[0]));
   input.engine ||= engine;
@@ -72,7 +75,9 @@ function showExample({ picture, question, terminal }) {
 
 /** @param {Map<string, Uint8Array>} files */
 function setResults(files) {
-  written = files;
+  for (const [path, bytes] of files) {
+    if (path.endsWith(".json")) failures.set(path, bytes);
+  }
   byId("view").classList.remove("outdated");
   showResults(files, input.figure, (name) => {
     input.figure = name;
@@ -107,16 +112,23 @@ function setCommand(command) {
 }
 
 function noteEdit() {
+  if (isSettled) history.pushState(null, "");
+  isSettled = false;
   input.engine = engine;
-  byId("view").classList.add("outdated");
+  byId("question").textContent = "";
   if (limit) running.abort();
-  if (!isRunning) say("Press Run to see the effect of your change.");
+  if (!isRunning) showOutdated();
 
   clearTimeout(typing);
   typing = setTimeout(() => {
     saveAddress();
     updateParameters();
   }, TYPING_MILLISECONDS);
+}
+
+function showOutdated() {
+  byId("view").classList.add("outdated");
+  say("Press Run to see the effect of your change.");
 }
 
 async function updateParameters() {
@@ -134,10 +146,11 @@ async function run(maxSeconds = Infinity) {
   running = new AbortController();
   const { signal } = running;
   signal.addEventListener("abort", endRun);
+  isSettled = true;
 
   try {
-    const commands = commandsOf(input.command).map((words) => words.map(({ text }) => text));
-    keepNamedResults(commands.flat());
+    const commands = argumentsOf(input.command);
+    keepNamedFailures(commands.flat());
     beginRun(maxSeconds);
     await loadModule();
     signal.throwIfAborted();
@@ -156,8 +169,8 @@ async function run(maxSeconds = Infinity) {
     setResults(ending.written);
     sayEnding(ending, (performance.now() - began) / 1000);
     const isEdited = command !== input.command || [...input.files].some(([name, bytes]) => files.get(name) !== bytes);
-    if (isEdited) noteEdit();
-    else byId("result").scrollIntoView({ block: "nearest" });
+    if (isEdited) showOutdated();
+    else byId("result").scrollIntoView();
   } catch (error) {
     if (signal.aborted) return;
     endRun();
@@ -198,11 +211,11 @@ function endRun() {
 }
 
 /**
- * Turns the results that a command names into files of the visitor, so that a printed `replay` works, also as a link.
+ * Turns the failure files that a command names into files of the visitor, so that a printed `replay` works, also as a link.
  * @param {string[]} words
  */
-function keepNamedResults(words) {
-  const named = [...written].filter(([path]) => words.includes(path) && path.endsWith(".json"));
+function keepNamedFailures(words) {
+  const named = [...failures].filter(([path]) => words.includes(path));
   if (named.length === 0) return;
 
   for (const [path, bytes] of named) input.files.set(path, bytes);
@@ -230,20 +243,21 @@ async function editScenario() {
  * @param {Map<string, Uint8Array>} files
  */
 function addFiles(files) {
-  // The browser's Back button restores the earlier input.
-  history.pushState(null, "", saveAddress());
+  // Back restores a file that is replaced, and the command.
+  saveAddress();
+  isSettled = true;
   for (const [name, bytes] of files) input.files.set(name, bytes);
   showFiles(input.files, noteEdit);
   noteEdit();
 
   const names = [...files.keys()];
   const runnable = names.find((name) => /\.(json|toml|ya?ml)$/i.test(name));
-  if (!runnable) return say(`Added ${names.join(", ")}. To use a table, name it in the scenario or in the command.`);
+  if (!runnable) return say(`Added ${names.join(", ")}. A run reads the files that its scenario or its command names.`);
 
   if (!firstCommand(input.command).some(({ text }) => text === runnable)) {
-    byId("question").textContent = "";
     setCommand(`netsplit ${/\.json$/i.test(runnable) ? "replay" : "plot"} ${quoted(runnable)} --out out`);
   }
+  saveAddress();
   run();
 }
 
@@ -273,6 +287,8 @@ commandField.onkeydown = (event) => {
 
 fill(byId("share"), copyButton(saveAddress, "Copy link"));
 fill(byId("examples"), ...examples.map((example) => element("a", { href: writeLink(linkOf(example)).fragment }, example.subject)));
+// The last keys may not be in the address yet.
+byId("examples").addEventListener("click", () => isSettled || saveAddress());
 acceptFiles(addFiles, (problem) => say(problem, true));
 addEventListener("hashchange", () => {
   clearTimeout(typing);

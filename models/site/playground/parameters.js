@@ -40,14 +40,20 @@ export class Parameters {
     byId("model").hidden = true;
   }
 
-  /** Reads the scenario again. While it is invalid, the list stays, so that the visitor can mend a value. */
+  /**
+   * Reads the scenario again.
+   * If a flag is invalid, the list stays or comes from the scenario alone, so that the visitor can mend a value.
+   */
   async update() {
     this.#reading.abort();
     this.#reading = new AbortController();
     const signal = AbortSignal.any([this.#reading.signal, AbortSignal.timeout(MAX_MILLISECONDS)]);
 
+    const describe = (/** @type {string[]} */ words) =>
+      simulate({ entry: "parameters", commands: [words], files: this.#input.files }, signal).catch(() => null);
     const words = firstCommand(this.#input.command).map(({ text }) => text);
-    const ending = await simulate({ entry: "parameters", commands: [words], files: this.#input.files }, signal).catch(() => null);
+    let ending = await describe(words);
+    if (ending?.status !== 0 && !this.description && !signal.aborted) ending = await describe(words.slice(0, 2));
     if (signal.aborted) return;
 
     if (ending?.status === 0) this.description = JSON.parse(ending.stdout);
@@ -96,12 +102,20 @@ export class Parameters {
     return element(
       "div",
       { class: value.startsWith("{") ? "parameter table" : "parameter" },
-      element("label", { for: id }, element("code", {}, name)),
+      element("label", { for: id }, element("code", {}, ...breakable(name))),
       field,
       element("datalist", { id: `${id}-choices` }, ...choices.map((choice) => element("option", { value: plain(choice) }))),
       element("p", { id: `${id}-help` }, help),
     );
   }
+}
+
+/**
+ * Returns the parts of a key, between which a line can break.
+ * @param {string} name
+ */
+function breakable(name) {
+  return name.split(/(?<=\.)/).flatMap((part) => [part, element("wbr")]);
 }
 
 /**

@@ -143,7 +143,7 @@ pub(crate) fn controls(model: &dyn AnyModel, scenario: &Scenario) -> Result<Vec<
         }
         parameter
     });
-    Ok(parameters.chain(common_keys(scenario)).collect())
+    Ok(parameters.chain(common_keys(model, scenario)).collect())
 }
 
 /// Fails unless the page of a scenario can send each of these settings: from a control, or from the solution of a task.
@@ -162,8 +162,9 @@ pub(crate) fn check_offered(models: &Models, scenario: &Scenario, settings: &[St
 }
 
 /// Returns the keys of every scenario that readers can change like parameters.
-fn common_keys(scenario: &Scenario) -> impl Iterator<Item = Parameter> {
-    let link = &scenario.setup.link;
+fn common_keys(model: &dyn AnyModel, scenario: &Scenario) -> impl Iterator<Item = Parameter> {
+    // A model can have another default delay.
+    let link = model.setup(Some(scenario)).link;
     let shown = |value: Result<toml::Value, _>| value.map(|value: toml::Value| value.to_string()).ok();
     let delay = shown(toml::Value::try_from(&link.delay)).filter(|_| scenario.setup.topology.is_none());
     let loss = shown(toml::Value::try_from(link.loss_probability));

@@ -52,7 +52,7 @@ pub(super) fn site(lab: &Lab<'_>, file: &Path) -> Result<Site> {
     if !site.items.contains_key(INDEX) {
         site.items.insert(INDEX.to_string(), site.items[&site.front].clone());
     }
-    if !site.items.values().any(|item| matches!(item, Item::Run(_))) {
+    if !lab.has_playground && !site.items.values().any(|item| matches!(item, Item::Run(_))) {
         warn_once(&format!("{}: the lesson has no run; {HOW_TO_EMBED}", file.display()));
     }
     Ok(site)
@@ -201,6 +201,7 @@ impl Reader<'_> {
 
     /// Returns the user's files that a command of the current lesson needs.
     fn inputs(&self, command: &Command) -> Result<Files> {
+        ensure!(!command.needs_shell(), "it has no pipes and no redirections");
         // `merge` needs only the files of the commands whose runs it draws.
         let Some(Call { scenario, settings, .. }) = Call::parse(&command.line)? else {
             return Ok(Files::new());

@@ -4,7 +4,6 @@ use super::export::why_not_in_browser;
 use super::site::{File, Item, Site};
 use crate::results::markdown::playground::{Files, PAGE};
 use anyhow::{Context, Result, bail, ensure};
-use netsplit_scenario::file::inputs::check_inside;
 use netsplit_scenario::file::read_text;
 use netsplit_scenario::runner::Runner;
 use std::fs;
@@ -45,9 +44,14 @@ pub(super) fn inputs(runner: &Runner, directory: &Path) -> Result<Files> {
     let mut files = Files::new();
     // Built-in scenarios and tables are no files.
     for path in runner.scenario.inputs.iter().filter(|path| path.is_file()) {
-        check_inside(directory, path)?;
-        let name = path.canonicalize()?.strip_prefix(directory)?.to_string_lossy().replace('\\', "/");
-        files.insert(name, read_text(path, "the file")?);
+        let real = path.canonicalize()?;
+        let Ok(name) = real.strip_prefix(directory) else {
+            bail!(
+                "a link holds only files in or below the directory of this page, unlike {}",
+                path.display()
+            );
+        };
+        files.insert(name.to_string_lossy().replace('\\', "/"), read_text(path, "the file")?);
     }
     Ok(files)
 }

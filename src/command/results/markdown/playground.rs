@@ -93,7 +93,9 @@ impl<'t> Text<'t> {
             self.files.insert(name.trim().to_string(), code.to_string());
         }
 
-        for line in code.lines().map(|line| line.trim_start_matches("$ ")) {
+        for line in
+            code.replace("\r\n", "\n").replace("\\\n", " ").lines().map(|line| line.trim_start_matches("$ "))
+        {
             let words = words(line).unwrap_or_default();
             let start = Vec::from_iter(words.iter().take(3).map(String::as_str));
             if let ["netsplit", "merge" | "plot" | "replay" | "run" | "sweep", _] = start[..] {
@@ -144,12 +146,20 @@ impl<'t> Text<'t> {
 }
 
 impl Command {
+    /// Returns whether it has a redirection, a pipe or a second command, for which the playground has no shell.
+    pub(crate) fn needs_shell(&self) -> bool {
+        let is_operator = |word: &str| word.starts_with(['>', '<', '|', '&', ';']);
+        self.words.iter().any(|word| is_operator(word.trim_start_matches('2')))
+    }
+
     fn names(&self, file: &str) -> bool {
         self.words.iter().any(|word| word == file)
     }
 
     fn value(&self, flag: &str) -> Option<&str> {
-        let [_, value] = self.words.windows(2).find(|pair| pair[0] == flag)? else { return None };
+        let mut words = self.words.iter().map(String::as_str);
+        let word = words.find(|word| word.split('=').next() == Some(flag))?;
+        let value = word.split_once('=').map_or_else(|| words.next(), |(_, value)| Some(value))?;
         Some(value.trim_end_matches('/'))
     }
 
@@ -198,6 +208,12 @@ mod tests {
             links(markdown),
             [format!("figure=x.svg&command={commands}&file:a.toml=# a.toml\nseed = 1\n")]
         );
+    }
+
+    #[test]
+    fn a_command_can_span_lines_and_attach_its_directory() {
+        let markdown = "```sh\r\nnetsplit plot mm1\\\r\n--out=a/\r\n```\r\nText.\r\n\r\n![](a/x.svg)\r\n";
+        assert_eq!(links(markdown), ["figure=x.svg&command=netsplit plot mm1 --out=a/"]);
     }
 
     #[test]
