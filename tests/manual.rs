@@ -1,5 +1,6 @@
 //! The manual is plain Markdown that works on a code host and in a terminal. mdBook makes a book of it.
 
+#[path = "manual/how_a_run_works.rs"]
 mod how_a_run_works;
 
 use netsplit_tests::root;

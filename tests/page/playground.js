@@ -176,7 +176,9 @@ visit("a failure replays from its printed line, and from a dropped file", {}, as
   await drop(page, "my failure.json", natively(sweep).get(path));
   assert.match(await ended(page), /^Done/);
   assert.match(await terminal(), /^reproduced$/m);
-  await page.frameLocator("#view iframe").locator("#sketch", { hasText: "coordinator" }).waitFor();
+  await page.frameLocator("#view iframe").getByRole("link", { name: "The whole run" }).click();
+  await page.getByRole("button", { name: "Page 2", pressed: true }).waitFor();
+  await page.frameLocator("#view iframe").getByRole("link", { name: "Shrunk" }).waitFor();
 });
 
 visit("a run shows its progress, and Stop ends its worker", {}, async () => {

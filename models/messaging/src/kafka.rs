@@ -50,7 +50,7 @@
 //! and go, the group [*rebalances*](group): others go on from the committed offsets, and process again what came after them. So
 //! every record is processed at least once.
 //!
-//! **Connections.** All requests travel over TCP connections, so a short cut makes them late. A
+//! **Connections.** All requests travel over [TCP connections](netsplit_models_common::transport), so a short cut makes them late. A
 //! broker that is killed closes its connections, and refuses new ones. Nobody tells clients and followers that a broker is frozen or cut
 //! off, so they wait for `request_timeout`, and connect again. A broker waits for the controller for half of `broker_session_timeout`.
 //! The controller ignores a closed connection: it fences a broker only when its session is over. It sends metadata over the connection

@@ -38,7 +38,7 @@
 //! A processor that reaches only the group coordinator keeps its partitions. So liveness is checked after all faults are repaired.
 //!
 //! **Connections.** Clients, processors and the transaction coordinator send their requests over
-//! TCP connections, and give up silent ones after `request_timeout`. An error that asks for a retry
+//! [TCP connections](netsplit_models_common::transport), and give up silent ones after `request_timeout`. An error that asks for a retry
 //! is no answer here, so they repeat a request until it has one.
 
 pub mod broker;

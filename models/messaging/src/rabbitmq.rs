@@ -34,7 +34,7 @@
 //! A refusal with `basic.reject` is a failed delivery, and so is a lost connection; `basic.nack` is none. RabbitMQ 4.2 counts every
 //! return, and closes the channel of a consumer after the timeout, which returns all its messages: see [`Version`].
 //!
-//! **Connections.** Publishers and consumers have TCP connections to the nodes, so a short cut
+//! **Connections.** Publishers and consumers have [TCP connections](netsplit_models_common::transport) to the nodes, so a short cut
 //! makes messages late. When the process of a consumer is killed, its operating system closes the connection, and its messages return
 //! at once. When it is frozen, its machine is gone or the network is cut, the broker hears nothing, and waits for two to three times
 //! `heartbeat`, which is 60 s. When a node is killed, its publishers send their unconfirmed messages to the next one, and the other

@@ -31,7 +31,7 @@
 //! **A request is as slow as the slowest of its calls.** If one call in a hundred is slow, 63 % of the requests that need a
 //! hundred calls are (Dean and Barroso, "The Tail at Scale", CACM 2013).
 //!
-//! **Connections.** A service has one TCP connection to each service that it calls, as in gRPC. A lost packet makes
+//! **Connections.** A service has one [TCP connection](transport) to each service that it calls, as in gRPC. A lost packet makes
 //! a call late, and all later calls to that service with it. The operating system of a killed service closes its connections, so its
 //! callers fail at once, and so do new calls. A service whose machine has crashed, or that is frozen or cut off, is silent: callers
 //! wait for their timeout. They keep the connection, as gRPC sends no keepalive pings by default, so an outage lasts until TCP's

@@ -51,8 +51,7 @@ function openAddress() {
   updateParameters();
 
   const example = examples.find(({ command }) => command === input.command && input.files.size === 0);
-  byId("question").textContent = example?.question ?? "";
-  for (const [index, entry] of [...byId("examples").children].entries()) entry.ariaCurrent = String(examples[index] === example);
+  markExample(example);
   if (example && [example.figure, ""].includes(input.figure)) showExample(example);
   else run(UNASKED_SECONDS);
 }
@@ -63,6 +62,12 @@ function openAddress() {
  */
 function linkOf({ command, figure }) {
   return { command, files: new Map(), engine, figure };
+}
+
+/** @param {Example} [example] the one that the input is */
+function markExample(example) {
+  byId("question").textContent = example?.question ?? "";
+  for (const [index, entry] of [...byId("examples").children].entries()) entry.ariaCurrent = String(examples[index] === example);
 }
 
 /** @param {Example} example */
@@ -115,7 +120,7 @@ function noteEdit() {
   if (isSettled) history.pushState(null, "");
   isSettled = false;
   input.engine = engine;
-  byId("question").textContent = "";
+  markExample();
   if (limit) running.abort();
   if (!isRunning) showOutdated();
 

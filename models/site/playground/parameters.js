@@ -70,7 +70,12 @@ export class Parameters {
     const names = parameters.map(({ name }) => name);
     const settings = new Map(settingsOf(this.#input.command, names).map(({ key, value }) => [key, value]));
     const others = [...settings.keys()].filter((name) => !names.includes(name));
-    const all = [...others.map((name) => ({ name, value: "", help: "", choices: [] })), ...parameters];
+    const isOfFault = (/** @type {Parameter} */ { name }) => name.startsWith("faults.");
+    const all = [
+      ...others.map((name) => ({ name, value: "", help: "", choices: [] })),
+      ...parameters.filter(isOfFault),
+      ...parameters.filter((parameter) => !isOfFault(parameter)),
+    ];
 
     // New fields would take the focus from a visitor who is typing.
     if (!byId("parameters").contains(document.activeElement)) {

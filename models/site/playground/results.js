@@ -4,6 +4,19 @@ import { button, byId, element, fill } from "./dom.js";
 import { download } from "./files.js";
 
 /**
+ * A page keeps its state in its address, which would otherwise be relative to that of the playground.
+ * Its links to the other pages of a result have no server to ask, so they send their names.
+ */
+const HEAD = `<base href="about:srcdoc"><script>
+addEventListener("click", (event) => {
+  const name = event.target.closest("a[href$='.html']")?.getAttribute("href");
+  if (!name) return;
+  event.preventDefault();
+  parent.postMessage({ open: name }, "*");
+});
+</script>`;
+
+/**
  * Shows the figures and pages, first the one with the name `wanted`, and offers all files.
  * @param {Map<string, Uint8Array>} written
  * @param {string} wanted
@@ -25,6 +38,11 @@ export function showResults(written, wanted, onChoice) {
     return { name, chooser, show };
   });
 
+  onmessage = ({ source, data }) => {
+    if (source !== byId("view").querySelector("iframe")?.contentWindow) return;
+    views.find(({ name }) => name === data?.open)?.chooser.click();
+  };
+
   fill(byId("views"), ...views.map(({ chooser }) => chooser));
   fill(byId("view"));
   (views.find(({ name }) => name === wanted.replace(/\.png$/, ".svg")) ?? views[0])?.show();
@@ -36,7 +54,7 @@ export function showResults(written, wanted, onChoice) {
 /** @param {string} name */
 function labelOf(name) {
   if (name === "index.html") return "Explore the runs";
-  return name.replace(/\.svg$/, "").replaceAll("-", " ");
+  return name.replace(/^index-(\d+)\.html$/, "Page $1").replace(/\.svg$/, "").replaceAll("-", " ");
 }
 
 /**
@@ -47,8 +65,7 @@ function labelOf(name) {
 function viewOf(name, text) {
   if (name.endsWith(".svg")) return figure(`data:image/svg+xml,${encodeURIComponent(text)}`, titleOf(text) ?? labelOf(name));
 
-  // A page keeps its state in its address, which would otherwise be relative to that of the playground.
-  const srcdoc = text.replace("<title>", '<base href="about:srcdoc"><title>');
+  const srcdoc = text.replace("<title>", `${HEAD}<title>`);
   return element("iframe", { sandbox: "allow-scripts allow-downloads", title: labelOf(name), srcdoc });
 }
 

@@ -38,6 +38,7 @@ fn report<T>(bug: &str, test: impl FnOnce() -> T) -> String {
 
 /// Returns the lines of the case in a replay line.
 fn case_of(report: &str) -> Vec<String> {
+    let report = netsplit_tests::as_on_linux(report);
     let line = words(report.rsplit("NETSPLIT_CASE=").next().unwrap()).remove(0);
     let text = if line.ends_with(".case") { fs::read_to_string(line).unwrap() } else { line };
     let items = text.split("; ").filter(|item| !item.starts_with("check ") && !item.starts_with("sweep "));

@@ -1,7 +1,8 @@
 //! Writes a site into a directory. Its pages run the simulator as WebAssembly.
 
+use super::playground;
 use super::site::{INDEX, Item, Lab, Site};
-use super::{playground, wasm};
+use super::wasm::{self, why_not_in_browser};
 use crate::results::markdown::playground::PAGE;
 use crate::results::url;
 use crate::system::output::Directory;
@@ -9,7 +10,6 @@ use crate::system::terminal::{progress_bar, say, warn};
 use anyhow::{Result, bail};
 use netsplit::page::{Engine, base64};
 use netsplit_scenario::file::{Scenario, inputs};
-use netsplit_scenario::runner::Runner;
 use std::path::Path;
 
 pub(super) fn export(lab: &Lab<'_>, mut site: Site, out: &Path, wasm: Option<&Path>) -> Result<()> {
@@ -65,14 +65,6 @@ pub(super) fn export(lab: &Lab<'_>, mut site: Site, out: &Path, wasm: Option<&Pa
         say(&format!("The playground, {PAGE}, needs a web server."));
     }
     Ok(())
-}
-
-pub(super) fn why_not_in_browser(runner: &Runner) -> Option<&'static str> {
-    if runner.model.runs_programs() {
-        return Some("browsers cannot run programs");
-    }
-    let is_built_in = runner.model.path().is_some_and(|path| path.starts_with("netsplit_models_"));
-    (!is_built_in).then_some("the simulator for browsers has only the built-in models")
 }
 
 /// Returns the simulator of the page at `path`, with the fields of a [`Portable`](crate::Portable).

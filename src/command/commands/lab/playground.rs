@@ -1,7 +1,7 @@
 //! Adds the playground to a site. Its files are in a directory beside the WebAssembly, where `.ci/playground` writes them.
 
-use super::export::why_not_in_browser;
 use super::site::{File, Item, Site};
+use super::wasm::why_not_in_browser;
 use crate::results::markdown::playground::{Files, PAGE};
 use anyhow::{Context, Result, bail, ensure};
 use netsplit_scenario::file::read_text;

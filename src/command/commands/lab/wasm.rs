@@ -4,6 +4,7 @@
 
 use anyhow::{Context, Result, bail, ensure};
 use netsplit::ENGINE;
+use netsplit_scenario::runner::Runner;
 use std::path::{Path, PathBuf};
 use std::{env, fs};
 
@@ -20,6 +21,15 @@ Wheels and archives contain it. To build it, run this in the source of this vers
   rustup target add wasm32-unknown-unknown
   cargo build --profile site --target wasm32-unknown-unknown -p netsplit-site --lib
 Then add `--wasm target/wasm32-unknown-unknown/site/netsplit_site.wasm`";
+
+/// Returns the reason if the WebAssembly cannot run a scenario.
+pub(super) fn why_not_in_browser(runner: &Runner) -> Option<&'static str> {
+    if runner.model.runs_programs() {
+        return Some("browsers cannot run programs");
+    }
+    let is_built_in = runner.model.path().is_some_and(|path| path.starts_with("netsplit_models_"));
+    (!is_built_in).then_some("the simulator for browsers has only the built-in models")
+}
 
 /// Reads this file, or else the installed one. Another version would give other runs than the pages show.
 pub(super) fn read(file: Option<&Path>) -> Result<Vec<u8>> {

@@ -20,7 +20,7 @@ fn each_rule_is_quoted_by_a_test() {
     let items = page.split("\n\n").flat_map(|paragraph| paragraph.strip_prefix("- "));
     let rules = BTreeSet::from_iter(items.flat_map(|list| list.split("\n- ")).map(on_one_line));
 
-    let source = read("tests/how_a_run_works.rs");
+    let source = read("tests/manual/how_a_run_works.rs");
     let comments = source.split("\n\n").filter_map(|item| item.split_once("\n#[test]\n"));
     let quotes = BTreeSet::from_iter(comments.map(|(comment, _)| on_one_line(&comment.replace("///", ""))));
 
