@@ -28,10 +28,12 @@ for (const path of ["book/gallery.html", ...readdirSync(site).filter((name) => n
   for (const [picture, link] of await page.evaluate(picturesOfPage)) pictures.set(picture, link ?? pictures.get(picture));
 }
 
-// These come from real servers, from benchmarks, and from a search for all known bugs.
+// These come from Rust tests, real servers, benchmarks, and a search for all known bugs.
+const WITHOUT_COMMAND = /^(book\/figures\/(a|one)_|real_cap_|growth|zoo\/)/;
 const unlinked = [...pictures].filter(([, link]) => !link).map(([picture]) => picture.slice(origin.length));
-assert.deepEqual(unlinked.filter((path) => !/^(real_cap_|growth|zoo\/)/.test(path)), []);
+assert.deepEqual(unlinked.filter((path) => !WITHOUT_COMMAND.test(path)), []);
 
+const differing = [];
 let last = "";
 for (const [picture, link] of [...pictures].filter(([, link]) => link)) {
   // One command can draw several figures.
@@ -45,6 +47,8 @@ for (const [picture, link] of [...pictures].filter(([, link]) => link)) {
   last = command;
 
   const published = await (await fetch(picture)).text();
-  assert.ok((await shownFigure(page)) === published, `the playground draws ${picture} differently`);
+  const isDrawn = (await page.locator("#view img").count()) > 0;
+  if (!isDrawn || (await shownFigure(page)) !== published) differing.push(picture);
 }
 await browser.close();
+assert.deepEqual(differing, [], "the playground does not draw these as they are published");
