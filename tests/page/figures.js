@@ -38,7 +38,7 @@ let last = "";
 for (const [picture, link] of [...pictures].filter(([, link]) => link)) {
   // One command can draw several figures.
   const command = link.slice(link.indexOf("&command="));
-  if (command === last) {
+  if (command === last && (await page.locator("#view img").count()) > 0) {
     await page.getByRole("button", { name: /([^/]*)\.svg$/.exec(picture)[1].replaceAll("-", " "), exact: true }).click();
   } else {
     await open(page, link);

@@ -181,6 +181,14 @@ visit("a failure replays from its printed line, and from a dropped file", {}, as
   await page.frameLocator("#view iframe").getByRole("link", { name: "Shrunk" }).waitFor();
 });
 
+visit("a sweep of a model that reads its clock runs the seeds alone, and says so", {}, async () => {
+  const sweep = "netsplit sweep dynamo --seeds 1 --duration 1s --out out";
+  await open(page, playground);
+  assert.match(await run(page, sweep), /^Done/, await terminal());
+  assert.match(await terminal(), /a browser runs the seeds alone/);
+  await assertFilesAreNative(`${sweep} --search-states 0`);
+});
+
 visit("a run shows its progress, and Stop ends its worker", {}, async () => {
   await open(page, playground);
   await page.getByLabel("Command").fill(ENDLESS);
