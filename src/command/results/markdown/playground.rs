@@ -43,9 +43,10 @@ pub(crate) fn with_links(
     linked
 }
 
-/// Like [`with_links`], for a text that has all of its files.
+/// Like [`with_links`], for a built-in text. A browser lacks the files that it does not contain.
 pub(crate) fn with_built_in_links(markdown: &str, address: &str) -> String {
-    with_links(markdown, address, &|_| Some(Files::new()))
+    let names_file = |command: &Command| command.words.iter().any(|word| word.ends_with(".toml"));
+    with_links(markdown, address, &|command| if names_file(command) { None } else { Some(Files::new()) })
 }
 
 /// An image, or a link to one.
@@ -219,7 +220,7 @@ mod tests {
     #[test]
     fn a_command_that_cannot_run_there_gives_no_link() {
         let markdown = "    netsplit plot redis.toml\n\n![](plots/redis/x.svg)\n";
-        assert_eq!(links(markdown).len(), 1);
-        assert_eq!(with_links(markdown, "p", &|_| None), markdown);
+        assert_eq!(with_built_in_links(markdown, "p"), markdown);
+        assert_eq!(links(&markdown.replace(".toml", "")).len(), 1);
     }
 }
