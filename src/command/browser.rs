@@ -41,10 +41,13 @@ pub fn parameters(models: &Models) -> Result<String> {
 
     let model = models.of(&scenario)?;
     let all = controls(&*model, &scenario)?.into_iter().chain(times_of_faults(&scenario));
-    let as_json = |Parameter { name, value, help, choices }| json!({"name": name, "value": value, "help": help, "choices": choices});
     let parameters = Vec::from_iter(all.map(as_json));
     Ok(json!({"scenario": name, "model": model.name(), "about": model.about(), "parameters": parameters})
         .to_string())
+}
+
+fn as_json(Parameter { name, value, help, choices }: Parameter) -> serde_json::Value {
+    json!({"name": name, "value": value, "help": help, "choices": choices})
 }
 
 fn times_of_faults(scenario: &Scenario) -> Vec<Parameter> {

@@ -338,3 +338,47 @@ fn front_matter_is_never_published() {
         assert_has(&page, &["<title>Paxos</title>", "<p>Text</p>"]);
     }
 }
+
+#[test]
+fn a_link_to_the_playground_has_the_files_of_its_command_or_a_warning_says_why_not() {
+    let regions = "model = 'abd'\nduration = '1s'\n[topology]\nround_trip_times = 'rtt.csv'\n\
+                   place = { replica = ['a'], client = ['b'] }";
+    let lesson = |command: &str| {
+        let outside = regions.replace("rtt.csv", "../rtt.csv");
+        let blocks = format!("```\n# in.toml\n{regions}\n```\n```\n# out.toml\n{outside}\n```\n");
+        format!("{blocks}```\nnetsplit {command}\n```\n\n![](x.svg)\n")
+    };
+    let desk = Desk::new("playground-links", "");
+    for file in ["course/x.svg", "playground/index.html"] {
+        desk.write(file, "");
+    }
+    for file in ["course/rtt.csv", "rtt.csv"] {
+        desk.write(file, "from,a,b\na,1,20\nb,20,1\n");
+    }
+
+    let sweep = ["sweep", "zoo/commit_presumed", "--seeds", "0..10", "--fail-fast", "--out", "found"];
+    command(&desk.0, &sweep).capture().assert_code(1);
+    let mut found = fs::read_dir(desk.0.join("found")).unwrap().map(|entry| entry.unwrap().path());
+    let failure = found.find(|file| netsplit_scenario::failure::file::is_failure(file)).unwrap();
+    fs::rename(failure, desk.0.join("course/failure.json")).unwrap();
+
+    for (command, files) in [
+        ("run in.toml --trace x.svg", &["file:in.toml=", "file:rtt.csv="][..]),
+        ("replay failure.json --trace x.svg", &["file:failure.json="]),
+    ] {
+        desk.write("course/my.md", lesson(command));
+        assert_eq!(desk.export(0, &["course/my.md", "--playground"]).matches("no link").count(), 0);
+        assert_has(&desk.read("site/my.html"), files);
+    }
+
+    for (command, reason) in [
+        ("run in.toml --trace x.svg | head", "no pipes"),
+        ("run out.toml --trace x.svg", "outside"),
+        ("replay missing.json --trace x.svg", "missing.json"),
+        ("merge runs", "no command above it"),
+    ] {
+        desk.write("course/my.md", lesson(command));
+        assert_has(&desk.export(0, &["course/my.md", "--playground"]), &["gets no link", reason]);
+        assert!(!desk.read("site/my.html").contains("Change this figure"), "{command}");
+    }
+}

@@ -202,15 +202,20 @@ impl Reader<'_> {
     /// Returns the user's files that a command of the current lesson needs.
     fn inputs(&self, command: &Command) -> Result<Files> {
         ensure!(!command.needs_shell(), "it has no pipes and no redirections");
-        // `merge` needs only the files of the commands whose runs it draws.
-        let Some(Call { scenario, settings, .. }) = Call::parse(&command.line)? else {
-            return Ok(Files::new());
-        };
-        let (_, name) = self.scenario(&scenario)?;
-        let runner = self.lab.runner(&Run::OfLesson { name, settings, root: self.root.clone() }, &[])?;
+        ensure!(!command.is_merge(), "no command above it has its directory as --out");
+        let Call { scenario, settings, .. } =
+            Call::of_command(&command.line)?.context("it names no scenario")?;
 
         let lesson = self.root.join(&self.lesson);
-        playground::inputs(&runner, lesson.parent().unwrap_or(&self.root))
+        let directory = lesson.parent().unwrap_or(&self.root);
+        if let Some(text) = command.blocks.get(&scenario) {
+            let read = || playground::inputs_of_text(self.lab.models, directory, &scenario, text, &settings);
+            return inputs::within_lesson(&self.root, read);
+        }
+
+        let (_, name) = self.scenario(&scenario)?;
+        let run = Run::OfLesson { name: name.clone(), settings, root: self.root.clone() };
+        playground::inputs(&self.lab.runner(&run, &[])?, &name, directory)
     }
 
     fn placed(&self, line: usize, problem: impl Display) -> String {

@@ -4,10 +4,13 @@ use super::site::{File, Item, Site};
 use super::wasm::why_not_in_browser;
 use crate::results::markdown::playground::{Files, PAGE};
 use anyhow::{Context, Result, bail, ensure};
-use netsplit_scenario::file::read_text;
+use netsplit_scenario::Models;
+use netsplit_scenario::file::overrides::Setting;
+use netsplit_scenario::file::{Scenario, read_text};
+use netsplit_scenario::following::with_following_times;
 use netsplit_scenario::runner::Runner;
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 const DIRECTORY: &str = "playground";
 
@@ -35,15 +38,35 @@ pub(super) fn add(site: &mut Site, wasm: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Returns the user's files that a run needs, relative to the canonical `directory` of its lesson. Fails if a browser cannot run it.
-pub(super) fn inputs(runner: &Runner, directory: &Path) -> Result<Files> {
+/// Like [`inputs`], for a scenario whose text is in the lesson.
+pub(super) fn inputs_of_text(
+    models: &Models,
+    directory: &Path,
+    name: &str,
+    text: &str,
+    settings: &[String],
+) -> Result<Files> {
+    let file = directory.join(name);
+    let read = |settings: &[Setting]| {
+        let text = Scenario::text_with(name, text.to_string(), settings)?;
+        Scenario::of_text(&file, name.to_string(), text)
+    };
+    let scenario = with_following_times(models, &Setting::all(settings), &read)?;
+    inputs(&Runner::new(models, scenario)?, &file, directory)
+}
+
+/// Returns the user's files that a run of a scenario or failure `file` needs, relative to the canonical `directory` of its lesson.
+/// Fails if a browser cannot run it.
+pub(super) fn inputs(runner: &Runner, file: &Path, directory: &Path) -> Result<Files> {
     if let Some(why) = why_not_in_browser(runner) {
         bail!(why);
     }
 
     let mut files = Files::new();
     // Built-in scenarios and tables are no files.
-    for path in runner.scenario.inputs.iter().filter(|path| path.is_file()) {
+    for path in
+        runner.scenario.inputs.iter().map(PathBuf::as_path).chain([file]).filter(|path| path.is_file())
+    {
         let real = path.canonicalize()?;
         let Ok(name) = real.strip_prefix(directory) else {
             bail!(

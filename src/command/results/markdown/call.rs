@@ -28,7 +28,11 @@ impl Call {
         else {
             return Ok(None);
         };
+        Call::of_command(code)
+    }
 
+    /// Like [`Call::parse`], for any subcommand that takes a scenario.
+    pub(crate) fn of_command(code: &str) -> Result<Option<Call>> {
         let words = words(code)?;
         let matches = match PARSER.with_borrow_mut(|parser| parser.try_get_matches_from_mut(words)) {
             Ok(matches) => matches,

@@ -18,7 +18,9 @@ pub(crate) type Files = BTreeMap<String, String>;
 /// A command in a block of code.
 pub(crate) struct Command {
     pub(crate) line: String,
-    pub(crate) words: Vec<String>,
+    words: Vec<String>,
+    /// The blocks of the text that it names as files.
+    pub(crate) blocks: Files,
     /// The end of its block in the text.
     end: usize,
 }
@@ -45,8 +47,11 @@ pub(crate) fn with_links(
 
 /// Like [`with_links`], for a built-in text. A browser lacks the files that it does not contain.
 pub(crate) fn with_built_in_links(markdown: &str, address: &str) -> String {
-    let names_file = |command: &Command| command.words.iter().any(|word| word.ends_with(".toml"));
-    with_links(markdown, address, &|command| if names_file(command) { None } else { Some(Files::new()) })
+    with_links(markdown, address, &|command| {
+        let scenario = &command.words[2];
+        let lacks_file = scenario.contains('.') && !command.blocks.contains_key(scenario);
+        if lacks_file || command.is_merge() || command.needs_shell() { None } else { Some(Files::new()) }
+    })
 }
 
 /// An image, or a link to one.
@@ -86,6 +91,10 @@ impl<'t> Text<'t> {
             }
         }
         text.pictures.retain(|picture| picture.path.ends_with(".svg") || picture.path.ends_with(".png"));
+
+        for command in &mut text.commands {
+            command.blocks = text.files.clone().into_iter().filter(|(name, _)| command.names(name)).collect();
+        }
         text
     }
 
@@ -100,7 +109,7 @@ impl<'t> Text<'t> {
             let words = words(line).unwrap_or_default();
             let start = Vec::from_iter(words.iter().take(3).map(String::as_str));
             if let ["netsplit", "merge" | "plot" | "replay" | "run" | "sweep", _] = start[..] {
-                self.commands.push(Command { line: line.to_string(), words, end });
+                self.commands.push(Command { line: line.to_string(), words, blocks: Files::new(), end });
             }
         }
     }
@@ -119,20 +128,18 @@ impl<'t> Text<'t> {
     fn fragment(&self, picture: &Picture, inputs: &dyn Fn(&Command) -> Option<Files>) -> Option<String> {
         let last = self.drawing(picture)?;
         // `merge` draws the runs of other commands.
-        let is_merged = |command: &&Command| {
-            last.words[1] == "merge" && command.value("--out").is_some_and(|out| last.names(out))
-        };
+        let is_merged =
+            |command: &&Command| last.is_merge() && command.value("--out").is_some_and(|out| last.names(out));
         let earlier = self.commands.iter().take_while(|command| !std::ptr::eq(*command, last));
         let commands = Vec::from_iter(earlier.filter(is_merged).chain([last]));
 
         let mut files = Files::new();
         for command in &commands {
-            let in_text =
-                Files::from_iter(self.files.clone().into_iter().filter(|(name, _)| command.names(name)));
-            if in_text.is_empty() {
+            let has_its_runs = command.is_merge() && commands.len() > 1;
+            if !has_its_runs || command.needs_shell() {
                 files.extend(inputs(command)?);
             }
-            files.extend(in_text);
+            files.extend(command.blocks.clone());
         }
 
         let lines = Vec::from_iter(commands.iter().map(|command| command.line.as_str())).join("\n");
@@ -151,6 +158,10 @@ impl Command {
     pub(crate) fn needs_shell(&self) -> bool {
         let is_operator = |word: &str| word.starts_with(['>', '<', '|', '&', ';']);
         self.words.iter().any(|word| is_operator(word.trim_start_matches('2')))
+    }
+
+    pub(crate) fn is_merge(&self) -> bool {
+        self.words[1] == "merge"
     }
 
     fn names(&self, file: &str) -> bool {
@@ -222,5 +233,9 @@ mod tests {
         let markdown = "    netsplit plot redis.toml\n\n![](plots/redis/x.svg)\n";
         assert_eq!(with_built_in_links(markdown, "p"), markdown);
         assert_eq!(links(&markdown.replace(".toml", "")).len(), 1);
+
+        for command in ["replay failure.json", "merge runs", "plot mm1 > table.txt"] {
+            assert_eq!(links(&format!("    netsplit {command}\n\n![](x.svg)\n")), [""; 0]);
+        }
     }
 }
