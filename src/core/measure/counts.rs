@@ -155,13 +155,23 @@ impl Counts {
 }
 
 /// Adds entries to a list. Both are sorted by their keys, and `add` combines the values of equal keys.
-pub(super) fn merge_sorted<T: Copy>(
-    list: &mut Vec<(u64, T)>,
-    others: impl Iterator<Item = (u64, T)>,
+pub(super) fn merge_sorted<K: Copy + Ord, T: Copy>(
+    list: &mut Vec<(K, T)>,
+    others: impl Iterator<Item = (K, T)>,
     add: impl Fn(&mut T, T),
 ) {
+    if list.is_empty() {
+        list.extend(others);
+        return list.dedup_by(|(key, value), (own, sum)| {
+            if own == key {
+                add(sum, *value);
+            }
+            own == key
+        });
+    }
+
     // Each new entry, after the index of the entry that will follow it.
-    let mut new: Vec<(usize, (u64, T))> = Vec::new();
+    let mut new: Vec<(usize, (K, T))> = Vec::new();
     let mut at = 0;
     for (key, value) in others {
         at += count_below(&list[at..], key);
@@ -183,7 +193,7 @@ pub(super) fn merge_sorted<T: Copy>(
 
 /// Returns the number of entries with a lower key. The search gallops, since a merge usually finds few.
 #[inline]
-fn count_below<T>(list: &[(u64, T)], key: u64) -> usize {
+fn count_below<K: Ord, T>(list: &[(K, T)], key: K) -> usize {
     let mut end = 4;
     while list.get(end).is_some_and(|entry| entry.0 < key) {
         end *= 4;

@@ -50,7 +50,8 @@ impl Durations {
         let all = values.len() as u64;
         let rounded = Vec::from_iter(values.iter().copied().map(round));
 
-        let mut steps = Vec::with_capacity(values.len().min(1 << 12));
+        let changes = rounded.windows(2).filter(|pair| pair[0] != pair[1]).count();
+        let mut steps = Vec::with_capacity(values.len().min(changes + 1));
         let mut below = 0;
         for equal in rounded.chunk_by(|one, next| one == next) {
             let count = equal.len() as u64;
@@ -60,6 +61,12 @@ impl Durations {
 
         let sum: u128 = values.iter().copied().map(u128::from).sum();
         Durations { steps: Steps(steps), mean: Ratio::of_run(sum, all) }
+    }
+
+    /// Returns the sums of so many `runs`, without their mean.
+    pub fn of_steps(steps: Vec<(u64, [u64; 3])>, runs: u64) -> Durations {
+        let sum = |place: usize| steps.iter().map(|(_, rise)| u128::from(rise[place])).sum();
+        Durations { mean: Ratio([runs.into(), 0, sum(0), 0, 0, sum(1)]), steps: Steps(steps) }
     }
 
     pub fn merge(&mut self, others: &Durations) {
@@ -78,15 +85,14 @@ impl Durations {
 
     /// Returns the index of the percentile at `rank`, and the fraction of the values up to it.
     fn fraction_at(&self, rank: f64) -> Option<(usize, Fraction)> {
-        let mut all = Fraction { below: [0; 3], runs: self.mean.runs(), count: 0, squares: 0 };
-        self.steps.0.iter().for_each(|(_, rise)| all.add(rise));
-        let [count, squares, _] = all.below;
-
-        // The search begins at the top, where most ranks of interest are.
+        let Ratio([_, _, count, _, _, squares]) = self.mean;
         let wanted = ((rank * count as f64).ceil() as u128).max(1);
-        let mut fraction = Fraction { count, squares, ..all };
+
+        // The search begins at the top, where most ranks of interest are, and where `c` is `n`.
+        let mut fraction =
+            Fraction { below: [count, squares, squares], runs: self.mean.runs(), count, squares };
         for (index, (_, rise)) in self.steps.0.iter().enumerate().rev().filter(|_| wanted <= count) {
-            if fraction.below[0] - u128::from(rise[0]) < wanted {
+            if fraction.below[0] < wanted + u128::from(rise[0]) {
                 return Some((index, fraction));
             }
             fraction.remove(rise);
@@ -165,7 +171,7 @@ impl Durations {
     }
 }
 
-/// The fraction of all values that are at most a given one.
+/// The fraction of all values that are at most a given one. Its sums saturate, since those of a damaged file need not fit its steps.
 #[derive(Clone, Copy)]
 struct Fraction {
     /// The sums of `c`, `c²` and `c n`.
@@ -178,15 +184,15 @@ struct Fraction {
 
 impl Fraction {
     fn add(&mut self, &[count, squares, products]: &[u64; 3]) {
-        self.below[0] += u128::from(count);
-        self.below[1] += u128::from(squares);
-        self.below[2] += u128::from(products);
+        self.below[0] = self.below[0].saturating_add(count.into());
+        self.below[1] = self.below[1].saturating_add(squares.into());
+        self.below[2] = self.below[2].saturating_add(products.into());
     }
 
     fn remove(&mut self, &[count, squares, products]: &[u64; 3]) {
-        self.below[0] -= u128::from(count);
-        self.below[1] -= u128::from(squares);
-        self.below[2] -= u128::from(products);
+        self.below[0] = self.below[0].saturating_sub(count.into());
+        self.below[1] = self.below[1].saturating_sub(squares.into());
+        self.below[2] = self.below[2].saturating_sub(products.into());
     }
 
     fn ratio(&self) -> Ratio {

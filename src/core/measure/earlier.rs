@@ -1,7 +1,7 @@
 //! The measures that can still be had from runs that were saved without [pooled sums](super::pooled).
 
 use super::counts::{Counts, OverSeeds};
-use super::durations::{Durations, Steps};
+use super::durations::Durations;
 use super::ratio::{Ratio, unseen};
 use super::runs::{Runs, merge_windows};
 use crate::measure::quantity::Measure;
@@ -46,7 +46,7 @@ impl Runs {
                     let (squares, products) = self.spread.steps.get(&latency).copied().unwrap_or_default();
                     (latency, [count, squares, products])
                 };
-                let all = Durations { steps: Steps(self.latencies().iter().map(step).collect()), mean };
+                let all = Durations::of_steps(self.latencies().iter().map(step).collect(), mean.runs());
                 all.percentile(rank / 100.0, unseen(self.latencies().total() as f64 / all.cluster_size()))
             }
             _ => None,

@@ -3,13 +3,13 @@
 //! Operations are of one kind if they have the same groups, outcome and period, and the same latency within 1 %. The lowest seed
 //! wins, so neither the order of the runs nor their number matters.
 
-use super::counts::coarse;
+use super::counts::{coarse, merge_sorted};
 use super::levels::Total;
 use super::pool::Recovery;
+use crate::base::sort::ColdSort;
 use crate::base::sorted::Map;
 use crate::base::time::{Duration, Time, nanoseconds_of};
 use crate::measure::grouping::Grouping;
-use std::collections::BTreeMap;
 use std::hash::{Hash, Hasher};
 
 /// Longer runs have several windows in each period.
@@ -76,7 +76,8 @@ pub(super) type Sample = (u64, Event, Option<Event>);
 pub struct Examples {
     runs: u64,
     pub(crate) period: u64,
-    pub(crate) samples: Map<Subject, BTreeMap<Slot, Sample>>,
+    /// The lists are sorted by their slots.
+    pub(crate) samples: Map<Subject, Vec<(Slot, Sample)>>,
 }
 
 /// The form of [`Examples`] in files.
@@ -84,7 +85,7 @@ type Stored = (u64, u64, Vec<(Subject, Vec<(Slot, Sample)>)>);
 
 impl From<Examples> for Stored {
     fn from(Examples { runs, period, samples }: Examples) -> Stored {
-        (runs, period, samples.into_iter().map(|(subject, all)| (subject, Vec::from_iter(all))).collect())
+        (runs, period, samples.into_iter().collect())
     }
 }
 
@@ -134,11 +135,11 @@ impl Examples {
     }
 
     pub(crate) fn keep(&mut self, subject: Subject, samples: impl IntoIterator<Item = (Slot, Sample)>) {
+        let mut samples = Vec::from_iter(samples);
+        samples.cold_sort_by_key(|(slot, _)| *slot);
+
         let kept = self.samples.entry(subject).or_default();
-        for (slot, sample) in samples {
-            let best = kept.entry(slot).or_insert(sample);
-            *best = sample.min(*best);
-        }
+        merge_sorted(kept, samples.into_iter(), |best, sample| *best = sample.min(*best));
     }
 
     /// Adds the counts, and the mean of each gauge in each period. Levels of the same order of magnitude are of one kind.

@@ -20,42 +20,70 @@ const STRIP: usize = 64;
 /// Higher levels take much longer, and save little on flat colours.
 const COMPRESSION: u8 = 3;
 
+/// A colour, and the number of consecutive pixels that have it.
+type Area = (Colour, usize);
+
 /// Returns a PNG file, with a palette if the image has at most 256 colours, which cuts the size to a third.
 pub(super) fn png(canvas: &Canvas) -> Vec<u8> {
     let scale = (LENGTH / canvas.size.0.max(canvas.size.1) as f32).max(MIN_SCALE);
     let [width, height] = [canvas.size.0, canvas.size.1].map(|size| (size as f32 * scale).round() as usize);
-    let mut rgb = vec![WHITE; width * height];
-    let mut coverage = Rasterizer::new(0, 0);
-    for (shape, colour, opacity) in &canvas.shapes {
-        let outline = shape.outline(scale, &canvas.borrowed);
-        let strips = by_strip(&outline, height);
-        for (index, curves) in strips.iter().enumerate().filter(|(_, curves)| !curves.is_empty()) {
-            let rows = index * STRIP..height.min((index + 1) * STRIP);
-            paint(&mut rgb, width, rows, &mut coverage, curves, *colour, *opacity);
-        }
-    }
-    // Equal neighbours are grouped first: most pixels equal the one before.
-    let areas: Vec<&[Colour]> = rgb.chunk_by(|one, next| one == next).collect();
-    let palette = Vec::from_iter(areas.iter().map(|area| area[0]).collect::<Set<_>>());
-    let (mut bytes, mut indices) = (Vec::new(), Vec::new());
+    let areas = areas(canvas, scale, width, height);
+    let palette = Vec::from_iter(areas.iter().map(|(colour, _)| *colour).collect::<Set<_>>());
+
+    let mut bytes = Vec::new();
     let mut encoder = png::Encoder::new(&mut bytes, width as u32, height as u32);
     encoder.set_deflate_compression(png::DeflateCompression::Level(COMPRESSION));
     encoder.set_filter(png::Filter::NoFilter);
-    encoder.set_color(png::ColorType::Rgb);
-    if palette.len() <= 256 {
+
+    let image = if palette.len() <= 256 {
         encoder.set_color(png::ColorType::Indexed);
         encoder.set_palette(palette.as_flattened());
-        for area in areas {
-            indices.resize(
-                indices.len() + area.len(),
-                palette.partition_point(|colour| *colour < area[0]) as u8,
-            );
-        }
-    }
-    let image = if indices.is_empty() { rgb.as_flattened() } else { &indices };
-    let written = encoder.write_header().and_then(|mut writer| writer.write_image_data(image));
+        expand(&areas, |colour| palette.partition_point(|other| *other < colour) as u8)
+    } else {
+        encoder.set_color(png::ColorType::Rgb);
+        expand(&areas, |colour| colour).into_flattened()
+    };
+
+    let written = encoder.write_header().and_then(|mut writer| writer.write_image_data(&image));
     written.expect("the image has the size in its header");
     bytes
+}
+
+/// Paints an image, and returns its runs of equal pixels. Only one strip is in memory at a time, since new pages cost more than
+/// the painting.
+fn areas(canvas: &Canvas, scale: f32, width: usize, height: usize) -> Vec<Area> {
+    let outlines = Vec::from_iter(canvas.shapes.iter().map(|(it, ..)| it.outline(scale, &canvas.borrowed)));
+    let mut strips = vec![Vec::new(); height.div_ceil(STRIP)];
+    for (outline, (_, colour, opacity)) in outlines.iter().zip(&canvas.shapes) {
+        for (shapes, curves) in strips.iter_mut().zip(by_strip(outline, height)) {
+            if !curves.is_empty() {
+                shapes.push((curves, *colour, *opacity));
+            }
+        }
+    }
+
+    let mut areas = Vec::new();
+    let mut rgb = Vec::new();
+    let mut coverage = Rasterizer::new(0, 0);
+    for (index, shapes) in strips.into_iter().enumerate() {
+        let rows = index * STRIP..height.min((index + 1) * STRIP);
+        rgb.clear();
+        rgb.resize(rows.len() * width, WHITE);
+        for (curves, colour, opacity) in shapes {
+            paint(&mut rgb, width, rows.clone(), &mut coverage, &curves, colour, opacity);
+        }
+        areas.extend(rgb.chunk_by(|one, next| one == next).map(|equal| (equal[0], equal.len())));
+    }
+    areas
+}
+
+/// Returns a value for each pixel.
+fn expand<T: Clone>(areas: &[Area], value_of: impl Fn(Colour) -> T) -> Vec<T> {
+    let mut pixels = Vec::with_capacity(areas.iter().map(|(_, length)| length).sum());
+    for (colour, length) in areas {
+        pixels.resize(pixels.len() + length, value_of(*colour));
+    }
+    pixels
 }
 
 fn points(curve: &OutlineCurve) -> [Point; 4] {
@@ -84,7 +112,7 @@ fn by_strip(outline: &[OutlineCurve], height: usize) -> Vec<Vec<&OutlineCurve>> 
     strips
 }
 
-/// Fills closed curves in the rows of a strip, each pixel in proportion to the part of it that they cover.
+/// Fills closed curves in the pixels of a strip, each in proportion to the part of it that they cover.
 fn paint(
     rgb: &mut [Colour],
     width: usize,
@@ -120,7 +148,7 @@ fn paint(
         if !(0.0..width as f32).contains(&x) {
             return;
         }
-        let pixel = &mut rgb[(top + index / columns) * width + x as usize];
+        let pixel = &mut rgb[(top - strip.start + index / columns) * width + x as usize];
         let opacity = opacity * (share.min(1.0) * SHADES + 0.5).floor() / SHADES;
         for (under, over) in pixel.iter_mut().zip(colour) {
             *under = (f32::from(*under) + (f32::from(over) - f32::from(*under)) * opacity + 0.5) as u8;

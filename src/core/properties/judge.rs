@@ -246,6 +246,7 @@ impl<'j> Judge<'j> {
         !self.judged.is_empty() && self.ask_each(world, now, is_due, asks_eventual)
     }
 
+    #[inline(never)]
     fn ask_each(&mut self, world: &World, now: Time, is_due: bool, asks_eventual: bool) -> bool {
         let mut is_news = false;
         for judged in &mut self.judged {

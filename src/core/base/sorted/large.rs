@@ -106,27 +106,40 @@ impl<K: Ord, V> LargeMap<K, V> {
         self.order.find(&|index| self.entries[index].0.borrow().cmp(key))
     }
 
+    /// Returns the index of a key. The last entry is often the newest or the only one, and needs no search.
+    #[inline]
+    fn index_of<Q: Ord + ?Sized>(&self, key: &Q) -> Option<usize>
+    where
+        K: Borrow<Q>,
+    {
+        let (last, _) = self.entries.last()?;
+        if last.borrow().cmp(key).is_eq() {
+            return Some(self.len() - 1);
+        }
+        self.place(key).ok().map(|place| self.order.get(place))
+    }
+
     pub fn get<Q: Ord + ?Sized>(&self, key: &Q) -> Option<&V>
     where
         K: Borrow<Q>,
     {
-        let place = self.place(key).ok()?;
-        Some(&self.entries[self.order.get(place)].1)
+        let index = self.index_of(key)?;
+        Some(&self.entries[index].1)
     }
 
     pub fn get_mut<Q: Ord + ?Sized>(&mut self, key: &Q) -> Option<&mut V>
     where
         K: Borrow<Q>,
     {
-        let place = self.place(key).ok()?;
-        Some(&mut self.entries[self.order.get(place)].1)
+        let index = self.index_of(key)?;
+        Some(&mut self.entries[index].1)
     }
 
     pub fn contains_key<Q: Ord + ?Sized>(&self, key: &Q) -> bool
     where
         K: Borrow<Q>,
     {
-        self.place(key).is_ok()
+        self.index_of(key).is_some()
     }
 
     pub fn insert(&mut self, key: K, value: V) -> Option<V> {

@@ -37,6 +37,7 @@ impl Backlog {
         Backlog { parts, ..Backlog::default() }
     }
 
+    #[inline]
     pub fn add(&mut self, probe: &Probe) {
         self.operations += 1;
         self.has_success |= probe.latency().is_some();

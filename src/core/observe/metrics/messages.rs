@@ -54,6 +54,7 @@ impl Messages {
         self.named.take();
     }
 
+    #[inline(never)]
     pub(super) fn sent(&mut self, time: Time, address: Address, message: &dyn AnyValue) {
         self.count_undelivered(address.to, 1);
         if self.is_counted(time, address) {
@@ -62,6 +63,7 @@ impl Messages {
         }
     }
 
+    #[inline(never)]
     pub(super) fn delivered(&mut self, time: Time, address: Address, message: &dyn AnyValue) {
         self.count_undelivered(address.to, -1);
         self.delivered += u64::from(self.is_counted(time, address));

@@ -122,6 +122,7 @@ impl Windows {
         (self.latest.0, self.latest.1.end)
     }
 
+    #[inline]
     pub fn add(&mut self, probe: &Probe) {
         if self.contains(probe.invoked) {
             let (index, _) = self.locate(probe.invoked);
@@ -134,6 +135,7 @@ impl Windows {
     }
 
     /// Adds the time for which an operation stands.
+    #[inline]
     pub fn add_time(&mut self, (probe, until): &Cover) {
         if probe.answer == Answer::Pending {
             return;

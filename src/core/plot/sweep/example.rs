@@ -98,7 +98,7 @@ impl Datum {
 impl Examples {
     /// Returns the lowest seed.
     pub fn first_seed(&self) -> Option<u64> {
-        self.samples.get(&Subject::Run)?.values().next().map(|(seed, ..)| *seed)
+        self.samples.get(&Subject::Run)?.first().map(|(_, (seed, ..))| *seed)
     }
 
     /// Returns the best example for a value, if any fits.
@@ -111,11 +111,13 @@ impl Examples {
         }
 
         let period = datum.period.as_ref().map(|period| period.start.as_nanoseconds() / self.period);
-        let slots = (period.unwrap_or(0), 0)..=(period.unwrap_or(u64::MAX), u64::MAX);
+        let periods = period.unwrap_or(0)..=period.unwrap_or(u64::MAX);
         let fitting =
             self.samples.iter().filter_map(|(subject, all)| Some((rank(subject, datum)?, subject, all)));
         let candidates = fitting.flat_map(|(rank, subject, all)| {
-            all.range(slots.clone()).filter_map(move |(_, sample @ (_, (.., value), _))| {
+            let first = all.partition_point(|((period, _), _)| period < periods.start());
+            let end = all.partition_point(|((period, _), _)| period <= periods.end());
+            all[first..end].iter().filter_map(move |(_, sample @ (_, (.., value), _))| {
                 Some((distance(*value, datum)?, rank, *sample, subject))
             })
         });
