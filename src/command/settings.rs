@@ -94,9 +94,22 @@ fn is_same(one: &str, other: &str) -> bool {
 pub(crate) fn flags(settings: &[String]) -> String {
     let flag = |setting: &String| match setting.strip_prefix(ADD_FAULT) {
         Some(line) => format!(" --fault {}", quoted(line)),
-        None => format!(" --set {}", quoted(setting)),
+        None => set_flag(setting),
     };
     settings.iter().map(flag).collect()
+}
+
+/// Returns `--set` with this setting, after a space.
+pub(crate) fn set_flag(setting: &str) -> String {
+    let setting = if cfg!(windows) { with_single_quotes(setting) } else { setting.to_string() };
+    format!(" --set {}", quoted(&setting))
+}
+
+/// Returns a setting with single quotes around its texts, if that means the same. PowerShell 5.1 removes double quotes.
+fn with_single_quotes(setting: &str) -> String {
+    let changed = setting.replace('"', "'");
+    let [before, after] = [setting, &changed].map(|text| text.parse::<toml::Table>().ok());
+    if before.is_some() && before == after { changed } else { setting.to_string() }
 }
 
 /// Warns of the settings over which other keys of the scenario take precedence.
@@ -191,5 +204,19 @@ impl Args for Settings {
 
     fn augment_args_for_update(command: Command) -> Command {
         Flags::augment_args_for_update(command)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn quotes_change_only_if_the_value_stays() {
+        assert_eq!(with_single_quotes(r#"nemesis.kinds=["a", "b"]"#), "nemesis.kinds=['a', 'b']");
+        assert_eq!(with_single_quotes(r#"delay={exponential="3ms"}"#), "delay={exponential='3ms'}");
+        for setting in [r#"a=say "hi""#, r#"a="it's""#, r#"a="1\n2""#, r#"a='"'"#] {
+            assert_eq!(with_single_quotes(setting), setting);
+        }
     }
 }

@@ -97,3 +97,55 @@ fn a_replay_line_has_the_bare_name_of_a_program_that_path_finds() {
     let not_found = replay_line(&directory);
     assert_eq!(not_found[0], binary.display().to_string().replace('\\', "/"));
 }
+
+#[test]
+fn a_figure_can_change_the_case_of_its_name() {
+    let directory = empty_directory("case");
+    for (name, measure) in [("Fig", "p50"), ("fig", "p50"), ("FIG", "p99")] {
+        let plot = format!("--plot y={measure},name={name}");
+        let line = format!("plot mm1 --seeds 1 --duration 11s --vary utilization=0.1,0.5 {plot} --out out");
+        netsplit_line(&directory, &line).assert_code(0);
+
+        let files = fs::read_dir(directory.join("out")).unwrap().map(|file| file.unwrap().path());
+        assert_eq!(files.filter(|file| file.extension().is_some_and(|it| it == "svg")).count(), 1);
+        assert!(fs::read_to_string(directory.join(format!("out/{name}.csv"))).unwrap().contains(measure));
+    }
+}
+
+#[test]
+fn the_habits_of_windows_get_advice() {
+    let directory = empty_directory("habits");
+    let requests = |path| format!("model = 'mm1'\nduration = '1s'\nrequests.times = \"{path}\"\n");
+    fs::write(directory.join("users.toml"), requests(r"C:\Users\a.csv")).unwrap();
+    fs::write(directory.join("data.toml"), requests(r"my\data.csv")).unwrap();
+    fs::write(directory.join("tab.toml"), requests(r"data\times.csv")).unwrap();
+    fs::write(directory.join("note.toml.txt"), "").unwrap();
+
+    for (line, advice) in [
+        ("run users.toml", "single quotes"),
+        ("run data.toml", "single quotes"),
+        ("run tab.toml", "single quotes"),
+        ("run note.toml", "there is only note.toml.txt"),
+        ("merge part* --out all", "(Resolve-Path part*)"),
+    ] {
+        netsplit_line(&directory, line).assert_code(2).assert_contains(advice);
+    }
+    netsplit_line(&directory, "run paxos --out ~/out").assert_code(0).assert_contains("write $HOME");
+}
+
+#[test]
+#[cfg(windows)]
+fn names_that_windows_lacks_are_refused() {
+    let directory = empty_directory("names");
+    for flags in ["--out con", "--trace 10:30.svg", "--out out --plot x=time,y=availability,name=aux"] {
+        let output = netsplit_line(&directory, &format!("run abd {flags}"));
+        output.assert_code(2).assert_contains("choose another name");
+    }
+}
+
+#[test]
+#[cfg(windows)]
+fn a_printed_setting_has_no_double_quotes_inside() {
+    let line = "sweep zoo/commit_presumed --seeds 0..10 --fail-fast --nemesis crashes";
+    netsplit_line(&empty_directory("quotes"), line).assert_contains("['crashes']");
+}

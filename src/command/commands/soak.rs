@@ -12,8 +12,9 @@ use crate::consent::Consent;
 use crate::resolve::{self, Rules};
 use crate::results::failure::{save, save_and_shrink, say_replay, set_best, tell};
 use crate::results::gaps;
+use crate::settings::set_flag;
 use crate::system::interrupt;
-use crate::system::terminal::{program, progress_bar, quoted, say_fitted};
+use crate::system::terminal::{program, progress_bar, say_fitted};
 use anyhow::{Context, Result, ensure};
 use netsplit::check::driver::{Driver, FailFast, Job, Outcome, Phase, TimeLimit};
 use netsplit::check::opening::Found;
@@ -116,7 +117,7 @@ pub(crate) fn soak(models: &Models, options: &Options) -> Result<Exit> {
                     runs(&tallies)
                 ));
                 // `netsplit run` has more checks, which can change the faults of a seed.
-                let sets = String::from_iter(options.set.iter().map(|it| format!(" --set {}", quoted(it))));
+                let sets = String::from_iter(options.set.iter().map(|it| set_flag(it)));
                 let again =
                     command_line(&program(), "soak", &files[index], &format!("--seeds {seeds:?}{sets}"));
                 return fail(&runners[index], found, options, &again);

@@ -1,5 +1,6 @@
 //! The surroundings of a command: output files, the terminal, signals and memory.
 
+mod file_names;
 mod in_use;
 pub(crate) mod interrupt;
 pub(crate) mod memory;

@@ -1,8 +1,8 @@
 //! Output files. They appear complete or not at all, and never replace an input.
 
-use super::in_use;
 use super::terminal::{report_lost, say, say_aside};
 use super::written::{self, Entry, Written, entry, entry_of_file};
+use super::{file_names, in_use};
 use crate::Exit;
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use netsplit::page::{Page, Run};
@@ -96,6 +96,7 @@ impl PartialFile {
             let file = File::options().write(true).open(&path).with_context(cannot)?;
             return Ok(PartialFile { path, temporary: None, writer: BufWriter::new(file) });
         }
+        file_names::check(&path)?;
         let mut name = path.file_name().unwrap_or_default().to_os_string();
         let process = if cfg!(target_family = "wasm") { 0 } else { std::process::id() };
         name.push(format!(".partial-{process}"));
@@ -203,6 +204,7 @@ impl Outputs {
         for figure in figures {
             for format in Drawing::FORMATS {
                 let name = format!("{figure}.{format}");
+                file_names::check(Path::new(&name))?;
                 let mut others = files.iter().chain([&written::SWEEP_TABLE]);
                 if let Some(file) = others.find(|file| is_same_file(file, &name)) {
                     bail!("the figure \"{figure}\" would replace {file}; give this figure another `name`");
@@ -253,6 +255,7 @@ impl Directory {
 
     /// Creates a directory and its parents.
     fn create(&mut self, path: &Path) -> Result<()> {
+        file_names::check(path)?;
         let missing = |directory: &&Path| !directory.as_os_str().is_empty() && !directory.exists();
         let missing: Vec<&Path> = path.ancestors().take_while(missing).collect();
         for directory in missing.into_iter().rev() {

@@ -15,7 +15,7 @@ use super::in_use;
 use super::terminal::say_aside;
 use anyhow::{Context, Result, bail};
 use netsplit::fingerprint::{Fingerprinter, fingerprint};
-use netsplit_scenario::file::inputs;
+use netsplit_scenario::file::{inputs, is_same_file};
 use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::hash::Hasher;
@@ -136,7 +136,9 @@ impl Written {
         if !path.exists() || self.is_unchanged(name) {
             return Ok(());
         }
-        if self.moves(name) {
+
+        self.respell(name);
+        if self.is_unchanged(name) || self.moves(name) {
             return Ok(());
         }
         let why = match self.entries.iter().any(|(_, listed)| listed == name) {
@@ -147,6 +149,14 @@ impl Written {
         bail!(
             "{path} {why}, and this command would replace it; move it, or choose another directory with --out"
         )
+    }
+
+    /// Gives this spelling to the entries of the same file. Windows and macOS ignore the case of names.
+    fn respell(&mut self, name: &str) {
+        let real = |name: &str| self.directory.join(name).canonicalize().ok();
+        let is_same = |(_, listed): &Entry| is_same_file(listed, name) && real(listed) == real(name);
+        let same = Vec::from_iter(self.entries.extract_if(.., is_same));
+        self.entries.extend(same.into_iter().map(|(print, _)| (print, name.to_string())));
     }
 
     /// Returns whether a file is an earlier result without a list, and notes that [`Written::make_room`] moves it. A link stays: it

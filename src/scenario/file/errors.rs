@@ -42,9 +42,16 @@ pub(super) fn of_syntax(text: &str, error: &toml::de::Error) -> String {
         message if message.starts_with("cannot extend value") => {
             format!("the key {found} already has a value, so it cannot get further keys here")
         }
+        message if message.contains("escape") || message.contains("unicode") => {
+            format!("{message}; {BACKSLASH}")
+        }
         message => in_plain_words(message),
     }
 }
+
+/// The advice for a path of Windows in a scenario.
+pub(super) const BACKSLASH: &str =
+    "between double quotes, a backslash begins an escape; put a path in single quotes, or write it with /";
 
 /// Returns whether a message of the parser has the name of a key.
 pub(super) fn names_key(message: &str) -> bool {

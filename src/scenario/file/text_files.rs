@@ -56,6 +56,9 @@ pub fn read_text_up_to(megabytes: u64, path: &Path, what: &str) -> Result<String
     if let Some(text) = pipes.get(path).filter(|_| !is_file) {
         return Ok(text.clone());
     }
+    if let Some(why) = why_missing(path) {
+        bail!("{}: {why}", cannot());
+    }
     let mut file = File::open(path).with_context(cannot)?;
     let largest = megabytes * 1_000_000;
     let too_large = || anyhow!("{}: it is larger than {megabytes} MB", cannot());
@@ -81,6 +84,20 @@ pub fn read_text_up_to(megabytes: u64, path: &Path, what: &str) -> Result<String
         pipes.insert(path.to_path_buf(), text.clone());
     }
     Ok(text)
+}
+
+/// Returns the likely reason for which a file does not exist.
+fn why_missing(path: &Path) -> Option<String> {
+    if path.exists() {
+        return None;
+    }
+    if path.to_string_lossy().contains(char::is_control) {
+        return Some(format!("there is no such file; {}", super::errors::BACKSLASH));
+    }
+
+    // Notepad adds this extension, and Explorer hides it.
+    let with_txt = path.with_added_extension("txt");
+    with_txt.is_file().then(|| format!("there is only {}; remove its .txt", with_txt.display()))
 }
 
 /// Leaves out a byte-order mark.

@@ -252,6 +252,12 @@ pub(crate) fn parts_in(path: &Path) -> Result<Vec<PathBuf>> {
                 .is_some_and(|name| name.to_string_lossy().contains("-old") || name == "sweep");
         return Ok(if is_other { Vec::new() } else { vec![path.to_path_buf()] });
     }
+    if !path.exists() && path.to_string_lossy().contains('*') {
+        let path = path.display();
+        bail!(
+            "{path}: there is no such directory; PowerShell expands wildcards only in (Resolve-Path {path})"
+        );
+    }
     let files = match fs::read_dir(path) {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
         files => files.with_context(|| path.display().to_string())?,
