@@ -364,6 +364,7 @@ fn a_link_to_the_playground_has_the_files_of_its_command_or_a_warning_says_why_n
 
     for (command, files) in [
         ("run in.toml --trace x.svg", &["file:in.toml=", "file:rtt.csv="][..]),
+        ("plot in.toml ballot.toml", &["file:in.toml=", "file:rtt.csv=", "file:ballot.toml="]),
         ("replay failure.json --trace x.svg", &["file:failure.json="]),
     ] {
         desk.write("course/my.md", lesson(command));

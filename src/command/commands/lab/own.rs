@@ -167,7 +167,7 @@ impl Reader<'_> {
 
     /// Gives each command the page that it opens in a terminal, so its flags do not count as a reader's changes in tasks.
     fn run(&mut self, code: &str) -> Result<Option<String>> {
-        let Some(Call { scenario, mut settings, seed }) = Call::parse(code)? else { return Ok(None) };
+        let Some(Call { scenario, mut settings, seed, .. }) = Call::parse(code)? else { return Ok(None) };
         settings.extend(seed.map(|seed| format!("seed={seed}")));
 
         let (mut page, name) = self.scenario(&scenario)?;
@@ -203,18 +203,25 @@ impl Reader<'_> {
     fn inputs(&self, command: &Command) -> Result<Files> {
         ensure!(!command.needs_shell(), "it has no pipes and no redirections");
         ensure!(!command.is_merge(), "no command above it has its directory as --out");
-        let Call { scenario, settings, .. } =
-            Call::of_command(&command.line)?.context("it names no scenario")?;
+        let call = Call::of_command(&command.line)?.context("it names no scenario")?;
 
+        let mut files = Files::new();
+        for scenario in call.others.iter().chain([&call.scenario]) {
+            files.extend(self.inputs_of(scenario, &call.settings, &command.blocks)?);
+        }
+        Ok(files)
+    }
+
+    fn inputs_of(&self, scenario: &str, settings: &[String], blocks: &Files) -> Result<Files> {
         let lesson = self.root.join(&self.lesson);
         let directory = lesson.parent().unwrap_or(&self.root);
-        if let Some(text) = command.blocks.get(&scenario) {
-            let read = || playground::inputs_of_text(self.lab.models, directory, &scenario, text, &settings);
+        if let Some(text) = blocks.get(scenario) {
+            let read = || playground::inputs_of_text(self.lab.models, directory, scenario, text, settings);
             return inputs::within_lesson(&self.root, read);
         }
 
-        let (_, name) = self.scenario(&scenario)?;
-        let run = Run::OfLesson { name: name.clone(), settings, root: self.root.clone() };
+        let (_, name) = self.scenario(scenario)?;
+        let run = Run::OfLesson { name: name.clone(), settings: settings.to_vec(), root: self.root.clone() };
         playground::inputs(&self.lab.runner(&run, &[])?, &name, directory)
     }
 

@@ -16,6 +16,8 @@ thread_local! {
 /// The run of a command such as `netsplit run power_failure --loss 10%`.
 pub(crate) struct Call {
     pub(crate) scenario: String,
+    /// The scenarios that a sweep compares with it.
+    pub(crate) others: Vec<String>,
     pub(crate) settings: Vec<String>,
     pub(crate) seed: Option<u64>,
 }
@@ -42,8 +44,10 @@ impl Call {
 
         let Some((_, flags)) = matches.subcommand() else { return Ok(None) };
         let Some(scenario) = flags.try_get_one::<PathBuf>("scenario")? else { return Ok(None) };
+        let others = flags.try_get_many::<PathBuf>("others").unwrap_or_default();
         Ok(Some(Call {
             scenario: scenario.display().to_string(),
+            others: others.into_iter().flatten().map(|other| other.display().to_string()).collect(),
             settings: Settings::from_arg_matches(flags)?.0,
             seed: flags.try_get_one("seed").ok().flatten().copied(),
         }))

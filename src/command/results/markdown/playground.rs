@@ -48,8 +48,8 @@ pub(crate) fn with_links(
 /// Like [`with_links`], for a built-in text. A browser lacks the files that it does not contain.
 pub(crate) fn with_built_in_links(markdown: &str, address: &str) -> String {
     with_links(markdown, address, &|command| {
-        let scenario = &command.words[2];
-        let lacks_file = scenario.contains('.') && !command.blocks.contains_key(scenario);
+        let mut scenarios = command.words[2..].iter().take_while(|word| !word.starts_with('-'));
+        let lacks_file = scenarios.any(|name| name.contains('.') && !command.blocks.contains_key(name));
         if lacks_file || command.is_merge() || command.needs_shell() { None } else { Some(Files::new()) }
     })
 }
@@ -234,7 +234,7 @@ mod tests {
         assert_eq!(with_built_in_links(markdown, "p"), markdown);
         assert_eq!(links(&markdown.replace(".toml", "")).len(), 1);
 
-        for command in ["replay failure.json", "merge runs", "plot mm1 > table.txt"] {
+        for command in ["replay failure.json", "merge runs", "plot mm1 mine.toml", "plot mm1 > table.txt"] {
             assert_eq!(links(&format!("    netsplit {command}\n\n![](x.svg)\n")), [""; 0]);
         }
     }
