@@ -62,11 +62,10 @@ pub(super) fn inputs(runner: &Runner, file: &Path, directory: &Path) -> Result<F
         bail!(why);
     }
 
+    let paths = runner.scenario.inputs.iter().map(PathBuf::as_path).chain([file]);
     let mut files = Files::new();
     // Built-in scenarios and tables are no files.
-    for path in
-        runner.scenario.inputs.iter().map(PathBuf::as_path).chain([file]).filter(|path| path.is_file())
-    {
+    for path in paths.filter(|path| path.is_file()) {
         let real = path.canonicalize()?;
         let Ok(name) = real.strip_prefix(directory) else {
             bail!(
