@@ -82,7 +82,7 @@ impl Network {
             stream.set_nodelay(true)?;
             self.open.insert(to, stream);
         }
-        let bytes = postcard::to_allocvec(&(self.id, message)).map_err(io::Error::other)?;
+        let bytes = postcard::to_vec(&(self.id, message)).map_err(io::Error::other)?;
         let frame = [&(bytes.len() as u32).to_le_bytes()[..], &bytes].concat();
         (&self.open[&to]).write_all(&frame)
     }

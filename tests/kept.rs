@@ -112,7 +112,7 @@ fn service(edits: &str) -> netsplit::check::Sweep<'_> {
         node.server(charge).await;
     };
     let relay = async move |node: Node| {
-        for order in 1.. {
+        for order in 1..u64::MAX {
             node.sleep(milliseconds(poll)).await;
             _ = node.call(node.find("billing"), Publish(order)).timeout(milliseconds(20)).await;
         }

@@ -46,7 +46,7 @@ jobs:
     timeout-minutes: 60
     container:
       # .ci/install needs root on Debian. Lints and counts of instructions depend on the version of Rust.
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       # Real programs need namespaces, mounts and ptrace. Without an init process, orphans would remain as zombies.
       options: --privileged --init
     steps:
@@ -56,7 +56,7 @@ jobs:
       # Debian's version is too old for the tools of tests/page.
       - uses: actions/setup-node@v7
         with:
-          node-version: 20
+          node-version: 26
       - uses: mamba-org/setup-micromamba@v3
         with:
           micromamba-binary-path: /usr/local/bin/micromamba

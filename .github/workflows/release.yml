@@ -27,7 +27,7 @@ jobs:
     runs-on: ${{ matrix.os }}
     timeout-minutes: 90
     # .ci/install needs root on Debian.
-    container: rust:1.95-bookworm
+    container: rust:1.100-bookworm
     steps:
       - uses: actions/checkout@v7
         with:
@@ -35,7 +35,7 @@ jobs:
       # For the playground. Debian's version is too old.
       - uses: actions/setup-node@v7
         with:
-          node-version: 20
+          node-version: 26
       - name: The tag is the version of the crates
         run: grep -x "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
       - run: .ci/artifacts artifacts "$TARGET"

@@ -67,7 +67,7 @@ fn python_frame(line: &str) -> Option<String> {
 fn python<'a>(stderr: &[&'a str]) -> Cause<'a> {
     let last = stderr.iter().rposition(|line| python_frame(line).is_some())?;
     let error = last + stderr[last..].iter().position(|line| !line.starts_with(' '))?;
-    Some((python_frame(stderr[last])?, stderr[error])).filter(|_| is_recent(stderr, error))
+    is_recent(stderr, error).then_some((python_frame(stderr[last])?, stderr[error]))
 }
 
 /// Returns the summary of a sanitizer's last report, which names the error and its place.

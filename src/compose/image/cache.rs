@@ -177,7 +177,7 @@ fn flatten(store: &Store, image: &Listed) -> Result<Image> {
         layer.verify(digest).and(applied).with_context(|| format!("the layer {name}"))?;
     }
 
-    data.write_all(&postcard::to_allocvec(&(config["config"].to_string(), &tree.0))?)?;
+    data.write_all(&postcard::to_vec(&(config["config"].to_string(), &tree.0))?)?;
     data.write_all(&tree.1.to_le_bytes())?;
     data.flush()?;
     fs::rename(&data.get_ref().path, target)?;

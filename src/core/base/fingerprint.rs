@@ -85,11 +85,10 @@ impl Hasher for Fingerprinter {
     write_as_word!(write_i8: i8, write_i16: i16, write_i32: i32, write_i64: i64, write_isize: isize);
 
     fn write(&mut self, bytes: &[u8]) {
-        let mut chunks = bytes.chunks_exact(8);
-        for chunk in &mut chunks {
-            self.word(u64::from_le_bytes(chunk.try_into().expect("a chunk has eight bytes")));
+        let (chunks, rest) = bytes.as_chunks();
+        for chunk in chunks {
+            self.word(u64::from_le_bytes(*chunk));
         }
-        let rest = chunks.remainder();
         let mut last = [0; 8];
         last[..rest.len()].copy_from_slice(rest);
         // Include the length: "ab" + "" must differ from "a" + "b", and "a" from "a\0".

@@ -73,7 +73,7 @@ impl Random {
     pub fn new(seed: u64) -> Self {
         let mut state = seed;
         let mut expanded = [0; 32];
-        for word in expanded.chunks_exact_mut(8) {
+        for word in expanded.as_chunks_mut::<8>().0 {
             word.copy_from_slice(&split_mix(&mut state).to_le_bytes());
         }
         let mut chacha = ChaCha8Rng::from_seed(expanded);

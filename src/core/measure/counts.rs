@@ -304,11 +304,10 @@ mod tests {
     #[test]
     #[cfg(feature = "data")]
     fn binary_formats_keep_the_released_map() {
-        let released =
-            postcard::to_allocvec(&(std::collections::BTreeMap::from([(7u64, 2u64)]), false)).unwrap();
+        let released = postcard::to_vec(&(std::collections::BTreeMap::from([(7u64, 2u64)]), false)).unwrap();
         let counts: Counts = postcard::from_bytes(&released).unwrap();
         assert_eq!(Vec::from_iter(counts.iter()), [(7, 2)]);
-        assert_eq!(postcard::to_allocvec(&counts).unwrap(), released);
+        assert_eq!(postcard::to_vec(&counts).unwrap(), released);
     }
 
     #[test]

@@ -209,9 +209,9 @@ impl TextRow {
         if left == right {
             return self.put(from, "@");
         }
-        for at in left + 1..right {
-            if !self.characters[at].is_alphanumeric() && !"<>x".contains(self.characters[at]) {
-                self.characters[at] = '-';
+        for character in &mut self.characters[left + 1..right] {
+            if !character.is_alphanumeric() && !"<>x".contains(*character) {
+                *character = '-';
             }
         }
         let room = self.width - 4;

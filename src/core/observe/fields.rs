@@ -88,7 +88,7 @@ fn after_name<'t>(text: &'t str, separator: &str) -> Option<(&'t str, &'t str)> 
     let end =
         text.bytes().position(|byte| byte.is_ascii() && !byte.is_ascii_alphanumeric() && byte != b'_')?;
     let (name, rest) = text.split_at(end);
-    Some((name, rest.strip_prefix(separator)?)).filter(|_| !name.is_empty())
+    (!name.is_empty()).then_some((name, rest.strip_prefix(separator)?))
 }
 
 /// Returns the elements of a list, a set or a map.

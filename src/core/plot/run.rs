@@ -59,9 +59,9 @@ impl Plot {
         let (name, kind, y) = (&it.name, it.kind, &it.y);
         let last = metrics.operations().last().map_or(Time::ZERO, |operation| operation.invoked);
         let end = last.max(Time::ZERO + duration);
+        let has_windows = is_divided && !window.is_zero();
         let mut runs =
-            Runs::new(&[], end - Time::ZERO, Some(window).filter(|_| is_divided && !window.is_zero()))
-                .with_variables(variables.clone());
+            Runs::new(&[], end - Time::ZERO, has_windows.then_some(window)).with_variables(variables.clone());
         runs.add(metrics, None);
         runs.set_words(&metrics.words);
         let alone = SweepData { title, keys: &[], settings: vec![&runs] };

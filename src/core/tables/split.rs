@@ -19,7 +19,7 @@ impl Row {
 }
 
 /// In the order of preference if a table can be read in several ways: `0,5;81,2` has two cells.
-const SEPARATORS: [u8; 3] = [b'\t', b';', b','];
+const SEPARATORS: [u8; 3] = *b"\t;,";
 
 /// The number of lines that determine the separator and the header.
 pub(super) const SAMPLE: usize = 100;

@@ -51,9 +51,7 @@ fn the_page_shows_this_code_and_it_finds_an_addition_that_counts_twice() {
     if skip::lacks_namespaces() {
         return;
     }
-    // Cargo builds examples with the tests.
-    let counter =
-        std::env::current_exe().expect("this test has a file").with_file_name("../examples/counter");
+    let counter = netsplit_tests::example("counter");
     let found = std::panic::catch_unwind(|| test_under_partitions(&counter.display().to_string()));
     let message = found.expect_err("the client repeats a request").downcast::<String>().expect("a message");
     assert!(message.contains("`20 additions count to 20` is violated"), "{message}");

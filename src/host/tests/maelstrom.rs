@@ -15,10 +15,7 @@ use netsplit_tests::{is_full, sample, sized};
 fn program(name: &str, arguments: &[&str]) -> Host {
     let directory = root().join("examples/maelstrom");
     let path = match name {
-        "store" => {
-            let tests = std::env::current_exe().expect("this test has a file");
-            tests.parent().and_then(|deps| deps.parent()).expect("a target directory").join("examples/store")
-        }
+        "store" => netsplit_tests::example(name),
         script => directory.canonicalize().expect("the directory of the examples").join(script),
     };
     Host::program(path.display().to_string()).args(arguments.iter().copied())

@@ -96,7 +96,7 @@ impl Kernel {
     }
 
     pub(super) fn type_line(&mut self, line: &str) {
-        self.pipe(STDIN).bytes.extend(line.bytes().chain([b'\n']));
+        self.pipe(STDIN).bytes.extend(line.bytes().chain(*b"\n"));
         self.net.received += line.len() as u64 + 1;
         self.notify_ends(STDIN, EPOLLIN);
     }

@@ -234,8 +234,8 @@ impl Kernel {
             ensure(socket.is_read_shut && (blocks || socket.kind != SOCK_DGRAM), EAGAIN)?;
             return Ok(Incoming::default());
         };
-        let from = Some(Address::Unix(first.from.clone())).filter(|_| !first.from.is_empty());
-        let sender = Some(first.pid).filter(|_| socket.options.is_on((libc::SOL_SOCKET, libc::SO_PASSCRED)));
+        let from = (!first.from.is_empty()).then(|| Address::Unix(first.from.clone()));
+        let sender = socket.options.is_on((libc::SOL_SOCKET, libc::SO_PASSCRED)).then_some(first.pid);
         if socket.kind != SOCK_STREAM {
             return Ok(Incoming { data: first.data.clone(), from, sender, ..Incoming::default() });
         }

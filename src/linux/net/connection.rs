@@ -371,7 +371,7 @@ impl Connection {
                 {
                     let is_close_wait = self.fin_received && !self.fin_queued;
                     let error = if is_close_wait { EPIPE } else { ECONNRESET };
-                    self.close(Some(error).filter(|_| self.state != State::TimeWait));
+                    self.close((self.state != State::TimeWait).then_some(error));
                 }
             }
             State::SynReceived if segment.syn => self.snd_nxt = self.snd_una,

@@ -277,7 +277,7 @@ impl Tracer {
                 && self.watch.cpu_time.load(Relaxed)
                     >= limits::EXTRA_CPU_SECONDS * 1_000_000_000 + kernel.now =>
             {
-                kernel.turn.overrun = Some(Overrun::CpuTime).filter(|_| !kernel.processes.is_empty());
+                kernel.turn.overrun = (!kernel.processes.is_empty()).then_some(Overrun::CpuTime);
                 Some(format!("{} s of CPU time beyond the simulated time", limits::EXTRA_CPU_SECONDS))
             }
             () if kernel.threads.len() > limits::THREADS => {

@@ -141,7 +141,7 @@ pub fn count_lost(world: &World) -> Option<u64> {
 /// Returns the number of messages that were processed more than once.
 pub fn count_repeated(world: &World) -> Option<u64> {
     let repeated = Processed::so_far(world).times.values().filter(|times| **times > 1).count();
-    Some(repeated as u64).filter(|_| is_audited(world))
+    is_audited(world).then_some(repeated as u64)
 }
 
 fn is_audited(world: &World) -> bool {

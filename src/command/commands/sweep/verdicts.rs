@@ -145,8 +145,9 @@ fn print_common(sweep: &SweepResults, is_verbose: bool) {
     let mut common: Vec<&CheckTally> = Vec::new();
     for check in checks() {
         let is_new = common.iter().all(|other| other.name != check.name);
-        common
-            .extend(Some(check).filter(|_| is_new && checks().filter(|it| it.name == check.name).all(holds)));
+        if is_new && checks().filter(|it| it.name == check.name).all(holds) {
+            common.push(check);
+        }
     }
     if rows.len() == 1 || common.is_empty() || sweep.status() != Status::Passed {
         return;

@@ -419,8 +419,8 @@ mod tests {
             }
 
             prop_assert_eq!((format!("{map:?}"), fingerprint(&map)), (format!("{tree:?}"), fingerprint(&tree)));
-            let bytes = postcard::to_allocvec(&map).expect("numbers");
-            prop_assert_eq!(&bytes, &postcard::to_allocvec(&tree).expect("numbers"));
+            let bytes = postcard::to_vec(&map).expect("numbers");
+            prop_assert_eq!(&bytes, &postcard::to_vec(&tree).expect("numbers"));
             prop_assert_eq!(&postcard::from_bytes::<LargeMap<u64, u64>>(&bytes).expect("a map"), &map);
             prop_assert!(map.clone().iter_mut().eq(tree.iter_mut()));
             prop_assert!(map.into_iter().eq(tree));
@@ -439,8 +439,8 @@ mod tests {
             }
 
             prop_assert_eq!((format!("{set:?}"), fingerprint(&set)), (format!("{tree:?}"), fingerprint(&tree)));
-            let bytes = postcard::to_allocvec(&tree).expect("numbers");
-            prop_assert_eq!(&bytes, &postcard::to_allocvec(&set).expect("numbers"));
+            let bytes = postcard::to_vec(&tree).expect("numbers");
+            prop_assert_eq!(&bytes, &postcard::to_vec(&set).expect("numbers"));
             prop_assert!((&set).into_iter().eq(&tree));
             prop_assert_eq!(postcard::from_bytes::<LargeSet<u64>>(&bytes).expect("a set"), set);
         }

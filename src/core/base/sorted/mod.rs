@@ -442,8 +442,8 @@ mod tests {
                 prop_assert_eq!(map.get(&value), tree.get(&value));
             }
             prop_assert_eq!((format!("{map:?}"), fingerprint(&map)), (format!("{tree:?}"), fingerprint(&tree)));
-            let bytes = postcard::to_allocvec(&map).expect("numbers");
-            prop_assert_eq!(&bytes, &postcard::to_allocvec(&tree).expect("numbers"));
+            let bytes = postcard::to_vec(&map).expect("numbers");
+            prop_assert_eq!(&bytes, &postcard::to_vec(&tree).expect("numbers"));
             prop_assert_eq!(postcard::from_bytes::<Map<u64, u64>>(&bytes).expect("a map"), map);
         }
 

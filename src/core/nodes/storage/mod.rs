@@ -11,6 +11,7 @@
 mod fold;
 
 use super::value::AnyMessage;
+use postcard::{DecodeError, DeserializerError};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use std::any::TypeId;
@@ -231,8 +232,9 @@ impl Storage {
 #[track_caller]
 pub(crate) fn encode<T: Serialize + ?Sized>(value: &T) -> Bytes {
     // Most values fit, so that the buffer need not grow.
-    match postcard::to_extend(value, Vec::with_capacity(64)) {
-        Ok(bytes) => bytes.into(),
+    let mut bytes = Vec::with_capacity(64);
+    match postcard::to_extend(value, &mut bytes) {
+        Ok(()) => bytes.into(),
         Err(error) => panic!("a value written to storage cannot be serialized: {error}"),
     }
 }
@@ -241,7 +243,20 @@ fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, StorageError> {
     match postcard::take_from_bytes(bytes) {
         Ok((value, [])) => Ok(value),
         Ok((_, rest)) => Err(StorageError::Decode(format!("{} bytes are left over", rest.len()))),
-        Err(error) => Err(StorageError::Decode(error.to_string())),
+        Err(error) => Err(StorageError::Decode(explain(&error).to_string())),
+    }
+}
+
+/// postcard's own messages are only the names of its variants, such as `Pop`.
+fn explain<E, F>(error: &DeserializerError<E, F>) -> &'static str {
+    match error {
+        DeserializerError::Decode(DecodeError::Pop(_)) => "they end too soon",
+        DeserializerError::UnsupportedDeserAny
+        | DeserializerError::UnsupportedDeserIdent
+        | DeserializerError::UnsupportedDeserIgnoredAny => {
+            "it needs a self-describing format, as untagged enums do"
+        }
+        _ => "they are no value of that type",
     }
 }
 

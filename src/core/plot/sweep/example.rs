@@ -198,8 +198,9 @@ fn distance(value: u64, datum: &Datum) -> Option<u64> {
         Measure::Percentile(_) => (apart == 0).then_some(0),
         // No operation needs to be near a mean.
         Measure::Mean | Measure::Recovery => Some(apart),
-        Measure::Gauge(_) => Some(magnitude(value).abs_diff(magnitude(datum.value)))
-            .filter(|_| (value > 0) == (datum.value > 0)),
+        Measure::Gauge(_) => {
+            ((value > 0) == (datum.value > 0)).then(|| magnitude(value).abs_diff(magnitude(datum.value)))
+        }
         Measure::Count(_) => ((value > 0) == (datum.value > 0)).then_some(0),
         _ => Some(0),
     }

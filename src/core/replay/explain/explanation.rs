@@ -64,7 +64,7 @@ impl Explained {
         let small = shrunk.as_ref().map_or(case, |shrunk| &shrunk.case);
         let causes = experiment.causes(small, violated, effort)?;
         // After an early end, a suspect that was not tried would count as no cause.
-        on_step(Partial { causes: Some(&causes).filter(|_| !interrupted()), ..partial });
+        on_step(Partial { causes: (!interrupted()).then_some(&causes), ..partial });
 
         let without = causes.causes.first().map(|cause| &cause.passing);
         let difference = without.and_then(|passing| experiment.compare(small, (experiment, passing)).ok());

@@ -45,11 +45,8 @@ mod socket_options;
 mod starting;
 mod traffic;
 
-/// Cargo builds examples with the tests.
 fn counter() -> Host {
-    let tests = std::env::current_exe().expect("this test has a file");
-    let target: PathBuf = tests.parent().and_then(|deps| deps.parent()).expect("a target folder").into();
-    Host::program(target.join("examples/counter").display().to_string())
+    Host::program(netsplit_tests::example("counter").display().to_string())
 }
 
 fn shell(script: &str) -> Host {

@@ -68,9 +68,7 @@ fn cpuid(leaf: u32, subleaf: u32) -> [u32; 4] {
     let mut known = KNOWN.lock().expect("nothing panics with the lock");
     *known.entry((leaf, subleaf)).or_insert_with(|| {
         set_traps(false);
-        #[allow(unused_unsafe, reason = "the function is unsafe before Rust 1.94")]
-        // SAFETY: every CPU of this architecture has the instruction.
-        let real = unsafe { __cpuid_count(leaf, subleaf) };
+        let real = __cpuid_count(leaf, subleaf);
         set_traps(true);
         let [eax, ebx, ecx, edx] = [real.eax, real.ebx, real.ecx, real.edx];
         match (leaf, subleaf) {

@@ -272,7 +272,7 @@ impl Latest {
         let mut node = place + 1;
         while node < self.0.len() {
             self.0[node] = self.0[node].max(value);
-            node += node & node.wrapping_neg();
+            node += node.isolate_lowest_one();
         }
     }
 
