@@ -16,3 +16,10 @@ s/netsplit::(prelude|service)::(AnyMessage|Context|Process|Status)\b/netsplit::p
 s/netsplit::consistency::checker::specifications::mutex::/netsplit::checker::specifications::/g
 
 s/netsplit@/netsplit::/
+
+# Versions of Rust differ in how they write derived items, and in where they define I/O errors.
+s/(::(clone\(&self\)|default\(\)) -> ).*/\1Self/
+s/(::(eq|cmp|partial_cmp)\(&self, )&.*\) ->/\1\&Self) ->/
+s/^impl.* (core::marker::StructuralPartialEq for [^ <]*).*/impl \1/
+s/std::io::error::/core::io::error::/g
+/::assert_(receiver_is_total_eq|fields_are_eq)\(/d

@@ -16,3 +16,6 @@ s/netsplit::judging::/netsplit::properties::/g
 s/netsplit::check::script::/netsplit::run::script::/g
 s/netsplit::check::sweep::/netsplit::testing::sweep::/g
 s/netsplit::plot::measure::/netsplit::measure::quantity::/g
+# Listings of Rust 1.91 have the patterns of parameters, which callers do not see.
+s/\((\|, \)([a-z, ]*): /\1/g
+s/\([A-Z]\w\+\): \(netsplit_models[a-z0-9_:]*::\1\b\)/\2/g
