@@ -1,18 +1,20 @@
 //! The storage of a node, which survives crashes: named records and an append-only log.
 //!
 //! Values are encoded by serde as [postcard](https://postcard.jamesmunns.com). This format is not self-describing:
-//! types with `#[serde(untagged)]` or `#[serde(flatten)]` can be written, but not read.
+//! types with serde's `untagged`, `tag`, `flatten` or `skip_serializing_if` do not work, and the bytes of one type can
+//! be a value of another.
 //!
 //! A write is *unsynced* until a later sync completes. A process reads its own unsynced writes. A crash keeps a
 //! prefix of them and loses the rest. A named record is replaced atomically, as by a temporary file and a
 //! rename. An appended entry can be *torn*: it is in the log and reads as an error (Pillai et al., "All file
 //! systems are not created equal", OSDI 2014).
 
+mod encoding;
 mod fold;
 
 use super::value::AnyMessage;
-use postcard::{DecodeError, DeserializerError};
-use serde::Serialize;
+use encoding::decode;
+pub(crate) use encoding::encode;
 use serde::de::DeserializeOwned;
 use std::any::TypeId;
 use std::fmt;
@@ -35,9 +37,7 @@ impl fmt::Display for StorageError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             StorageError::Torn => f.write_str("the entry is torn: a crash cut its write short"),
-            StorageError::Decode(problem) => {
-                write!(f, "the bytes do not decode as the requested type: {problem}")
-            }
+            StorageError::Decode(problem) => f.write_str(problem),
         }
     }
 }
@@ -224,39 +224,6 @@ impl Storage {
         self.view.log.truncate(common);
         self.view.log.extend_from_slice(&self.durable.log[common..]);
         self.syncing = 0;
-    }
-}
-
-/// # Panics
-/// Panics if serde refuses the value, which is a mistake in its `Serialize`.
-#[track_caller]
-pub(crate) fn encode<T: Serialize + ?Sized>(value: &T) -> Bytes {
-    // Most values fit, so that the buffer need not grow.
-    let mut bytes = Vec::with_capacity(64);
-    match postcard::to_extend(value, &mut bytes) {
-        Ok(()) => bytes.into(),
-        Err(error) => panic!("a value written to storage cannot be serialized: {error}"),
-    }
-}
-
-fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, StorageError> {
-    match postcard::take_from_bytes(bytes) {
-        Ok((value, [])) => Ok(value),
-        Ok((_, rest)) => Err(StorageError::Decode(format!("{} bytes are left over", rest.len()))),
-        Err(error) => Err(StorageError::Decode(explain(&error).to_string())),
-    }
-}
-
-/// postcard's own messages are only the names of its variants, such as `Pop`.
-fn explain<E, F>(error: &DeserializerError<E, F>) -> &'static str {
-    match error {
-        DeserializerError::Decode(DecodeError::Pop(_)) => "they end too soon",
-        DeserializerError::UnsupportedDeserAny
-        | DeserializerError::UnsupportedDeserIdent
-        | DeserializerError::UnsupportedDeserIgnoredAny => {
-            "it needs a self-describing format, as untagged enums do"
-        }
-        _ => "they are no value of that type",
     }
 }
 
