@@ -20,8 +20,8 @@ pub(crate) fn encode<T: Serialize + ?Sized>(value: &T) -> Bytes {
 
 pub(super) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, StorageError> {
     postcard::from_bytes_exact(bytes).map_err(|error| {
-        let (name, why) = (type_name::<T>(), why_not_read(&error));
-        StorageError::Decode(format!("the stored bytes do not decode as `{name}`: {why}"))
+        let why = why_not_read(&error);
+        StorageError::Decode(format!("the stored bytes do not decode as `{}`: {why}", type_name::<T>()))
     })
 }
 
