@@ -29,7 +29,7 @@ fn digits(mut number: u64, buffer: &mut [u8; 20]) -> &[u8] {
 }
 
 /// Returns the numbers of all rows, each with a space after it.
-#[cfg(feature = "plot")]
+#[cfg(all(feature = "data", feature = "plot"))]
 pub(crate) fn rows_text<const N: usize>(rows: impl ExactSizeIterator<Item = [u64; N]>) -> String {
     let mut text = Vec::with_capacity(6 * N * rows.len());
     for row in rows {

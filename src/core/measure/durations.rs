@@ -5,7 +5,7 @@
 
 use super::counts::{Counts, OverSeeds, merge_sorted};
 use super::ratio::{Ratio, unseen};
-use crate::base::number::{parse_rows, rows_text};
+use crate::base::number::parse_rows;
 use std::collections::BTreeMap;
 
 /// Fewer values give their mean no upper bound: they can easily miss a tail of 10 %, such as operations that are retried.
@@ -23,15 +23,16 @@ pub(crate) struct Durations {
 ///
 /// They are most of a saved sweep. As one string of numbers, they are written several times faster than as lists.
 #[derive(Clone, Debug, Default, PartialEq)]
-#[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
-#[cfg_attr(feature = "data", serde(into = "String", try_from = "String"))]
+#[cfg_attr(feature = "data", derive(serde::Deserialize), serde(try_from = "String"))]
 pub(super) struct Steps(pub Vec<(u64, [u64; 3])>);
 
-impl From<Steps> for String {
-    fn from(Steps(steps): Steps) -> String {
-        rows_text(
-            steps.into_iter().map(|(value, [count, squares, products])| [value, count, squares, products]),
-        )
+// serde's `into` would clone megabytes first.
+#[cfg(feature = "data")]
+impl serde::Serialize for Steps {
+    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let rows =
+            self.0.iter().map(|&(value, [count, squares, products])| [value, count, squares, products]);
+        serializer.serialize_str(&crate::base::number::rows_text(rows))
     }
 }
 
