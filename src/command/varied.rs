@@ -12,8 +12,13 @@ pub(crate) fn vary(text: &str) -> Result<Key, String> {
     let mut values = vec![String::new()];
     // Commas in lists, tables and strings do not separate values.
     let (mut depth, mut quoted) = (0, false);
+    let mut literal_end = 0;
     for (at, character) in list.char_indices() {
         match character {
+            _ if at < literal_end => {}
+            '\'' if values.last().is_some_and(|value| value.trim().is_empty()) => {
+                literal_end = at + literal_length(&list[at..]).unwrap_or(0);
+            }
             // This quote ends a name, as in `3.5",ssd`.
             '"' if !quoted
                 && list[..at].ends_with(char::is_alphanumeric)
@@ -41,6 +46,13 @@ pub(crate) fn vary(text: &str) -> Result<Key, String> {
     }
     let values: Vec<Vec<String>> = key.values.into_iter().map(expand).collect::<Result<_, _>>()?;
     Ok(Key { values: values.concat(), ..key })
+}
+
+/// Returns the length of the text in single quotes at the start of a list, if that is its whole first value.
+fn literal_length(list: &str) -> Option<usize> {
+    let (_, rest) = list.strip_prefix('\'')?.split_once('\'')?;
+    let is_whole = rest.trim().is_empty() || rest.trim().starts_with(',');
+    is_whole.then_some(list.len() - rest.len())
 }
 
 /// Returns the whole numbers of a range such as `3..7`, with both ends. Any other value stands for itself.
@@ -73,6 +85,8 @@ mod tests {
         let kinds = values(r#"nemesis.kinds=["crashes"],["crashes","pauses"]"#);
         assert_eq!(kinds, [r#"["crashes"]"#, r#"["crashes","pauses"]"#]);
         assert_eq!(values(r#"disk=3.5","a,b",2.5""#), [r#"3.5""#, r#""a,b""#, r#"2.5""#]);
+        assert_eq!(values("name='a, b', '[c',Ann's,users'"), ["'a, b'", "'[c'", "Ann's", "users'"]);
+        assert_eq!(values("name='80s,'90s"), ["'80s", "'90s"]);
         for text in ["=3", "replicas=", "replicas=3,,5"] {
             assert!(vary(text).is_err(), "{text}");
         }

@@ -187,7 +187,7 @@ impl SweepData<'_> {
         if let Some(unlimited) = self.unlimited(key, value) {
             return unlimited.clone();
         }
-        if let Some(declared) = self.words().get(&format!("{}={}", key.name, value.trim_matches('"'))) {
+        if let Some(declared) = self.words().get(&format!("{}={}", key.name, words::unquoted(value))) {
             return declared.to_string();
         }
         if let Some(counted) = node_lists::counted(&key.name, &key.values, value) {
@@ -243,7 +243,7 @@ impl SweepData<'_> {
                 variables
                     .0
                     .entry(key.variable().to_string())
-                    .or_insert_with(|| value.trim_matches('"').to_string());
+                    .or_insert_with(|| words::unquoted(value).to_string());
             }
             variables
         };
@@ -436,5 +436,5 @@ impl SweepData<'_> {
 
 /// Returns whether a value is zero, in any unit.
 fn is_zero(value: &str) -> bool {
-    value.trim_matches('"').trim_end_matches(char::is_alphabetic).trim().parse() == Ok(0.0)
+    words::unquoted(value).trim_end_matches(char::is_alphabetic).trim().parse() == Ok(0.0)
 }

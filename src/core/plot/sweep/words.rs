@@ -49,11 +49,13 @@ fn of_path(path: &[&str], declared: &Words) -> String {
 /// A name that looks like notation, such as `no_retries`, needs quotes or a place among the `known` names.
 pub(super) fn given_name(key: &str, value: &str, known: &[String]) -> Option<String> {
     let quoted = value.strip_prefix('"').and_then(|rest| rest.strip_suffix('"'));
-    if let Some(name) = [value].into_iter().chain(quoted).find(|text| known.iter().any(|name| name == text)) {
+    let literal = in_single_quotes(value);
+    let mut spellings = [Some(value), quoted, literal].into_iter().flatten();
+    if let Some(name) = spellings.find(|text| known.iter().any(|name| name == text)) {
         return Some(name.to_string());
     }
-    if let Some(text) = quoted {
-        return if parse_span(text).is_ok() { None } else { Some(unescaped(text)) };
+    if let Some(text) = quoted.map(unescaped).or(literal.map(str::to_string)) {
+        return if parse_span(&text).is_ok() { None } else { Some(text) };
     }
 
     // Keys that vary in step can have one value: `read_quorum=1, write_quorum=3`.
@@ -64,6 +66,15 @@ pub(super) fn given_name(key: &str, value: &str, known: &[String]) -> Option<Str
             || value.chars().all(|c| c.is_alphanumeric() || "_-.%/".contains(c))
     };
     if is_notation { None } else { Some(value.to_string()) }
+}
+
+/// Returns a value without the quotes around it.
+pub(super) fn unquoted(value: &str) -> &str {
+    in_single_quotes(value).unwrap_or(value.trim_matches('"'))
+}
+
+fn in_single_quotes(value: &str) -> Option<&str> {
+    value.strip_prefix('\'')?.strip_suffix('\'')
 }
 
 /// Undoes the escapes of `Debug`, with which a sweep in Rust prints its strings.
@@ -93,7 +104,7 @@ fn escaped_character(text: &str) -> Option<(char, &str)> {
 /// Returns the words for a value in TOML: `closed loop (exponential 40 ms)` for `{ closed = { exponential = "40ms" } }`.
 pub(super) fn of_value(value: &str) -> String {
     let is_table = value.starts_with('{');
-    let mut text = plain(value.trim_start_matches(['"', '@']));
+    let mut text = plain(value.trim_start_matches(['"', '\'', '@']));
     if is_table {
         let separator = if text.matches(',').count() == 1 && text.contains("uniform") { " to " } else { " " };
         text = text.replace(',', separator);
@@ -150,14 +161,16 @@ pub(super) fn earlier_names(key: &str, value: &str) -> [[String; 2]; 2] {
 
 /// Returns whether a value is a number, a duration or a distribution. A name can begin with a digit, too: `3 retries`.
 pub(super) fn is_quantity(value: &str) -> bool {
-    let value = value.trim_matches('"');
+    let value = unquoted(value);
     let is_phrase = value.contains(' ') && parse_span(value).is_err() && !value.ends_with('%');
     value.starts_with('{') || value.starts_with(|c: char| c.is_ascii_digit() || c == '.') && !is_phrase
 }
 
 /// Removes the TOML notation from a value: `{ exponential = "40ms" }` becomes `exponential 40ms`.
 pub(super) fn plain(value: &str) -> String {
-    let plain = value.replace(['"', '{', '}', '[', ']'], "").replace(['=', '_'], " ");
+    // Between double quotes, a single one is an apostrophe.
+    let quote = if value.contains('"') { '"' } else { '\'' };
+    let plain = value.replace([quote, '{', '}', '[', ']'], "").replace(['=', '_'], " ");
     plain.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
@@ -177,7 +190,15 @@ mod tests {
             ("policy", "3 retries", "3 retries"),
             ("model", "two-phase-commit", "two-phase-commit"),
         ] {
-            assert_eq!(of_setting(key, value, of_value(value), &Words::default()), expected);
+            for value in [value, &value.replace('"', "'")] {
+                assert_eq!(of_setting(key, value, of_value(value), &Words::default()), expected);
+            }
         }
+    }
+
+    #[test]
+    fn an_apostrophe_is_no_quote() {
+        assert_eq!(of_value(r#"["Ann's"]"#), "Ann's");
+        assert_eq!(given_name("policy", "users'", &[]).as_deref(), Some("users'"));
     }
 }
