@@ -5,6 +5,9 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
+#[cfg(windows)]
+const SHARE_READ: u32 = 1;
+
 fn plot(directory: &Path, utilizations: &str) -> Output {
     let line = format!(
         "plot mm1 --seeds 1 --duration 11s --vary utilization={utilizations} --plot y=p99,name=it --out out"
@@ -45,17 +48,103 @@ fn results_with_the_line_ends_of_windows_are_unchanged() {
 }
 
 #[test]
+fn varied_values_have_the_same_words_in_both_kinds_of_quotes() {
+    let directory = empty_directory("words");
+    for varied in [
+        r#"network.delay="0s","2ms""#,
+        r#"network.delay={ exponential = "1ms" },{ uniform = ["1ms", "3ms"] }"#,
+        r#"description="slow, but safe","no_retries""#,
+        r#"faults.0.crash="replica-0","@leader""#,
+    ] {
+        let figure = |varied: &str| {
+            let line = "plot raft --seeds 1 --fault 'crash replica-0 at 2s' --duration 3s --plot y=p50,name=it --out out";
+            command(&directory, &[]).args(words(line)).args(["--vary", varied]).capture().assert_code(0);
+            fs::read_to_string(directory.join("out/it.svg")).unwrap()
+        };
+        assert!(figure(varied) == figure(&varied.replace('"', "'")), "{varied}");
+    }
+}
+
+#[test]
+fn parts_merge_whatever_the_line_ends_of_their_table() {
+    let directory = empty_directory("table");
+    let scenario = "model = 'abd'\nduration = '1s'\n[topology]\nround_trip_times = 'rtt.csv'\n\
+                    place = { replica = ['a'], client = ['b'] }";
+    fs::write(directory.join("it.toml"), scenario).unwrap();
+
+    let table = "from,a,b\na,1,20\nb,20,1\n";
+    for (part, table) in [(1, table.to_string()), (2, table.replace('\n', "\r\n"))] {
+        fs::write(directory.join("rtt.csv"), table).unwrap();
+        let line = format!("plot it.toml --seeds 2 --part {part}/2 --out part-{part}");
+        netsplit_line(&directory, &line).assert_code(0);
+    }
+    netsplit_line(&directory, "merge part-1 part-2").assert_code(0);
+
+    fs::write(directory.join("rtt.csv"), table.replace("20", "30")).unwrap();
+    netsplit_line(&directory, "merge part-1 part-2").assert_code(2).assert_contains("another sweep");
+}
+
+#[test]
+fn a_saved_sweep_has_paths_that_all_systems_read() {
+    let directory = empty_directory("separator");
+    for name in ["a.toml", "b.toml"] {
+        fs::write(directory.join(name), "model = 'abd'\nduration = '1s'").unwrap();
+    }
+
+    let arguments = ["plot", r".\a.toml", r".\b.toml", "--seeds", "1", "--out", "out"];
+    let output = command(&directory, &arguments).capture();
+    if !cfg!(windows) {
+        output.assert_code(2).assert_contains("write the path with /");
+        return;
+    }
+
+    output.assert_code(0);
+    let saved = fs::read_to_string(directory.join("out/sweep.jsonl")).unwrap();
+    assert!(saved.contains(r#""./a.toml""#) && saved.contains(r#""./b.toml""#));
+    netsplit_line(&directory, "merge out").assert_code(0);
+}
+
+#[test]
+fn the_commands_for_a_listed_file_have_its_quotes() {
+    let directory = empty_directory("listed");
+    fs::write(directory.join("my abd.toml"), "model = 'abd'").unwrap();
+
+    let listed = command(&directory, &["list", "my abd.toml"]).capture().stdout;
+    let run = listed.split('`').find(|span| span.starts_with("netsplit run ")).unwrap();
+    assert_eq!(words(run), ["netsplit", "run", "my abd.toml"]);
+}
+
+#[test]
+#[cfg(windows)]
+fn a_failure_file_that_is_open_is_named() {
+    use std::os::windows::fs::OpenOptionsExt;
+
+    let directory = empty_directory("open-failure");
+    let run = || netsplit_line(&directory, "run zoo/commit_presumed --no-shrink --out out");
+    run().assert_code(1);
+
+    let mut files = fs::read_dir(directory.join("out")).unwrap().map(|entry| entry.unwrap().path());
+    let failure = files.find(|file| netsplit_scenario::failure::file::is_failure(file)).unwrap();
+    let _open = fs::File::options().read(true).share_mode(SHARE_READ).open(failure).unwrap();
+    run().assert_contains(".json is open in another program; close it");
+}
+
+#[test]
 #[cfg(windows)]
 fn a_result_that_is_open_is_named_before_the_runs() {
     use std::os::windows::fs::OpenOptionsExt;
-    const SHARE_READ: u32 = 1;
     const SHARE_WRITE: u32 = 2;
 
     let directory = empty_directory("open");
     plot(&directory, "0.1,0.5").assert_code(0);
     let figure = fs::read(directory.join("out/it.svg")).unwrap();
 
-    for (name, sharing) in [("it.pdf", SHARE_READ), ("it.csv", SHARE_READ | SHARE_WRITE), ("sweep.csv", 0)] {
+    for (name, sharing) in [
+        ("it.pdf", SHARE_READ),
+        ("it.csv", SHARE_READ | SHARE_WRITE),
+        ("sweep.csv", 0),
+        (".netsplit", SHARE_READ),
+    ] {
         let _open = fs::File::options()
             .read(true)
             .share_mode(sharing)
@@ -127,6 +216,10 @@ fn the_habits_of_windows_get_advice() {
         ("run tab.toml", "single quotes"),
         ("run note.toml", "there is only note.toml.txt"),
         ("merge part* --out all", "(Resolve-Path part*)"),
+        ("merge part? --out all", "(Resolve-Path part?)"),
+        ("replay seed-*.json", "(Resolve-Path seed-*.json)"),
+        ("run raft --set nemesis.kinds=[crashes]", "\"KEY=['a', 'b']\""),
+        ("run raft --set network.delay={exponential=1ms}", "\"KEY={ exponential = '5ms' }\""),
     ] {
         netsplit_line(&directory, line).assert_code(2).assert_contains(advice);
     }

@@ -3,7 +3,7 @@
 use crate::Exit;
 use crate::results::failure::replay_line;
 use crate::results::lessons::Lesson;
-use crate::system::terminal::{say, say_wrapped};
+use crate::system::terminal::{quoted_path, say, say_wrapped};
 use anyhow::{Result, bail};
 use netsplit::page::Parameter;
 use netsplit_scenario::did_you_mean::unknown;
@@ -78,6 +78,7 @@ pub(crate) fn list(models: &Models, options: &Options) -> Result<Exit> {
         shipped::resolve(Path::new(name)).ok().filter(|file| file.is_file() || shipped::text(file).is_some())
     {
         say_scenario(models, &Listed { name: name.clone(), ..read(&file) });
+        let name = quoted_path(name);
         say(&format!("\n`netsplit template {name}` prints it, and `netsplit run {name}` runs it."));
     } else if name == "zoo" {
         say_bugs(models);

@@ -16,7 +16,7 @@ use crate::system::output::say_written;
 use crate::system::terminal::say_aside;
 use anyhow::{Context, Result, ensure};
 use netsplit::check::driver::Driver;
-use netsplit_scenario::file::inputs;
+use netsplit_scenario::file::{inputs, why_missing};
 use netsplit_scenario::models::Models;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -184,7 +184,8 @@ fn files(paths: &[PathBuf]) -> Result<Vec<PathBuf>> {
     for path in paths {
         let parts = parts_in(path)?;
         if !path.exists() {
-            say_aside(&format!("{}: this directory does not exist", path.display()));
+            let why = why_missing(path).unwrap_or("this directory does not exist".to_string());
+            say_aside(&format!("{}: {why}", path.display()));
         } else if parts.is_empty() && !path.is_file() {
             say_aside(&format!(
                 "{}: there is no part in this directory; expected the --out of `netsplit sweep`",

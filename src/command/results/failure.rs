@@ -182,7 +182,7 @@ pub(crate) fn tell(runner: &Runner, finding: &mut Finding, is_verbose: bool) {
 pub(crate) fn say_finding(finding: &Finding, is_verbose: bool) {
     let mut document = finding.document(is_verbose);
     if finding.shrunk.as_ref().is_some_and(|shrunk| !shrunk.is_minimal) {
-        document.prose("  shrinking stopped early; `netsplit shrink FILE --shrink-runs N` continues");
+        document.command("  shrinking stopped early; to continue: ", "netsplit shrink FILE --shrink-runs N");
     }
     say_document(&document);
 }

@@ -136,6 +136,7 @@ impl CompleteFile {
     fn finish(&self) -> Result<()> {
         // It may have been read since it was created.
         refuse_input(&self.path)?;
+        in_use::refuse(&self.path)?;
         let renamed = self.temporary.iter().try_for_each(|temporary| fs::rename(&temporary.0, &self.path));
         renamed.with_context(|| format!("{}: cannot write the file", self.path.display()))
     }

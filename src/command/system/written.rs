@@ -125,7 +125,8 @@ impl Written {
     /// Fails if one of the earlier results is open in another program.
     pub(crate) fn refuse_open(&self) -> Result<()> {
         let listed = self.entries.iter().map(|(_, name)| name);
-        let mut names = listed.chain(self.unlisted.iter().flatten());
+        let results = listed.chain(self.unlisted.iter().flatten());
+        let mut names = results.map(String::as_str).chain([NAME]);
         names.try_for_each(|name| in_use::refuse(&self.directory.join(name)))
     }
 

@@ -104,6 +104,10 @@ fn in_plain_words(message: &str) -> String {
     if let Some((found, _)) = message.split_once(", expected struct ") {
         return format!("{}, expected a table of keys and values", in_plain_words(found));
     }
+    // A shell has removed the inner quotes of a flag. All shells keep those of this example.
+    if message.starts_with("invalid type: string \"[") && message.ends_with("expected a sequence") {
+        return "text in brackets needs quotes, as in \"KEY=['a', 'b']\"".to_string();
+    }
     if message.starts_with("invalid type: unit variant") {
         return "this form needs a value: expected a table with its name as the key".to_string();
     }

@@ -44,7 +44,7 @@ pub(crate) use faults::Finder;
 pub use long_times::{format_long, format_time};
 #[cfg(feature = "plot")]
 pub use plots::{Plots, is_same_file};
-pub use text_files::{LARGEST_SCENARIO, read_scenario, read_text, read_text_up_to};
+pub use text_files::{LARGEST_SCENARIO, read_scenario, read_text, read_text_up_to, why_missing};
 
 use crate::did_you_mean::{unknown, unknown_for};
 use crate::model::Setup;

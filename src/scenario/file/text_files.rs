@@ -87,12 +87,22 @@ pub fn read_text_up_to(megabytes: u64, path: &Path, what: &str) -> Result<String
 }
 
 /// Returns the likely reason for which a file does not exist.
-fn why_missing(path: &Path) -> Option<String> {
+pub fn why_missing(path: &Path) -> Option<String> {
     if path.exists() {
         return None;
     }
-    if path.to_string_lossy().contains(char::is_control) {
+
+    let text = path.to_string_lossy();
+    if text.contains(char::is_control) {
         return Some(format!("there is no such file; {}", super::errors::BACKSLASH));
+    }
+    if text.contains(['*', '?']) && !text.starts_with(r"\\?\") {
+        return Some(format!(
+            "it does not exist; PowerShell expands wildcards only in (Resolve-Path {text})"
+        ));
+    }
+    if Path::new(&text.replace('\\', "/")).exists() {
+        return Some("only Windows takes a backslash as a separator; write the path with /".to_string());
     }
 
     // Notepad adds this extension, and Explorer hides it.

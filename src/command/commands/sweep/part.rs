@@ -53,7 +53,7 @@ struct Sweep {
     /// The same, but without comments and everything else that no run depends on. netsplit 0.1.0 did not save it.
     #[serde(default)]
     meaning_fingerprint: Option<String>,
-    /// The same for the built-in scenarios as they were released.
+    /// The same for the built-in scenarios as they were released, and for tables with their own line ends.
     #[serde(skip)]
     released_fingerprint: Option<String>,
 }
@@ -90,6 +90,11 @@ fn without(scenario: &str, keys: &[&str]) -> String {
     table.to_string()
 }
 
+/// Git on Windows changes the line ends of a table.
+fn with_line_feeds(table: &str) -> String {
+    table.replace("\r\n", "\n")
+}
+
 fn released_meaning(scenario: &Scenario) -> String {
     if released::has_new_deadline(scenario) {
         return scenario.text_with_requests(|text| without(&meaning(text), &["deadline"]));
@@ -102,10 +107,10 @@ impl Progress {
     pub(crate) fn new(plan: &Plan, rows: &[Row], part: Part) -> Result<Progress> {
         let seeds = plan.seeds.end - plan.seeds.start;
         let runs = seeds.checked_mul(rows.len() as u64).context("--seeds: too many runs")?;
-        let of_rows = |what: fn(&Scenario) -> String| {
+        let of_rows = |what: fn(&Scenario) -> String, table: fn(&str) -> String| {
             let of_row = |row: &Row| {
                 let scenario = &row.runner.scenario;
-                (what(scenario), scenario.matrix.as_ref().map(|matrix| matrix.text.clone()))
+                (what(scenario), scenario.matrix.as_ref().map(|matrix| table(&matrix.text)))
             };
             format!("{:032x}", fingerprint(&rows.iter().map(of_row).collect::<Vec<_>>()))
         };
@@ -113,10 +118,10 @@ impl Progress {
             netsplit: env!("CARGO_PKG_VERSION").to_string(),
             engine: netsplit::ENGINE,
             parts: part.of,
-            plan: plan.clone(),
-            scenario_fingerprint: of_rows(|scenario| scenario.text_with_requests(str::to_string)),
-            meaning_fingerprint: Some(of_rows(|scenario| scenario.text_with_requests(meaning))),
-            released_fingerprint: Some(of_rows(released_meaning)),
+            plan: plan.with_portable_paths(),
+            scenario_fingerprint: of_rows(|it| it.text_with_requests(str::to_string), str::to_string),
+            meaning_fingerprint: Some(of_rows(|it| it.text_with_requests(meaning), with_line_feeds)),
+            released_fingerprint: Some(of_rows(released_meaning, str::to_string)),
         };
         Ok(Progress { sweep, part: part.number, runs: part.share(0..runs), finished: 0, plots: Vec::new() })
     }
@@ -231,7 +236,7 @@ impl Progress {
         for row in rows {
             // `to_writer` would escape the long strings in this crate, which is not optimized.
             let line = Line { tally: &row.tally, measured: &row.measured, examples: row.examples.as_ref() };
-            let line = serde_json::to_value(line)?.to_string();
+            let line = serde_json::to_value(line)?;
             write!(writer, "\n{line}")?;
         }
         Ok(())
@@ -252,14 +257,10 @@ pub(crate) fn parts_in(path: &Path) -> Result<Vec<PathBuf>> {
                 .is_some_and(|name| name.to_string_lossy().contains("-old") || name == "sweep");
         return Ok(if is_other { Vec::new() } else { vec![path.to_path_buf()] });
     }
-    if !path.exists() && path.to_string_lossy().contains('*') {
-        let path = path.display();
-        bail!(
-            "{path}: there is no such directory; PowerShell expands wildcards only in (Resolve-Path {path})"
-        );
-    }
     let files = match fs::read_dir(path) {
-        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
+        Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::InvalidFilename) => {
+            return Ok(Vec::new());
+        }
         files => files.with_context(|| path.display().to_string())?,
     };
     let mut files: Vec<PathBuf> = files.flatten().map(|file| file.path()).filter(is_part).collect();

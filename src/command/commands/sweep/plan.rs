@@ -14,7 +14,7 @@ use netsplit_scenario::models::Models;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
-use std::path::PathBuf;
+use std::path::{MAIN_SEPARATOR, PathBuf};
 
 /// The seeds of a sweep that only `--time` ends.
 const ENDLESS: &str = "0..1000000000000";
@@ -54,6 +54,17 @@ impl Plan {
     pub(crate) fn with_consent(&self, consent: &Consent) -> Plan {
         let mut plan = self.clone();
         plan.input.consent = consent.clone();
+        plan
+    }
+
+    /// Returns the plan with `/` in the paths of its scenarios, so that other systems find them.
+    pub(super) fn with_portable_paths(&self) -> Plan {
+        let mut plan = self.clone();
+        for path in [&mut plan.input.scenario].into_iter().chain(&mut plan.others) {
+            if let Some(text) = path.to_str() {
+                *path = text.replace(MAIN_SEPARATOR, "/").into();
+            }
+        }
         plan
     }
 

@@ -13,7 +13,11 @@ pub fn quoted(word: &str) -> String {
 
 /// The same for a path. All shells of Windows accept `/`, but bash drops a bare backslash.
 pub fn quoted_path(path: impl AsRef<Path>) -> String {
-    quoted(&path.as_ref().to_string_lossy().replace(MAIN_SEPARATOR, "/"))
+    let path = path.as_ref().to_string_lossy().replace(MAIN_SEPARATOR, "/");
+
+    // A program would take it for a flag.
+    let start = if path.starts_with('-') { "./" } else { "" };
+    quoted(&format!("{start}{path}"))
 }
 
 /// Returns the start of a command that runs this program.
@@ -122,6 +126,12 @@ mod tests {
             assert_eq!(Shell::Posix.word(word), posix);
             assert_eq!(Shell::PowerShell.word(word), powershell);
         }
+    }
+
+    #[test]
+    fn a_path_does_not_look_like_a_flag() {
+        assert_eq!(quoted_path("-x.toml"), "./-x.toml");
+        assert_eq!(quoted_path("a/-x.toml"), "a/-x.toml");
     }
 
     #[test]

@@ -278,7 +278,7 @@ impl Text {
         let is_text = path == ["description"] && !typed.starts_with(['"', '\'']);
         let value = if is_text { quoted(typed) } else { literal(typed) };
         if typed.starts_with('{') && typed.ends_with('}') && value != typed && !is_text {
-            bail!("{flag}: text in braces needs quotes, such as {{ exponential = \"5ms\" }}");
+            bail!("{flag}: text in braces needs quotes, as in \"KEY={{ exponential = '5ms' }}\"");
         }
         const SECTIONS: [&str; 8] =
             ["parameters", "network", "topology", "requests", "storage", "processing", "nemesis", "grade"];
