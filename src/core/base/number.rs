@@ -1,7 +1,7 @@
 //! Numbers as text: percentages, integers, and rows of integers.
 
 use serde::de::{Deserialize, Deserializer, Error, Unexpected, Visitor};
-use std::fmt;
+use std::fmt::{self, NumBuffer};
 
 /// Returns 0.1 for `10%`.
 pub(crate) fn percentage(text: &str) -> Option<f64> {
@@ -10,35 +10,22 @@ pub(crate) fn percentage(text: &str) -> Option<f64> {
 }
 
 /// Appends the decimal digits of a number, without the overhead of a formatter.
-pub(crate) fn push_digits(text: &mut String, number: u64) {
-    text.extend(digits(number, &mut [0; 20]).iter().map(|digit| char::from(*digit)));
-}
-
-/// Writes the decimal digits of a number to the end of `buffer`, and returns them.
 #[inline]
-fn digits(mut number: u64, buffer: &mut [u8; 20]) -> &[u8] {
-    let mut start = buffer.len();
-    loop {
-        start -= 1;
-        buffer[start] = b'0' + (number % 10) as u8;
-        number /= 10;
-        if number == 0 {
-            return &buffer[start..];
-        }
-    }
+pub(crate) fn push_digits(text: &mut String, number: u64) {
+    text.push_str(number.format_into(&mut NumBuffer::new()));
 }
 
 /// Returns the numbers of all rows, each with a space after it.
 #[cfg(all(feature = "data", feature = "plot"))]
 pub(crate) fn rows_text<const N: usize>(rows: impl ExactSizeIterator<Item = [u64; N]>) -> String {
-    let mut text = Vec::with_capacity(6 * N * rows.len());
+    let mut text = String::with_capacity(6 * N * rows.len());
     for row in rows {
-        for number in row {
-            text.extend_from_slice(digits(number, &mut [0; 20]));
-            text.push(b' ');
+        for number in &row {
+            push_digits(&mut text, *number);
+            text.push(' ');
         }
     }
-    String::from_utf8(text).expect("digits are ASCII")
+    text
 }
 
 /// Reverses [`rows_text`].
