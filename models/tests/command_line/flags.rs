@@ -113,6 +113,7 @@ fn a_fault_is_typed_as_it_is_printed() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn each_fault_and_its_repair_reach_the_run_as_they_are_displayed() {
     let directory = empty_directory("fault-round-trip");
     let (node, by) = (NodeId::new(0), milliseconds(50));

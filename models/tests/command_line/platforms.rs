@@ -48,6 +48,7 @@ fn results_with_the_line_ends_of_windows_are_unchanged() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn varied_values_have_the_same_words_in_both_kinds_of_quotes() {
     let directory = empty_directory("words");
     for varied in [

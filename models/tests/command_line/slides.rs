@@ -71,6 +71,7 @@ fn the_table_has_the_keys_and_the_measures_of_the_figure_in_its_words_and_units(
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn the_table_follows_groups_distributions_and_new_names() {
     for (flags, headings) in [
         ("--plot kind=cdf", &["Latency, p50 (ms)", "Latency, p99 (ms)"][..]),
@@ -89,6 +90,7 @@ fn the_table_follows_groups_distributions_and_new_names() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn models_nodes_and_outcomes_have_their_words() {
     let sides = "replica-0 client-0 | the rest,replica-0 replica-1 client-0 | the rest";
     let partitions =
@@ -186,6 +188,7 @@ fn no_model_measure_or_key_has_a_raw_identifier() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_figure_of_availability_says_what_ended_the_waits() {
     for (settings, expected) in [
         (
@@ -230,6 +233,7 @@ fn a_patient_client_does_not_make_the_first_election_an_outage() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_knee_has_a_linear_axis_unless_that_hides_a_line() {
     let ticks = |keys: &str| {
         let arguments = format!("mm1 --seeds 1 --set overload=true {keys} --plot name=it,y=mean");

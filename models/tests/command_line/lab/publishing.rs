@@ -340,6 +340,7 @@ fn front_matter_is_never_published() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_link_to_the_playground_has_the_files_of_its_command_or_a_warning_says_why_not() {
     let regions = "model = 'abd'\nduration = '1s'\n[topology]\nround_trip_times = 'rtt.csv'\n\
                    place = { replica = ['a'], client = ['b'] }";
