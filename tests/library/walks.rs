@@ -78,6 +78,7 @@ fn a_duplicate_is_as_late_as_the_bound_on_delays_allows() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn all_servers_lose_power_if_they_have_disks_or_on_request() {
     let are_all_down = |has_disk, nemesis| {
         let bank = Bank { has_disk, ..Bank::default() };
@@ -258,6 +259,7 @@ fn rounds_and_restarts_keep_the_nodes_and_durations_of_the_nemesis() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn shrinking_finds_a_small_case_that_is_no_part_of_the_large_one() {
     let bank = Bank::default();
     let crashes = nemesis::crashes().every(milliseconds(100)).lasting(milliseconds(10)..=milliseconds(20));

@@ -46,6 +46,7 @@ fn a_lost_promise_is_found_before_the_first_seed() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn late_messages_find_what_seeds_miss() {
     let check = |mistake| {
         let parameters = Parameters { proposers: 3, mistake, ..Parameters::default() };

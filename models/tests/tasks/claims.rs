@@ -79,6 +79,7 @@ fn facts(run: &Json) -> String {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run reports` runs it"]
 fn each_claim_is_made_and_has_its_evidence() {
     let bodies = LESSONS.map(body).concat();
     for claims in claims().chunk_by(|a, b| a.scenario == b.scenario) {

@@ -59,6 +59,7 @@ fn wrong(scenario: &Portable) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run reports` runs it"]
 fn the_solution_of_each_task_solves_it() {
     let wrong = in_parallel(sample(1, with_section("tasks")), wrong);
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));

@@ -68,6 +68,7 @@ fn stops(keys: &str) -> Vec<Json> {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run reports` runs it"]
 fn a_slider_begins_after_its_warm_up_with_the_work_that_is_left() {
     let slider = "slider.vary = 'order=first_come,shortest_remaining,processor_sharing'";
     for run in stops(&format!("{slider}\nparameters = {{ servers = 2, utilization = 2, capacity = 20 }}")) {

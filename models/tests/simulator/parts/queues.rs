@@ -78,6 +78,7 @@ fn sweep<'a>(scenario: impl Fn(u64) -> Simulation + Sync + 'a) -> Sweep<'a> {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn the_checks_hold_with_fast_slow_and_absent_consumers() {
     for parameters in [
         Parameters::default(),

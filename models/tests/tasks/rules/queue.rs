@@ -173,6 +173,7 @@ fn added_jobs_pass_the_first(run: &Run) -> Option<bool> {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run reports` runs it"]
 fn the_rules_about_a_station_hold() {
     let rules = [
         Rule {
