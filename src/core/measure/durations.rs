@@ -6,71 +6,80 @@
 use super::counts::{Counts, OverSeeds, merge_sorted};
 use super::ratio::{Ratio, unseen};
 use crate::base::number::parse_rows;
+use std::array;
 use std::collections::BTreeMap;
 
 /// Fewer values give their mean no upper bound: they can easily miss a tail of 10 %, such as operations that are retried.
 const BOUNDED_FROM: f64 = 30.0;
 
+/// The number of sums in each of the [`Steps`]. Only bands need more than the first.
+pub(super) const WITH_BANDS: usize = 3;
+pub(super) const WITHOUT_BANDS: usize = 1;
+
 /// Sums over runs, where a run has `n` values in nanoseconds, of which `c` are at most a given one.
 #[derive(Clone, Debug, Default, PartialEq)]
 #[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
-pub(crate) struct Durations {
-    pub(super) steps: Steps,
+pub(crate) struct Durations<const SUMS: usize = WITH_BANDS> {
+    pub(super) steps: Steps<SUMS>,
     pub mean: Ratio,
 }
 
 /// Each rounded value in ascending order, and by how much the sums of `c`, `c²` and `c n` rise there.
 ///
-/// They are most of a saved sweep. As one string of numbers, they are written several times faster than as lists.
+/// They are most of a sweep, in memory and in its file. As one string of numbers, they are written several times faster than as
+/// lists. A sum that is not kept is written as 0.
 #[derive(Clone, Debug, Default, PartialEq)]
 #[cfg_attr(feature = "data", derive(serde::Deserialize), serde(try_from = "String"))]
-pub(super) struct Steps(pub Vec<(u64, [u64; 3])>);
+pub(super) struct Steps<const SUMS: usize>(pub Vec<(u64, [u64; SUMS])>);
 
 // serde's `into` would clone megabytes first.
 #[cfg(feature = "data")]
-impl serde::Serialize for Steps {
+impl<const SUMS: usize> serde::Serialize for Steps<SUMS> {
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let rows =
-            self.0.iter().map(|&(value, [count, squares, products])| [value, count, squares, products]);
+        let rows = self.0.iter().map(|&(value, rise)| {
+            let [count, squares, products] = resized(rise);
+            [value, count, squares, products]
+        });
         serializer.serialize_str(&crate::base::number::rows_text(rows))
     }
 }
 
-impl TryFrom<String> for Steps {
+impl<const SUMS: usize> TryFrom<String> for Steps<SUMS> {
     type Error = &'static str;
 
-    fn try_from(text: String) -> Result<Steps, Self::Error> {
+    fn try_from(text: String) -> Result<Self, Self::Error> {
         let rows = parse_rows::<4>(&text).ok_or("expected latencies as groups of four numbers")?;
-        Ok(Steps(rows.into_iter().map(|[value, rise @ ..]| (value, rise)).collect()))
+        Ok(Steps(rows.into_iter().map(|[value, rise @ ..]| (value, resized(rise))).collect()))
     }
 }
 
-impl Durations {
-    /// Returns the sums of a run with these sorted nanoseconds.
-    pub fn of_run(values: &[u64], round: impl Fn(u64) -> u64) -> Durations {
-        let all = values.len() as u64;
-        let rounded = Vec::from_iter(values.iter().copied().map(round));
+/// Drops the last sums, or adds zeros.
+#[inline]
+fn resized<const FROM: usize, const TO: usize>(sums: [u64; FROM]) -> [u64; TO] {
+    array::from_fn(|place| if place < FROM { sums[place] } else { 0 })
+}
 
-        let changes = rounded.windows(2).filter(|pair| pair[0] != pair[1]).count();
+impl<const SUMS: usize> Durations<SUMS> {
+    /// Returns the sums of a run with these nanoseconds.
+    pub fn of_run(mut values: Vec<u64>, round: impl Fn(u64) -> u64) -> Self {
+        let all = values.len() as u64;
+        let sum: u128 = values.iter().copied().map(u128::from).sum();
+
+        values.sort_unstable();
+        values.iter_mut().for_each(|value| *value = round(*value));
+
+        let changes = values.windows(2).filter(|pair| pair[0] != pair[1]).count();
         let mut steps = Vec::with_capacity(values.len().min(changes + 1));
         let mut below = 0;
-        for equal in rounded.chunk_by(|one, next| one == next) {
+        for equal in values.chunk_by(|one, next| one == next) {
             let count = equal.len() as u64;
-            steps.push((equal[0], [count, count * (2 * below + count), count * all]));
+            steps.push((equal[0], resized([count, count * (2 * below + count), count * all])));
             below += count;
         }
-
-        let sum: u128 = values.iter().copied().map(u128::from).sum();
         Durations { steps: Steps(steps), mean: Ratio::of_run(sum, all) }
     }
 
-    /// Returns the sums of so many `runs`, without their mean.
-    pub fn of_steps(steps: Vec<(u64, [u64; 3])>, runs: u64) -> Durations {
-        let sum = |place: usize| steps.iter().map(|(_, rise)| u128::from(rise[place])).sum();
-        Durations { mean: Ratio([runs.into(), 0, sum(0), 0, 0, sum(1)]), steps: Steps(steps) }
-    }
-
-    pub fn merge(&mut self, others: &Durations) {
+    pub fn merge(&mut self, others: &Self) {
         self.mean.merge(&others.mean);
         merge_sorted(&mut self.steps.0, others.steps.0.iter().copied(), |sums, rise| {
             for place in 0..sums.len() {
@@ -81,7 +90,36 @@ impl Durations {
 
     /// Returns each value with the number of its occurrences.
     pub fn counts(&self) -> impl Iterator<Item = (u64, u64)> {
-        self.steps.0.iter().map(|(value, [count, ..])| (*value, *count))
+        self.steps.0.iter().map(|(value, rise)| (*value, rise[0]))
+    }
+
+    /// Returns the percentile at `rank` without the values of `part`, which must be among its own.
+    pub fn percentile_without(&self, part: &Durations<WITHOUT_BANDS>, rank: f64) -> Option<u64> {
+        let wanted = (rank * (self.mean.whole() - part.mean.whole())).ceil().max(1.0) as u64;
+        let mut left_out = &part.steps.0[..];
+        let mut below = 0;
+        for (value, count) in self.counts() {
+            if let [(other, [same]), rest @ ..] = left_out
+                && *other == value
+            {
+                below += count.saturating_sub(*same);
+                left_out = rest;
+            } else {
+                below += count;
+            }
+            if below >= wanted {
+                return Some(value);
+            }
+        }
+        None
+    }
+}
+
+impl Durations {
+    /// Returns the sums of so many `runs`, without their mean.
+    pub fn of_steps(steps: Vec<(u64, [u64; 3])>, runs: u64) -> Durations {
+        let sum = |place: usize| steps.iter().map(|(_, rise)| u128::from(rise[place])).sum();
+        Durations { mean: Ratio([runs.into(), 0, sum(0), 0, 0, sum(1)]), steps: Steps(steps) }
     }
 
     /// Returns the index of the percentile at `rank`, and the fraction of the values up to it.
@@ -139,27 +177,6 @@ impl Durations {
         let smallest = if unseen < rank { steps[0].0 } else { 0 };
         let band = (low.map_or(smallest, |step| step.0), high.map_or(OverSeeds::OPEN, |step| step.0));
         Some(OverSeeds { median: steps[index].0, band: Some(band) })
-    }
-
-    /// Returns the percentile at `rank` without the values of `part`, which must be among its own.
-    pub fn percentile_without(&self, part: &Durations, rank: f64) -> Option<u64> {
-        let wanted = (rank * (self.mean.whole() - part.mean.whole())).ceil().max(1.0) as u64;
-        let mut left_out = &part.steps.0[..];
-        let mut below = 0;
-        for (value, count) in self.counts() {
-            if let [(other, [same, ..]), rest @ ..] = left_out
-                && *other == value
-            {
-                below += count.saturating_sub(*same);
-                left_out = rest;
-            } else {
-                below += count;
-            }
-            if below >= wanted {
-                return Some(value);
-            }
-        }
-        None
     }
 
     pub fn mean(&self) -> Option<OverSeeds> {

@@ -1,7 +1,7 @@
 //! The measures of many runs, added up: over the measured interval, and in each window of time.
 
 use super::counts::{OverSeeds, coarse, rounded};
-use super::durations::Durations;
+use super::durations::{Durations, WITH_BANDS, WITHOUT_BANDS};
 use super::ratio::{Ratio, unseen};
 use super::trend::Contrast;
 use crate::base::time::{Duration, Time, nanoseconds_of, seconds};
@@ -31,36 +31,41 @@ struct Doubt {
 /// The sums of one interval of time.
 #[derive(Clone, Debug, Default, PartialEq)]
 #[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
-pub(crate) struct Sums {
+pub(crate) struct Sums<const SUMS: usize = WITH_BANDS> {
     ratios: [Ratio; RATIOS.len()],
-    pub latencies: Durations,
+    pub latencies: Durations<SUMS>,
     pub invoked: u64,
     probes: u64,
     pub closed_loops: u64,
 }
 
-impl Sums {
+impl<const SUMS: usize> Sums<SUMS> {
     /// Counts the time served in a `unit` of so many nanoseconds.
-    fn of_run(counted: &mut Counted, unit: u128, round: impl Fn(u64) -> u64) -> Sums {
-        counted.latencies.sort_unstable();
+    fn of_run(counted: Counted, unit: u128, round: impl Fn(u64) -> u64) -> Self {
         let run = &Measures { time_served: counted.time_served(unit), ..counted.measures.clone() };
 
         let terms = RATIOS.map(|measure| measure.terms(run).unwrap_or_default());
         Sums {
             ratios: terms.map(|(part, whole)| Ratio::of_run(part, whole)),
-            latencies: Durations::of_run(&counted.latencies, round),
+            latencies: Durations::of_run(counted.latencies, round),
             invoked: run.invoked,
             probes: run.probes,
             closed_loops: run.closed_loops,
         }
     }
 
-    pub fn merge(&mut self, others: &Sums) {
+    pub fn merge(&mut self, others: &Self) {
         self.ratios.iter_mut().zip(&others.ratios).for_each(|(ratio, others)| ratio.merge(others));
         self.latencies.merge(&others.latencies);
         self.invoked += others.invoked;
         self.probes += others.probes;
         self.closed_loops += others.closed_loops;
+    }
+
+    fn spread_over(&mut self, all: &Self) {
+        for place in (0..RATIOS.len()).filter(|place| RATIOS[*place].quantity() == "rate") {
+            self.ratios[place] = self.ratios[place].within(all.ratios[place]);
+        }
     }
 
     pub fn runs(&self) -> u64 {
@@ -77,6 +82,23 @@ impl Sums {
         }
     }
 
+    /// Returns a measure in billionths, without a `part` of the interval.
+    pub fn value_without(&self, part: &Sums<WITHOUT_BANDS>, measure: &Measure) -> Option<u64> {
+        let scale = match measure {
+            Measure::Latency => return self.latencies.percentile_without(&part.latencies, 0.5),
+            Measure::Percentile(rank) => {
+                return self.latencies.percentile_without(&part.latencies, rank / 100.0);
+            }
+            Measure::Mean => 1.0,
+            Measure::Load | Measure::Throughput => 1e18,
+            _ => 1e9,
+        };
+        let rest = self.ratio(measure)?.value_without(part.ratio(measure)?)?;
+        Some((rest * scale).round() as u64)
+    }
+}
+
+impl Sums {
     /// Estimates a measure in billionths.
     fn value(&self, measure: &Measure, doubt: Doubt) -> Option<OverSeeds> {
         let (ratio, Doubt { cluster_size, random_faults, miscount }) = (self.ratio(measure)?, doubt);
@@ -96,21 +118,6 @@ impl Sums {
             }
             _ => ratio.estimate(ratio.fraction_band(unseen), 1e9),
         }
-    }
-
-    /// Returns a measure in billionths, without a `part` of the interval.
-    pub fn value_without(&self, part: &Sums, measure: &Measure) -> Option<u64> {
-        let scale = match measure {
-            Measure::Latency => return self.latencies.percentile_without(&part.latencies, 0.5),
-            Measure::Percentile(rank) => {
-                return self.latencies.percentile_without(&part.latencies, rank / 100.0);
-            }
-            Measure::Mean => 1.0,
-            Measure::Load | Measure::Throughput => 1e18,
-            _ => 1e9,
-        };
-        let rest = self.ratio(measure)?.value_without(part.ratio(measure)?)?;
-        Some((rest * scale).round() as u64)
     }
 }
 
@@ -148,7 +155,7 @@ pub(crate) struct Pool {
 #[derive(Clone, Debug, Default, PartialEq)]
 #[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
 pub(super) struct Start {
-    pub quarter: Sums,
+    pub quarter: Sums<WITHOUT_BANDS>,
     /// The first latencies against the later ones.
     pub latency: Contrast,
     /// Whether a fault begins or ends in the measured time of any run. Then its start is expected to differ from the rest.
@@ -166,29 +173,29 @@ impl Start {
 impl Pool {
     /// Returns the sums of a run, given its measured interval and the first quarter of that.
     pub(super) fn of_run(
-        [mut whole, mut quarter]: [Counted; 2],
+        [whole, quarter]: [Counted; 2],
         windows: Vec<Counted>,
         recoveries: &[Recovery],
         start: Start,
     ) -> Pool {
         let results = Vec::from_iter(recoveries.iter().map(|(_, result)| *result));
-        let mut recovered = Vec::from_iter(results.iter().flatten().copied().map(nanoseconds_of));
-        recovered.sort_unstable();
+        let recovered = Vec::from_iter(results.iter().flatten().copied().map(nanoseconds_of));
         let downtime: Duration = results.iter().map(|(Ok(time) | Err(time))| *time).sum();
 
         let unit = unit_of(&whole);
         let measures = whole.measures.clone();
-        let window_sums = |mut window: Counted| {
+        let outages = Ratio::of_run(whole.longest_outage, u64::from(measures.probes > 0));
+        let window_sums = |window: Counted| {
             let unit = unit_of(&window);
-            Sums::of_run(&mut window, unit, coarse)
+            Sums::of_run(window, unit, coarse)
         };
         Pool {
-            whole: Sums::of_run(&mut whole, unit, rounded),
-            start: Start { quarter: Sums::of_run(&mut quarter, unit, rounded), ..start },
+            whole: Sums::of_run(whole, unit, rounded),
+            start: Start { quarter: Sums::of_run(quarter, unit, rounded), ..start },
             windows: windows.into_iter().map(window_sums).collect(),
-            outages: Ratio::of_run(whole.longest_outage, u64::from(measures.probes > 0)),
-            recoveries: Durations::of_run(&recovered, rounded),
+            outages,
             unrecovered: (results.len() - recovered.len()) as u64,
+            recoveries: Durations::of_run(recovered, rounded),
             downtime: Ratio::of_run(downtime.as_nanos(), results.len() as u64),
             conflicts: Ratio::of_run(measures.conflicts, nanoseconds_of(measures.duration)),
             unfinished: [
@@ -227,12 +234,9 @@ impl Pool {
 
     /// Lets the rates of a group count the time of `all` runs, also of those in which the group has no operation.
     pub fn spread_over(&mut self, all: &Pool) {
-        let measured = [(&mut self.whole, &all.whole), (&mut self.start.quarter, &all.start.quarter)];
-        for (sums, all) in self.windows.iter_mut().zip(&all.windows).chain(measured) {
-            for place in (0..RATIOS.len()).filter(|place| RATIOS[*place].quantity() == "rate") {
-                sums.ratios[place] = sums.ratios[place].within(all.ratios[place]);
-            }
-        }
+        self.whole.spread_over(&all.whole);
+        self.start.quarter.spread_over(&all.start.quarter);
+        self.windows.iter_mut().zip(&all.windows).for_each(|(sums, all)| sums.spread_over(all));
     }
 
     /// Returns by how many operations a count can be off: the edges of the measured interval cut one of each closed loop.
