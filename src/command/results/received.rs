@@ -15,20 +15,17 @@ pub(crate) struct Received(BTreeMap<String, BTreeMap<String, u64>>);
 
 impl Received {
     pub(crate) fn of(metrics: &Metrics) -> Received {
-        let mut received = Received::default();
-        received.add_run(metrics);
-        received
-    }
-
-    pub(crate) fn add_run(&mut self, metrics: &Metrics) {
         let mut sizes: BTreeMap<&str, usize> = BTreeMap::new();
         if metrics.received().count() > MOST_LISTED {
             metrics.received().for_each(|(node, _)| *sizes.entry(role_of(node)).or_default() += 1);
         }
+
+        let mut received = Received::default();
         for (node, kinds) in metrics.received() {
             let is_large = !sizes.is_empty() && sizes[role_of(node)] > MOST_LISTED;
-            self.add(if is_large { format!("{}-*", role_of(node)) } else { node.to_string() }, kinds);
+            received.add(if is_large { format!("{}-*", role_of(node)) } else { node.to_string() }, kinds);
         }
+        received
     }
 
     fn add(&mut self, node: String, kinds: &BTreeMap<String, u64>) {

@@ -53,7 +53,7 @@ fn rules_out(Scenario { content, setup, .. }: &Scenario, groups: &str) -> bool {
 ///
 /// Another seed or row may have a name that this run lacks, so only a misspelt one is an error.
 fn check_names(plan: &Plan, row: &Row) -> Result<()> {
-    let observe = Observe { fold: Some(row.wanted()), ..Observe::MEASURES };
+    let observe = Observe { fold: Some(row.needs().wanted), ..Observe::MEASURES };
     // The sweep reports the errors of this run.
     let Ok(finished) = row.runner.run(&Trial::of(plan.seeds.start), &observe) else { return Ok(()) };
     let counted = finished.counts.iter().map(|(name, count)| (name.to_string(), *count)).collect();

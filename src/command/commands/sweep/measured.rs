@@ -39,27 +39,27 @@ impl Measured {
         }
     }
 
-    /// Adds a run. `types` are those of [`selected`](Self::selected).
-    pub(super) fn add(&mut self, finished: &Finished, wanted: Wanted, types: &[String]) {
-        let Outcomes { ok, failed, unknown, open, .. } = finished.folded.outcomes;
-        self.operations.add(Operations { ok, failed, unknown, open });
-        for (name, count) in &finished.counts {
-            *self.counts.entry(name.to_string()).or_default() += count;
+    /// Returns the measures of one run. `types` are those of [`selected`](Self::selected).
+    pub(super) fn of_run(finished: Finished, wanted: Wanted, types: Option<&[String]>) -> Measured {
+        let Finished { metrics, folded, counts: of_model, ready, .. } = finished;
+        let Outcomes { ok, failed, unknown, open, .. } = folded.outcomes;
+        let mut counts = BTreeMap::new();
+        for (name, count) in of_model {
+            *counts.entry(name.to_string()).or_default() += count;
         }
 
-        self.sent += finished.metrics.sent();
-        self.dropped += finished.metrics.dropped();
-        if let Some(received) = &mut self.received {
-            received.add_run(&finished.metrics);
-        }
-
-        self.runs.merge(&finished.folded.runs);
-        if let Some(selected) = &mut self.selected {
-            selected.merge(&wanted.fold(&finished.metrics.of_types(types), finished.ready - Time::ZERO));
+        Measured {
+            operations: Operations { ok, failed, unknown, open },
+            runs: folded.runs,
+            selected: types.map(|types| wanted.fold(&metrics.of_types(types), ready - Time::ZERO)),
+            counts,
+            sent: metrics.sent(),
+            dropped: metrics.dropped(),
+            received: Some(Received::of(&metrics)),
         }
     }
 
-    /// Adds the runs of another part of the sweep.
+    /// Adds a run, or those of another part of the sweep.
     pub(super) fn merge(&mut self, others: &Measured) {
         self.operations.add(others.operations);
         for (name, count) in &others.counts {

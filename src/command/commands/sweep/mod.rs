@@ -19,6 +19,7 @@ mod plotted;
 pub(crate) mod results;
 pub(crate) mod row;
 mod row_input;
+mod row_run;
 pub(crate) mod running;
 mod saved;
 pub(crate) mod state;

@@ -3,6 +3,7 @@
 use super::measured::Measured;
 use super::plan::Plan;
 use super::row_input::RowInput;
+use super::row_run::{Needs, RowRun};
 use super::{choice, comparison, theory};
 use crate::arguments::PlotOptions;
 use crate::system::terminal::{quoted_path, say_aside};
@@ -25,7 +26,7 @@ use netsplit_scenario::file::Content;
 use netsplit_scenario::file::UnknownRole;
 use netsplit_scenario::file::overrides::path_of;
 use netsplit_scenario::models::Models;
-use netsplit_scenario::runner::{Finished, Runner};
+use netsplit_scenario::runner::Runner;
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
 
@@ -176,29 +177,32 @@ impl Row {
     }
 
     /// Returns what it needs of each further run.
-    pub(super) fn wanted(&self) -> Wanted {
-        let wanted = Wanted::by(&self.measured.runs);
-        self.examples.as_ref().map_or(wanted, |examples| wanted.with_examples(examples, self.first_seed))
+    pub(super) fn needs(&self) -> Needs {
+        let mut wanted = Wanted::by(&self.measured.runs);
+        if let Some(examples) = &self.examples {
+            wanted = wanted.with_examples(examples, self.first_seed);
+        }
+        Needs { scenario: &self.runner.scenario, wanted, has_selection: self.measured.selected.is_some() }
     }
 
-    pub(super) fn add(&mut self, event: Event<Finished>) {
+    pub(super) fn add(&mut self, event: Event<RowRun>) {
         match event {
-            Event::Ran { seed, mut run } => {
+            Event::Ran { seed, run } => {
                 self.pending.remove(&seed);
                 self.tally.merge(&run.tally);
-                self.measured.add(&run, self.wanted(), self.runner.scenario.shown_types());
+                self.measured.merge(&run.measured);
                 if let Some(examples) = &mut self.examples {
-                    examples.merge(std::mem::take(&mut run.folded.examples));
+                    examples.merge(run.examples);
                     if examples.runs() == 1 {
-                        self.absent_types = self.runner.scenario.absent_types(&run.metrics);
+                        self.absent_types = run.absent_types;
                     }
                 }
-                for violated in run.checks.iter().filter(|check| !check.holds()) {
-                    self.add_failure(run.case(seed), violated.clone());
+                for (case, violated) in run.violations {
+                    self.add_failure(case, violated);
                 }
             }
             Event::FailedAhead { seed, run } => {
-                self.pending.entry(seed).or_default().extend(run.violated().cloned());
+                self.pending.entry(seed).or_default().extend(run.first_violated);
             }
             Event::Found(Found { case, violated, way }) => {
                 self.tally.add_searched(&violated);

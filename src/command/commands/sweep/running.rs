@@ -1,6 +1,7 @@
 //! Gives the rows of a sweep to the driver, shows its progress, and saves its runs from time to time.
 
 use super::row::Row;
+use super::row_run::RowRun;
 use super::state::{Shared, SweepResults};
 use crate::system::interrupt;
 use crate::system::terminal::{program, progress_bar, report, runs_bar, say_aside, warn};
@@ -8,7 +9,7 @@ use anyhow::Result;
 use netsplit::check::driver::{Driver, Ending, Event, Job, Phase};
 use netsplit::check::experiment::{Reporting, Trial};
 use netsplit::check::report::ProgressLog;
-use netsplit_scenario::runner::{Finished, Observe};
+use netsplit_scenario::runner::Observe;
 use std::collections::BTreeSet;
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
@@ -59,7 +60,7 @@ pub(crate) fn run(shared: &Shared, driver: &Driver<'_>, seeds: &Range<u64>) -> R
         bar.set_message(doing);
     };
 
-    let wanted = Vec::from_iter(shared.lock().rows.iter().map(Row::wanted));
+    let needs = Vec::from_iter(shared.lock().rows.iter().map(Row::needs));
     let run = |row: usize, trial: &Trial<'_>| {
         let reporting = Reporting {
             is_wanted: &|check| shared.lock().rows[row].lacks_seed_for(check),
@@ -68,14 +69,11 @@ pub(crate) fn run(shared: &Shared, driver: &Driver<'_>, seeds: &Range<u64>) -> R
             }),
             ..Reporting::AT_END
         };
-        runners[row].run_with(
-            trial,
-            &Observe { fold: Some(wanted[row]), ..Observe::MEASURES },
-            reporting,
-            &|_| {},
-        )
+        let observe = Observe { fold: Some(needs[row].wanted), ..Observe::MEASURES };
+        let finished = runners[row].run_with(trial, &observe, reporting, &|_| {});
+        finished.map(|finished| RowRun::new(finished, trial.seed, &needs[row]))
     };
-    let mut add = |row: usize, event: Event<Finished>| {
+    let mut add = |row: usize, event: Event<RowRun>| {
         bar.inc(matches!(event, Event::Ran { .. }).into());
         shared.lock().rows[row].add(event);
     };

@@ -12,7 +12,7 @@ use std::sync::atomic::Ordering::SeqCst;
 use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-/// The max number of runs of each thread that wait for a slow one. They have all their metrics.
+/// The max number of runs of each thread that wait for a slow one. Each can have megabytes of measures.
 const MAX_WAITING: usize = 256;
 /// Stands for no turn.
 const NEVER: u64 = u64::MAX;

@@ -1,0 +1,50 @@
+//! What a row keeps of a run. Many runs can wait for a slow one before they are added, so they drop their metrics first.
+
+use super::measured::Measured;
+use netsplit::check::shrink::Case;
+use netsplit::check::tally::Tally;
+use netsplit::judge::Checked;
+use netsplit::plot::sweep::{Examples, Wanted};
+use netsplit_scenario::file::Scenario;
+use netsplit_scenario::runner::Finished;
+use std::mem::take;
+
+pub(super) struct RowRun {
+    pub(super) tally: Tally,
+    pub(super) measured: Measured,
+    pub(super) examples: Examples,
+    /// A warning for each type of operation that figures select, and this run lacks.
+    pub(super) absent_types: Vec<String>,
+    pub(super) violations: Vec<(Case, Checked)>,
+    /// See [`Finished::violated`].
+    pub(super) first_violated: Option<Checked>,
+}
+
+/// What a row asks of its runs. The threads read it without a lock.
+pub(super) struct Needs {
+    pub(super) scenario: &'static Scenario,
+    pub(super) wanted: Wanted,
+    /// See [`Measured::selected`].
+    pub(super) has_selection: bool,
+}
+
+impl RowRun {
+    pub(super) fn new(mut run: Finished, seed: u64, needs: &Needs) -> RowRun {
+        let selection = needs.has_selection.then(|| needs.scenario.shown_types());
+        let violated = run.checks.iter().filter(|check| !check.holds());
+        RowRun {
+            violations: violated.map(|check| (run.case(seed), check.clone())).collect(),
+            first_violated: run.violated().cloned(),
+            absent_types: needs.scenario.absent_types(&run.metrics),
+            tally: take(&mut run.tally),
+            examples: take(&mut run.folded.examples),
+            measured: Measured::of_run(run, needs.wanted, selection),
+        }
+    }
+}
+
+impl AsRef<Tally> for RowRun {
+    fn as_ref(&self) -> &Tally {
+        &self.tally
+    }
+}
