@@ -29,6 +29,12 @@ fn several_curves_share_the_label_of_their_axis() {
 }
 
 #[test]
+fn a_label_loses_the_quotes_around_it_and_keeps_an_apostrophe() {
+    let stops = stops(r#"{ vary = "description=users','a, b',\"'80s\"" }"#).expect("a valid slider");
+    assert_eq!(Vec::from_iter(stops.iter().map(|stop| &stop["value"])), ["users'", "a, b", "'80s"]);
+}
+
+#[test]
 fn a_wrong_slider_names_its_line_and_the_problem() {
     for (slider, problem) in [
         ("{ vary = 'acceptors' }", "expected a key with 2 to 30 values"),

@@ -72,8 +72,11 @@ impl<'s> Slider<'s> {
             let runner = runner_with(&[format!("{}={value}", key.name)]);
             let runner = runner.map_err(|problem| error(format!("{problem:#}").replace("--set ", "")))?;
             let is_name = scenario.choice(&key.name).is_some_and(|sets| sets.contains(value));
-            let label = if is_name { value } else { value.trim_matches(['"', '\'']) };
-            runners.push((label.to_string(), runner));
+            let label = match value.parse() {
+                Ok(toml::Value::String(text)) if !is_name => text,
+                _ => value.clone(),
+            };
+            runners.push((label, runner));
         }
         Ok(Some(Slider { scenario, entry, key: key.name, runners, measures }))
     }

@@ -246,7 +246,8 @@ fn closing_single_quote(text: &str, at: usize) -> Option<usize> {
     later.find(|end| !text[end + 1..].trim_start().starts_with(|it| !",]".contains(it)))
 }
 
-fn unquoted(value: &str) -> &str {
+/// Returns a value without the pair of quotes around it.
+pub(super) fn unquoted(value: &str) -> &str {
     let inside = |quote| value.strip_prefix(quote)?.strip_suffix(quote);
     inside('"').or(inside('\'')).unwrap_or(value)
 }

@@ -15,7 +15,7 @@ use crate::measure::runs::Runs;
 use crate::observe::metrics::{TIME_UNTIL_VISIBLE, Words};
 use crate::plot::axis::spans_decades;
 use crate::plot::chart::{Form, Quantity, capitalized};
-use crate::plot::description::Plot;
+use crate::plot::description::{Plot, unquoted};
 use crate::plot::drawing::PlotError;
 use crate::plot::lines::each_named;
 use crate::plot::presets::Complete;
@@ -187,7 +187,7 @@ impl SweepData<'_> {
         if let Some(unlimited) = self.unlimited(key, value) {
             return unlimited.clone();
         }
-        if let Some(declared) = self.words().get(&format!("{}={}", key.name, words::unquoted(value))) {
+        if let Some(declared) = self.words().get(&format!("{}={}", key.name, unquoted(value))) {
             return declared.to_string();
         }
         if let Some(counted) = node_lists::counted(&key.name, &key.values, value) {
@@ -240,10 +240,7 @@ impl SweepData<'_> {
             let runs = self.settings[*setting];
             let mut variables = runs.variables.clone();
             for (key, value) in self.keys.iter().zip(&runs.values) {
-                variables
-                    .0
-                    .entry(key.variable().to_string())
-                    .or_insert_with(|| words::unquoted(value).to_string());
+                variables.0.entry(key.variable().to_string()).or_insert_with(|| unquoted(value).to_string());
             }
             variables
         };
@@ -436,5 +433,5 @@ impl SweepData<'_> {
 
 /// Returns whether a value is zero, in any unit.
 fn is_zero(value: &str) -> bool {
-    words::unquoted(value).trim_end_matches(char::is_alphabetic).trim().parse() == Ok(0.0)
+    unquoted(value).trim_end_matches(char::is_alphabetic).trim().parse() == Ok(0.0)
 }

@@ -2,6 +2,7 @@
 
 use crate::base::time::parse_span;
 use crate::observe::metrics::Words;
+use crate::plot::description::unquoted;
 
 /// Returns the words for a key: `added delay` for `faults.0.slow.by`.
 pub(super) fn of_key(key: &str, declared: &Words) -> String {
@@ -49,7 +50,7 @@ fn of_path(path: &[&str], declared: &Words) -> String {
 /// A name that looks like notation, such as `no_retries`, needs quotes or a place among the `known` names.
 pub(super) fn given_name(key: &str, value: &str, known: &[String]) -> Option<String> {
     let quoted = value.strip_prefix('"').and_then(|rest| rest.strip_suffix('"'));
-    let literal = in_single_quotes(value);
+    let literal = value.strip_prefix('\'').and_then(|rest| rest.strip_suffix('\''));
     let mut spellings = [Some(value), quoted, literal].into_iter().flatten();
     if let Some(name) = spellings.find(|text| known.iter().any(|name| name == text)) {
         return Some(name.to_string());
@@ -66,15 +67,6 @@ pub(super) fn given_name(key: &str, value: &str, known: &[String]) -> Option<Str
             || value.chars().all(|c| c.is_alphanumeric() || "_-.%/".contains(c))
     };
     if is_notation { None } else { Some(value.to_string()) }
-}
-
-/// Returns a value without the quotes around it.
-pub(super) fn unquoted(value: &str) -> &str {
-    in_single_quotes(value).unwrap_or(value.trim_matches('"'))
-}
-
-fn in_single_quotes(value: &str) -> Option<&str> {
-    value.strip_prefix('\'')?.strip_suffix('\'')
 }
 
 /// Undoes the escapes of `Debug`, with which a sweep in Rust prints its strings.
