@@ -68,6 +68,7 @@ fn on_disks_ten_milliseconds_later_it_sees_the_write() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn on_disks_waiting_for_more_replicas_costs_latency() {
     latency("99.9 % of reads, R = 3", of_three(3, 1, Delays::lnkd_disk()).reads(), 4.12, 0.03);
     latency("99.9 % of writes, W = 2", of_three(1, 2, Delays::lnkd_disk()).writes(), 20.97, 0.03);
@@ -76,6 +77,7 @@ fn on_disks_waiting_for_more_replicas_costs_latency() {
 /// The 99.9th percentile rests on few samples, and the tail is as heavy as that of a Pareto distribution with
 /// exponent 1.51. An accuracy of 3 % takes ten million trials, and one of 8 % takes 300,000.
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn on_disks_waiting_for_all_replicas_has_a_heavy_tail() {
     let only_writes = Experiment { wait: None, ..Experiment::new(3, 1, 3, Delays::lnkd_disk()) };
     let measured = only_writes.measure(trials(300_000), 1);

@@ -48,6 +48,7 @@ fn known_bugs_are_found_and_shrunk_to_their_cause() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn the_correct_models_hold_under_the_same_faults() {
     let seeds = sized("4", "400");
     let output = netsplit(root(), &["zoo", "--correct", seeds]);
@@ -180,6 +181,7 @@ fn ballots_are_counted_together_if_two_accepts_reach_one_acceptor_each_and_the_f
 
 #[test]
 #[cfg_attr(not(unix), ignore = "needs signals")]
+#[cfg_attr(unix, ignore = "takes seconds; `.ci/run slow` runs it")]
 fn an_interrupt_says_under_how_many_seeds_the_correct_models_hold() {
     let arguments = ["zoo", "lock_no_fencing", "lock_trusts_clock", "--correct", "1000000"];
     let child = command(root(), &arguments).spawn_piped();
@@ -322,6 +324,7 @@ fn reported_seeds() -> Vec<(String, String)> {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn the_page_of_a_failure_has_the_rows_of_its_report_with_each_named_node_and_each_fault() {
     let bugs = reported_seeds();
     assert_eq!(bugs.len(), KNOWN_BUGS.len());

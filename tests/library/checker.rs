@@ -242,6 +242,7 @@ impl objects::Visit for Large {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn large_histories_that_are_linearizable_by_construction_are_accepted() {
     each_object(&mut Large);
 }

@@ -151,7 +151,7 @@ fn subject(name: &str) -> Command {
 
 #[test]
 #[ignore = "another test runs it"]
-fn looks_away() {
+fn subject_that_looks_away() {
     netsplit::check(warmed_up).seeds(0..3).search_states(0).always("p", |world| ticks(world) != 1).run();
     large().sample_checks(7).always("p", |_| true).run();
 
@@ -165,7 +165,7 @@ fn looks_away() {
 
 #[test]
 fn a_test_says_which_events_were_not_checked_or_never_came() {
-    let output = subject("looks_away").output().expect("it runs");
+    let output = subject("subject_that_looks_away").output().expect("it runs");
     let stderr = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success(), "{stderr}");
     assert_eq!(stderr.matches(concat!("warning: ", file!(), ":")).count(), 4, "{stderr}");
@@ -183,7 +183,7 @@ fn a_test_says_which_events_were_not_checked_or_never_came() {
 
 #[test]
 #[ignore = "another test runs it"]
-fn reads_all_nodes() {
+fn subject_that_reads_all_nodes() {
     let sweep = large().duration(seconds(1_000_000)).always_of_each("each", |_: &Ticker| true);
     sweep.always("all", |world| world.each::<Ticker>().all(|ticker| ticker.0 < u64::MAX)).run();
 }
@@ -191,7 +191,8 @@ fn reads_all_nodes() {
 #[test]
 #[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_check_that_slows_a_large_run_gets_a_hint() {
-    let mut child = subject("reads_all_nodes").stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
+    let mut child =
+        subject("subject_that_reads_all_nodes").stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
     let line = BufReader::new(child.stderr.take().unwrap()).lines().next().unwrap().unwrap();
     child.kill().unwrap();
     child.wait().unwrap();

@@ -249,7 +249,7 @@ fn a_shrunk_case_that_differs_in_one_of_ten_runs_is_named_as_nondeterminism() {
 /// Fails for the next test. Its second sweep needs a walk.
 #[test]
 #[ignore = "another test runs it"]
-fn retries_twice() {
+fn retrying_subject() {
     let sweep = || {
         let states = if std::env::var_os("NETSPLIT_CASE").is_some() { 0 } else { 1 };
         let sweep = netsplit::check(|seed| store(seed, true)).seeds(1..3).search_states(states);
@@ -264,7 +264,7 @@ fn retries_twice() {
 fn the_finding_of_a_search_replays_without_the_search() {
     let run = |case: Option<&str>| {
         let mut test = Command::new(std::env::current_exe().unwrap());
-        test.args(["--exact", "evidence::retries_twice", "--ignored"])
+        test.args(["--exact", "evidence::retrying_subject", "--ignored"])
             .envs(case.map(|case| ("NETSPLIT_CASE", case)));
         String::from_utf8(test.output().unwrap().stdout).unwrap()
     };

@@ -162,6 +162,7 @@ fn a_correct_system_holds_however_slow_it_is() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_limit_makes_a_slow_system_fail() {
     let slow = Shop { work: seconds(100), ..SHOP };
     for property in leads_to().into_iter().chain([converges(), grows()]) {

@@ -130,6 +130,7 @@ fn a_story_chooses_its_part_and_its_nodes() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn no_story_is_too_large() {
     let story = scenario(Abd).set("replicas", 15).seeds(0..1).script(|run| {
         for _ in 0..10 {

@@ -66,6 +66,7 @@ fn a_scenario_takes_properties_and_limits() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn walks_begin_where_the_script_ends() {
     let forgetful = || scenario(Paxos).set("mistake", "forgets_promise").nemesis("all");
     let story = |run: &mut Script| {
@@ -134,18 +135,21 @@ fn write_to_two(run: &mut Script) {
 
 #[test]
 #[ignore = "another test runs it"]
-fn searched() {
+fn searched_subject() {
     forgetful(env::var_os("FIXED").is_some()).script(write_to_two);
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_failure_after_a_script_shrinks_replays_and_is_kept() {
     let directory = concat!(env!("CARGO_TARGET_TMPDIR"), "/searched");
     _ = fs::remove_dir_all(directory);
     fs::create_dir_all(format!("{directory}/regressions")).unwrap();
     let run = |variables: &[(&str, &str)]| {
         let mut command = Command::new(env::current_exe().unwrap());
-        command.args(["--ignored", "--exact", "failures::searched", "--nocapture"]).current_dir(directory);
+        command
+            .args(["--ignored", "--exact", "failures::searched_subject", "--nocapture"])
+            .current_dir(directory);
         let output = command.envs(variables.iter().copied()).output().unwrap();
         (output.status.success(), netsplit_tests::as_on_linux(str::from_utf8(&output.stderr).unwrap()))
     };
@@ -168,7 +172,7 @@ fn a_failure_after_a_script_shrinks_replays_and_is_kept() {
 
 #[test]
 #[ignore = "another test runs it"]
-fn summarized() {
+fn summarized_subject() {
     let test = || scenario(Paxos).nemesis("all").set("allow", ["inconclusive", "inert_faults"]).seeds(0..3);
     test().script(|run| run.crash("acceptor-2"));
     test().script(|run| run.wait(milliseconds(1)));
@@ -180,8 +184,10 @@ fn summarized() {
 #[test]
 fn the_summary_says_what_a_sweep_has_not_tried() {
     let mut command = Command::new(env::current_exe().unwrap());
-    let output =
-        command.args(["--ignored", "--exact", "failures::summarized", "--nocapture"]).output().unwrap();
+    let output = command
+        .args(["--ignored", "--exact", "failures::summarized_subject", "--nocapture"])
+        .output()
+        .unwrap();
     let stderr = String::from_utf8(output.stderr).unwrap();
     assert!(output.status.success(), "{stderr}");
 

@@ -41,7 +41,7 @@ fn a_failed_assertion_has_few_rows_since_its_steps_tell_the_run() {
 
 #[test]
 #[ignore = "another test runs it"]
-fn stale() {
+fn stale_subject() {
     scenario(Dynamo).set("checks", Vec::<String>::new()).script(|run| {
         run.partition("replica-2", "replica-1");
         run.drop_all("replica-0 sends Put to replica-1");
@@ -59,7 +59,7 @@ fn stale() {
 fn the_report_and_the_replay_list_the_steps() {
     let run = |variables: &[(&str, &str)]| {
         let mut command = Command::new(env::current_exe().unwrap());
-        command.args(["--ignored", "--exact", "reports::stale", "--nocapture"]);
+        command.args(["--ignored", "--exact", "reports::stale_subject", "--nocapture"]);
         String::from_utf8(command.envs(variables.iter().copied()).output().unwrap().stderr).unwrap()
     };
 

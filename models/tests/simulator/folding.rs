@@ -34,6 +34,7 @@ fn runner(model: &str, settings: &str) -> Runner {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn models_forget_operations_and_lose_nothing() {
     for (model, settings) in [
         (

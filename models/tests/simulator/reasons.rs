@@ -205,6 +205,7 @@ fn at_a_paused_node_a_reason_names_only_the_request_of_its_own_job() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn an_explanation_has_the_nodes_of_its_reason() {
     for name in ["abd", "raft", "multi-paxos", "two-phase-commit", "queue"] {
         let runner = model(name, &[]);
@@ -228,6 +229,7 @@ fn an_explanation_has_the_nodes_of_its_reason() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn nine_of_ten_failures_on_the_minority_side_name_the_partition() {
     let text = std::fs::read_to_string(root().join("models/storage/scenarios/store_partition.toml"))
         .expect("a scenario");

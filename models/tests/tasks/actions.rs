@@ -39,6 +39,7 @@ fn lines_of(offers: &Json, node: usize) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run reports` runs it"]
 fn every_offer_of_a_lesson_takes_effect_and_keeps_the_past_and_the_guarantees() {
     for name in with_section("steps").iter().map(|scenario| &scenario.name) {
         let (case, before) = with_lines(name, &[], "");

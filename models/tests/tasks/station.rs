@@ -93,6 +93,7 @@ fn a_slider_begins_after_its_warm_up_with_the_work_that_is_left() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run reports` runs it"]
 fn a_slider_shows_as_many_lost_jobs_as_its_run_and_theory_have() {
     let parameters = "parameters = { utilization = 1.25, patience = { exponential = '50ms' } }";
     for (measure, outcome) in [("errors", Outcome::Failed), ("unanswered", Outcome::Unknown)] {

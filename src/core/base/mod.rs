@@ -16,7 +16,7 @@ pub(crate) mod outlined;
 pub mod random;
 pub(crate) mod sort;
 pub mod sorted;
-#[cfg(test)]
+#[cfg(all(test, debug_assertions))]
 pub(crate) mod test_sizes;
 pub mod time;
 pub mod units;

@@ -20,7 +20,7 @@ mod history;
 mod level;
 mod liveness;
 mod memory;
-#[cfg(test)]
+#[cfg(all(test, debug_assertions))]
 mod naive;
 mod outcome;
 mod path;
@@ -30,7 +30,8 @@ mod search;
 mod successors;
 mod symmetry;
 mod table;
-#[cfg(test)]
+// These tests need the whole search, which takes long to optimize. So only debug builds have them, as in `.ci/run assertions`.
+#[cfg(all(test, debug_assertions))]
 mod tests;
 mod worker;
 

@@ -147,7 +147,8 @@ impl Engine {
     }
 }
 
-#[cfg(test)]
+// These tests need the event loop, which takes long to optimize. So only debug builds have them, as in `.ci/run assertions`.
+#[cfg(all(test, debug_assertions))]
 mod tests {
     use super::Bounds;
     use crate::prelude::*;

@@ -49,7 +49,7 @@ impl World {
     }
 
     /// Returns a fingerprint of all nodes and partitions.
-    #[cfg(test)]
+    #[cfg(all(test, debug_assertions))]
     pub(crate) fn fingerprint(&self, mail: &dyn AnyMail) -> u128 {
         let nodes: Vec<u128> = self.ids().map(|node| self.node_fingerprint(node, mail)).collect();
         crate::base::fingerprint::fingerprint(&(nodes, &self.partitions))

@@ -85,6 +85,7 @@ fn operations_survive_faults_and_searches() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn an_answer_of_unknown_outcome_is_no_timeout() {
     let client = |node: Node| async move {
         while !node.is_draining() {

@@ -14,6 +14,7 @@ fn fails(scenario: &str, seeds: u64) -> bool {
 
 /// Howard, Malkhi and Spiegelman: Paxos is safe if and only if the quorums of the two phases intersect.
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn checks_fail_exactly_if_the_quorums_do_not_intersect() {
     let sizes = || (1..=4).flat_map(|phase_1| (1..=4).map(move |phase_2| (phase_1, phase_2)));
     let models =

@@ -33,6 +33,7 @@ fn a_slow_start_recovers_but_a_relapse_does_not() {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_service_that_flaps_does_not_recover() {
     let Some(place) = Place::new("flaps") else { return };
     let run = |rounds: u32| {

@@ -80,6 +80,7 @@ fn holder_is_stored(world: &World) -> bool {
 }
 
 #[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_retried_write_takes_effect_once() {
     let sweep = |mistake| {
         let sweep = netsplit::check(move |seed| locking(seed, mistake)).faults(nemesis::all());

@@ -10,5 +10,6 @@ pub(crate) use minimize::shrink;
 pub use outcome::{Options, Progress, Shrinking, Shrunk, Size};
 pub(crate) use subject::{Budget, Mode, Ran, Subject};
 
-#[cfg(test)]
+// These tests need all of shrinking, which takes long to optimize. So only debug builds have them, as in `.ci/run assertions`.
+#[cfg(all(test, debug_assertions))]
 mod tests;
