@@ -90,6 +90,17 @@ fn earlier_availability_is_not_pooled_in_silence() {
 }
 
 #[test]
+fn a_merge_says_that_earlier_runs_cannot_show_a_start_bias() {
+    let directory = copy("start").join("a8c4ee81");
+    let merge = |parts| netsplit_line(&directory, &format!("merge {parts} --no-shrink --search-states 0"));
+    merge("part-1 part-2").assert_contains("start-bias cannot appear");
+
+    netsplit_line(&directory, "plot mm1 --duration 12s --seeds 2 --out new").assert_code(0);
+    let current = merge("new");
+    assert!(!current.assert_code(0).stderr.contains("start-bias"), "{current:?}");
+}
+
+#[test]
 fn saved_sweeps_of_built_in_scenarios_keep_their_times_and_deadlines() {
     let directory = copy("built-in").join("2f4886f");
     for saved in ["queue", "leader"] {

@@ -22,6 +22,7 @@ use std::fs::{self, File};
 use std::io::{self, BufRead, BufReader, ErrorKind, Lines, Write};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
+use std::sync::Once;
 
 /// The file with all runs of a sweep whose results are written, from which `netsplit merge` draws its figures again.
 pub(crate) const FINISHED: &str = "sweep.jsonl";
@@ -206,20 +207,25 @@ impl Progress {
             if released::add_evidence(&mut tally, self.plan().seeds.start) {
                 released::add_answers(&mut tally, &row.runner.scenario);
 
-                static TOLD: std::sync::Once = std::sync::Once::new();
-                let why = "an earlier version, which did not count whether checks had anything to check, each \
-                           client got an answer, or all records were readable; sweep again to check that";
-                TOLD.call_once(|| say_aside(&format!("note: {} was saved by {why}", path.display())));
+                static TOLD: Once = Once::new();
+                let why = "which did not count whether checks had anything to check, each client got an answer, \
+                           or all records were readable; sweep again to check that";
+                say_earlier(&TOLD, path, why);
             }
 
             let tally = Tally::deserialize(&tally).map_err(|error| invalid(path, &error))?;
             row.has_other_engine |= self.sweep.engine != netsplit::ENGINE;
             let measured: Measured = parse(path, &line)?;
             if measured.runs.has_earlier_availability() {
-                static TOLD: std::sync::Once = std::sync::Once::new();
-                let why =
-                    "an earlier version, whose availability can hide outages; sweep again to correct it";
-                TOLD.call_once(|| say_aside(&format!("note: {} was saved by {why}", path.display())));
+                static TOLD: Once = Once::new();
+                say_earlier(&TOLD, path, "whose availability can hide outages; sweep again to correct it");
+            } else if self.sweep.engine < 10 && measured.operations.ok > 0 {
+                static TOLD: Once = Once::new();
+                say_earlier(
+                    &TOLD,
+                    path,
+                    "so the warning start-bias cannot appear; sweep again to check the warm-up",
+                );
             }
             row.merge(&tally, &measured);
             // The seeds of another engine may give other runs.
@@ -241,6 +247,11 @@ impl Progress {
         }
         Ok(())
     }
+}
+
+/// Says once what follows from a file being of an earlier version.
+fn say_earlier(told: &Once, path: &Path, why: &str) {
+    told.call_once(|| say_aside(&format!("note: {} was saved by an earlier version, {why}", path.display())));
 }
 
 /// Returns the files of parts in a directory. If `path` is a file, returns it unless it cannot be a part.
