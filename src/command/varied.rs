@@ -19,11 +19,8 @@ pub(crate) fn vary(text: &str) -> Result<Key, String> {
             '\'' if values.last().is_some_and(|value| value.trim().is_empty()) => {
                 literal_end = at + literal_length(&list[at..]).unwrap_or(0);
             }
-            // This quote ends a name, as in `3.5",ssd`.
-            '"' if !quoted
-                && list[..at].ends_with(char::is_alphanumeric)
-                && list[at + 1..].starts_with(',')
-                && !key.starts_with("nodes.") => {}
+            // This quote is part of a name, as in `3.5" disk`.
+            '"' if !quoted && list[..at].ends_with(char::is_alphanumeric) && !key.starts_with("nodes.") => {}
             '"' => quoted = !quoted,
             '[' | '{' if !quoted => depth += 1,
             ']' | '}' if !quoted => depth -= 1,
@@ -86,6 +83,7 @@ mod tests {
         assert_eq!(kinds, [r#"["crashes"]"#, r#"["crashes","pauses"]"#]);
         assert_eq!(values(r#"disk=3.5","a,b",2.5""#), [r#"3.5""#, r#""a,b""#, r#"2.5""#]);
         assert_eq!(values("name='a, b', '[c',Ann's,users'"), ["'a, b'", "'[c'", "Ann's", "users'"]);
+        assert_eq!(values(r#"disk=5" disk,3" disk"#), [r#"5" disk"#, r#"3" disk"#]);
         assert_eq!(values("name='80s,'90s"), ["'80s", "'90s"]);
         for text in ["=3", "replicas=", "replicas=3,,5"] {
             assert!(vary(text).is_err(), "{text}");

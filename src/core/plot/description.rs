@@ -183,8 +183,8 @@ impl FromStr for Plot {
         let mut plot = Plot::default();
         for (place, pair) in split(text)?.into_iter().enumerate() {
             let Some((key, value)) = pair.split_once('=').or((place == 0).then_some(("preset", pair))) else {
-                let hint =
-                    "a list needs brackets, and text with a comma needs quotes: title='Slow, but safe'";
+                // A shell removes the outer quotes.
+                let hint = r#"a list needs brackets, and text with a comma needs quotes of its own: "title='Slow, but safe'""#;
                 return Err(PlotError::Invalid(format!("expected KEY=VALUE, not `{pair}`; {hint}")));
             };
             let list = match key.trim() {

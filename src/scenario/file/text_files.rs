@@ -98,7 +98,7 @@ pub fn why_missing(path: &Path) -> Option<String> {
     }
     if text.contains(['*', '?']) && !text.starts_with(r"\\?\") {
         return Some(format!(
-            "it does not exist; PowerShell expands wildcards only in (Resolve-Path {text})"
+            "it does not exist, and netsplit expands no wildcards; on a command line of PowerShell, write (Resolve-Path {text})"
         ));
     }
     if Path::new(&text.replace('\\', "/")).exists() {
