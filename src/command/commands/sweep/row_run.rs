@@ -1,4 +1,4 @@
-//! What a row keeps of a run. Many runs can wait for a slow one before they are added, so they drop their metrics first.
+//! The results of one run that a row adds up. A run can wait long for an earlier one, so it drops its metrics first.
 
 use super::measured::Measured;
 use netsplit::check::shrink::Case;
@@ -20,7 +20,7 @@ pub(super) struct RowRun {
     pub(super) first_violated: Option<Checked>,
 }
 
-/// What a row asks of its runs. The threads read it without a lock.
+/// The settings with which a row measures its runs. Threads read them without a lock.
 pub(super) struct Needs {
     pub(super) scenario: &'static Scenario,
     pub(super) wanted: Wanted,
