@@ -23,20 +23,32 @@ impl Received {
         let mut received = Received::default();
         for (node, kinds) in metrics.received() {
             let is_large = !sizes.is_empty() && sizes[role_of(node)] > MOST_LISTED;
-            received.add(if is_large { format!("{}-*", role_of(node)) } else { node.to_string() }, kinds);
+            if is_large {
+                received.add(&format!("{}-*", role_of(node)), kinds);
+            } else {
+                received.add(node, kinds);
+            }
         }
         received
     }
 
-    fn add(&mut self, node: String, kinds: &BTreeMap<String, u64>) {
-        let known = self.0.entry(node).or_default();
+    /// A sweep does this for each node of each run, so known names are not copied.
+    fn add(&mut self, node: &str, kinds: &BTreeMap<String, u64>) {
+        let Some(known) = self.0.get_mut(node) else {
+            self.0.insert(node.to_string(), kinds.clone());
+            return;
+        };
         for (kind, count) in kinds {
-            *known.entry(kind.clone()).or_default() += count;
+            if let Some(sum) = known.get_mut(kind) {
+                *sum += count;
+            } else {
+                known.insert(kind.clone(), *count);
+            }
         }
     }
 
     pub(crate) fn merge(&mut self, others: &Received) {
-        others.0.iter().for_each(|(node, kinds)| self.add(node.clone(), kinds));
+        others.0.iter().for_each(|(node, kinds)| self.add(node, kinds));
     }
 
     /// Returns the node, the kind and the number of messages.

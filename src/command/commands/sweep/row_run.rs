@@ -11,7 +11,8 @@ use std::mem::take;
 
 pub(super) struct RowRun {
     pub(super) tally: Tally,
-    pub(super) measured: Measured,
+    /// It is large, and the driver moves a run many times.
+    pub(super) measured: Box<Measured>,
     pub(super) examples: Examples,
     /// A warning for each type of operation that figures select, and this run lacks.
     pub(super) absent_types: Vec<String>,
@@ -38,7 +39,7 @@ impl RowRun {
             absent_types: needs.scenario.absent_types(&run.metrics),
             tally: take(&mut run.tally),
             examples: take(&mut run.folded.examples),
-            measured: Measured::of_run(run, needs.wanted, selection),
+            measured: Box::new(Measured::of_run(run, needs.wanted, selection)),
         }
     }
 }
