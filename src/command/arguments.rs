@@ -48,7 +48,8 @@ impl ScenarioArguments {
         let read = |settings: &[Setting]| {
             resolve::read(models, &self.scenario, settings, self.rules, &self.consent, self.is_saved)
         };
-        let scenario = read(&settings)?;
+        let mut scenario = read(&settings)?;
+        scenario.drop_words_if_changed();
 
         // Only the model tells whether a short key is another name of a long one.
         let is_own = |key: &str| {
@@ -70,6 +71,9 @@ impl ScenarioArguments {
 
         // A saved sweep may be drawn on a smaller machine.
         if !self.is_saved {
+            if let Ok(model) = models.of(&scenario) {
+                memory::check_utilization(&*model, &scenario)?;
+            }
             memory::check_nodes(models, &scenario, &|setting| read(&[&settings[..], &[setting]].concat()))?;
         }
         Ok(scenario)

@@ -51,7 +51,7 @@ use netsplit_scenario::runner::or_aborted;
 use programs::with_programs;
 use std::path::PathBuf;
 use std::process::ExitCode;
-use system::{interrupt, terminal};
+use system::{interrupt, memory, terminal};
 
 /// A deterministic simulator for distributed systems: one seed, one run.
 #[derive(Parser)]
@@ -126,6 +126,8 @@ Example: netsplit replay zoo/commit_presumed --seed 3")]
     Template {
         /// A model or a scenario of `netsplit list`, or a failure file [default: an annotated example of all keys]
         scenario: Option<PathBuf>,
+        #[command(flatten)]
+        consent: consent::Consent,
     },
     /// Open a lesson or a scenario in the browser and change its runs, or publish it as a site
     #[command(after_help = "Examples:\n  netsplit lab paxos\n  netsplit lab my.md --out site")]
@@ -145,7 +147,7 @@ Example: netsplit replay zoo/commit_presumed --seed 3")]
     Shrink(WithImages<shrink::Options>),
     /// Search every order of events of a scenario, within bounds
     #[command(after_help = "\
-The delays, the faults and the duration of the scenario are ignored.
+The search has no time. Its faults are those of the flags above, and not those of the scenario.
 Exit status: 0 if all checks hold, 1 if one is violated, 3 if a bound was reached first.
 Example: netsplit explore zoo/commit_presumed --timers 3")]
     Explore(explore::Options),
@@ -188,15 +190,28 @@ Example: netsplit zoo lock_no_fencing --repetitions 3")]
     Zoo(zoo::Options),
 }
 
-/// The exit status of a command that was given valid input.
+/// The exit status of a command.
 #[derive(Clone, Copy)]
 enum Exit {
     Success = 0,
     Violated = 1,
+    /// The input is bad, or an output is missing.
+    Error = 2,
     /// There is neither a violation nor the evidence for a pass.
     Undecided = 3,
     /// Stopped by a signal, after reporting what was finished.
     Interrupted = 130,
+}
+
+impl Exit {
+    /// Returns the status with which the process ends. After a signal, the results may not be where a script expects them.
+    fn settled(self) -> Exit {
+        match self {
+            Exit::Success | Exit::Undecided if interrupt::happened() => Exit::Interrupted,
+            Exit::Success if terminal::has_lost_output() => Exit::Error,
+            exit => exit,
+        }
+    }
 }
 
 impl From<Status> for Exit {
@@ -204,6 +219,7 @@ impl From<Status> for Exit {
         match status {
             Status::Passed => Exit::Success,
             Status::Undecided => Exit::Undecided,
+            Status::Invalid => Exit::Error,
             Status::Failed => Exit::Violated,
             Status::Interrupted => Exit::Interrupted,
         }
@@ -217,8 +233,8 @@ impl From<Status> for Exit {
 /// would ask.
 pub fn check_failure(models: &Models, text: &str) -> Result<()> {
     let models = &with_programs(models);
-    netsplit_scenario::failure::file::check(models, text, &|directory, needed| {
-        consent::refuse(models, directory, needed)
+    netsplit_scenario::failure::file::check(models, text, &|file, needed| {
+        consent::refuse(models, file, needed)
     })
 }
 
@@ -240,13 +256,13 @@ pub fn main(models: Models) -> ExitCode {
         return ExitCode::SUCCESS;
     };
     interrupt::handle_signals();
-    let exit = or_aborted(|| match command {
+    let work = || match command {
         #[cfg(not(target_family = "wasm"))]
         Command::Guide(options) => guide::guide(&models, &options, Arguments::command()),
         Command::List(options) => list::list(&models, &options),
-        Command::Template { scenario } => template::template(&models, scenario.as_deref()),
+        Command::Template { scenario, consent } => template::template(&models, scenario.as_deref(), &consent),
         Command::Run(options) => run::run(&models, &options.apply()),
-        Command::Sweep(options) => sweep::sweep(&models, &options.apply()),
+        Command::Sweep(options) => sweep::sweep(&models, options.apply()),
         Command::Plot(options) => sweep::plot::plot(&models, options.apply()),
         Command::Merge(options) => merge::merge(&models, &options.apply()),
         Command::Soak(options) => soak::soak(&models, &options.apply()),
@@ -261,13 +277,10 @@ pub fn main(models: Models) -> ExitCode {
         Command::Grade(options) => grade::grade(&models, options),
         Command::Shrink(options) => shrink::shrink(&models, &options.apply()),
         Command::Zoo(options) => zoo::zoo(&models, &options),
+    };
+    let exit = memory::watch(|| or_aborted(work)).unwrap_or_else(|error| {
+        terminal::say_aside(&format!("error: {error:#}"));
+        Exit::Error
     });
-    ExitCode::from(match exit {
-        Ok(Exit::Success) if terminal::has_lost_output() => 2,
-        Ok(exit) => exit as u8,
-        Err(error) => {
-            terminal::say_aside(&format!("error: {error:#}"));
-            2
-        }
-    })
+    ExitCode::from(exit.settled() as u8)
 }

@@ -3,7 +3,7 @@
 use crate::system::terminal::{is_new, quoted, say_aside, warn_once};
 use clap::error::ErrorKind;
 use clap::{ArgMatches, Args, Command, Error, FromArgMatches};
-use netsplit::time::parse_span;
+use netsplit_scenario::file::changes::is_same;
 use netsplit_scenario::file::overrides::{ADD_FAULT, Text, path_of};
 use netsplit_scenario::file::{Content, Scenario};
 use netsplit_scenario::models::AnyModel;
@@ -79,17 +79,6 @@ pub(crate) fn contradiction(settings: &[String]) -> Option<String> {
     None
 }
 
-/// Returns whether two values are equal, also as `10%` and `0.1`, or as `1m` and `60s`.
-fn is_same(one: &str, other: &str) -> bool {
-    let number = |text: &str| match text.strip_suffix('%') {
-        Some(percent) => format!("{percent}e-2").parse::<f64>().ok(),
-        None => text.parse().ok(),
-    };
-    let is_same_number = number(one).is_some() && number(one) == number(other);
-    let is_same_duration = parse_span(one).is_ok() && parse_span(one) == parse_span(other);
-    one == other || is_same_number || is_same_duration
-}
-
 /// Returns the flags for these settings, each after a space.
 pub(crate) fn flags(settings: &[String]) -> String {
     let flag = |setting: &String| match setting.strip_prefix(ADD_FAULT) {
@@ -113,7 +102,7 @@ fn with_single_quotes(setting: &str) -> String {
 }
 
 /// Warns of the settings over which other keys of the scenario take precedence.
-pub(crate) fn warn_of_overridden(Scenario { text, content, setup, .. }: &Scenario) {
+pub(crate) fn warn_of_overridden(Scenario { text, content, .. }: &Scenario) {
     for (earlier, later) in &text.superseded {
         warn_once(&format!("{earlier} has no effect: {later} replaces it"));
     }
@@ -128,27 +117,11 @@ pub(crate) fn warn_of_overridden(Scenario { text, content, setup, .. }: &Scenari
         warn_once("no_faults=true also disables the faults of --fault and --nemesis");
     }
 
-    let has_delay = is_set(text, &["network", "delay"]);
     let has_loss = is_set(text, &["network", "loss_probability"]);
     if has_loss && text.find(&["network", "loss_probability"]).is_some_and(|value| &text.text[value] == "1") {
         warn_once(
             "a loss of 1 is every message; write 1% for one in a hundred, or 100% to say that you mean it",
         );
-    }
-    if has_delay && !setup.placement.is_empty() {
-        warn_once(
-            "network.delay (--delay) does not apply between nodes in regions; --set topology.jitter=10ms adds to their delays",
-        );
-    }
-    for ((from, to), link) in &setup.links {
-        let warn =
-            |key| warn_once(&format!("{key} does not apply from {from} to {to}: [[links]] has its own"));
-        if has_delay {
-            warn("network.delay (--delay)");
-        }
-        if has_loss && link.loss_probability != setup.link.loss_probability {
-            warn("network.loss_probability (--loss)");
-        }
     }
 }
 

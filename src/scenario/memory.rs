@@ -11,6 +11,8 @@ struct Limit {
     bytes: u64,
     /// The line of the process's status that counts against it.
     counter: &'static str,
+    /// The fraction of it beyond which further growth can end the process.
+    safe: f64,
 }
 
 /// Returns the most that the process can get: the least of what the machine, its control groups and `ulimit -v` allow.
@@ -21,6 +23,16 @@ pub fn limit() -> Option<u64> {
 /// Returns how much of the [`limit`] its data takes.
 pub fn used() -> Option<u64> {
     Some(1024 * number_after(LIMIT.as_ref()?.counter, "/proc/self/status")?)
+}
+
+/// Describes how much memory is in use, if the process cannot safely get more.
+pub fn shortage() -> Option<String> {
+    let Limit { bytes, safe, .. } = (*LIMIT)?;
+    let used = used()? as f64;
+    if used <= safe * bytes as f64 {
+        return None;
+    }
+    Some(format!("{} are in use, and the limit is {}", format(used), format(bytes as f64)))
 }
 
 /// Formats bytes: `350 MB` or `2.1 GB`.
@@ -37,10 +49,10 @@ fn read_limit() -> Option<Limit> {
     let swap = 1024 * number_after("SwapTotal:", "/proc/meminfo")?;
     let physical = limits_of_groups().into_iter().fold(installed, u64::min) + swap;
 
-    // Address space is also taken by memory that is never touched.
+    // Address space is also taken by memory that is never touched, and a vector that grows doubles its part at once.
     Some(match number_after("Max address space", "/proc/self/limits") {
-        Some(bytes) if bytes < physical => Limit { bytes, counter: "VmData:" },
-        _ => Limit { bytes: physical, counter: "RssAnon:" },
+        Some(bytes) if bytes < physical => Limit { bytes, counter: "VmData:", safe: 0.5 },
+        _ => Limit { bytes: physical, counter: "RssAnon:", safe: 0.9 },
     })
 }
 

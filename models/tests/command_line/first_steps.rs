@@ -104,7 +104,7 @@ fn an_empty_figure_is_not_written() {
         let line = format!("{command} store_partition --set duration=45s {plots} --out out");
         let (status, printed) = netsplit_line(&directory, &line).code_and_text();
         assert!(
-            status == 0 && printed.contains("gauges-over-time is not written: no node has a gauge; it needs"),
+            status == 2 && printed.contains("gauges-over-time is not written: no node has a gauge; it needs"),
             "{printed}"
         );
         assert!(

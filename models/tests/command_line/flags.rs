@@ -169,7 +169,7 @@ fn flags_without_an_effect_are_reported() {
         ("run paxos --fault 'crash acceptor-0' --set no_faults=true", "also disables"),
         ("run raft --duration 3s --trace a.mmd", "Mermaid draws at most"),
         ("run abd --duration 1s --loss 1 --set 'checks=[]'", "write 1% for one in a hundred"),
-        ("run paxos_aws --delay 1ms", "does not apply between nodes in regions"),
+        ("run paxos_aws --delay 1ms", "network.delay has no effect"),
     ] {
         let printed = expect(&directory, line, 0);
         assert!(printed.contains(expected), "{line}: {printed}");

@@ -97,10 +97,10 @@ fn a_missing_part_is_an_error() {
 
 #[test]
 #[ignore = "takes seconds; `.ci/run slow` runs it"]
-fn a_report_replaces_only_xml() {
+fn a_report_replaces_only_a_report() {
     let Some(place) = Place::new("other", &[("s.toml", SCENARIO), ("t.toml", SCENARIO)]) else { return };
     let (status, said) = place.shell("\"$0\" sweep --junit s.toml t.toml");
-    assert!(status == 2 && said.contains("is not XML"), "{said}");
+    assert!(status == 2 && said.contains("is not a JUnit report"), "{said}");
     assert_eq!(fs::read_to_string(place.0.join("s.toml")).expect("the scenario"), SCENARIO);
     assert_eq!(place.report("sweep s.toml --seeds 0..1", 0), place.report("sweep s.toml --seeds 0..1", 0));
 }

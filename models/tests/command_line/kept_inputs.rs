@@ -108,7 +108,7 @@ fn no_output_flag_replaces_an_input_by_any_path() {
                     let line = format!("{command} {arguments} {flag} {target}");
                     // These refuse any foreign file first.
                     let cause = match (&**command, &**flag) {
-                        (_, "--junit") => "is not XML",
+                        (_, "--junit") => "is not a JUnit report",
                         ("explain" | "maelstrom test", _) => "is not from netsplit",
                         _ => " input",
                     };
@@ -124,16 +124,14 @@ fn no_output_flag_replaces_an_input_by_any_path() {
 }
 
 #[test]
-fn an_earlier_result_stays_if_it_is_read_and_the_others_are_named() {
+fn an_earlier_result_stays_if_it_is_read() {
     let directory = empty_directory("earlier");
     let sweep = "sweep paxos --seeds 1 --search-states 0 --vary acceptors=3,5 --out out --plot";
     netsplit_line(&directory, &format!("{sweep} name=before,y=mean")).assert_code(0);
     let before = fs::read(directory.join("out/before.csv")).expect("the first curve");
 
     let second = netsplit_line(&directory, &format!("{sweep} name=after,y=mean,reference=out/before.csv"));
-    second
-        .assert_code(0)
-        .assert_contains("removed the earlier results in out: before.pdf, before.png, before.svg");
+    second.assert_code(0);
     let third = netsplit_line(&directory, &format!("{sweep} name=before,y=mean,reference=out/before.csv"));
     third.assert_code(2).assert_contains("cannot overwrite an input");
     let run = netsplit_line(&directory, "run paxos --out out --plot latency-cdf,reference=out/before.csv");

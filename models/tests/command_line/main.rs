@@ -19,11 +19,13 @@ mod gallery;
 mod grader;
 mod guidance;
 mod history_command;
+mod inert;
 mod inputs;
 #[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
 mod junit;
 #[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
 mod kept_inputs;
+mod kept_results;
 mod keys;
 mod lab;
 mod labels;
@@ -61,6 +63,8 @@ mod tables;
 mod tallies;
 mod time_scales;
 mod timers;
+mod tolerated;
+mod true_figures;
 mod variables;
 mod verdicts;
 

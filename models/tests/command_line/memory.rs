@@ -1,7 +1,6 @@
 //! Runs that need more memory than they can get.
 
 use crate::support::{Capture, empty_directory, shell};
-use std::io::{BufRead, BufReader};
 use std::process::Command;
 
 fn within(megabytes: u64, name: &str, line: &str) -> Command {
@@ -39,13 +38,8 @@ fn operations_that_cannot_fit_are_refused() {
 
 #[test]
 #[ignore = "takes seconds; `.ci/run slow` runs it"]
-fn the_progress_of_a_run_says_if_its_memory_grows_too_fast() {
-    let mut child = within(2_000, "growth", "run raft --duration 365d").spawn_piped();
-    let lines = BufReader::new(child.stderr.take().expect("a pipe")).lines();
-    let progress = lines.map_while(Result::ok).find(|line| line.contains("running seed 1"));
-    child.kill().expect("it is running");
-    child.wait().expect("it ends");
-
-    let progress = progress.expect("a line of progress");
-    assert!(progress.contains("GB of memory, but the limit is 2.0 GB"), "{progress}");
+fn a_command_whose_memory_runs_out_ends_with_an_error() {
+    let line = "plot mm1 --seeds 1 --jobs 1 --set utilization=8000%";
+    let output = within(1_500, "growth", line).capture();
+    output.assert_code(2).assert_contains("out of memory").assert_contains("the limit is 1.5 GB");
 }

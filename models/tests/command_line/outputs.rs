@@ -246,7 +246,7 @@ fn a_closed_pipe_costs_neither_files_nor_the_exit_status() {
 
 #[test]
 #[ignore = "takes seconds; `.ci/run slow` runs it"]
-fn each_command_writes_a_page_and_removes_the_results_of_another_run() {
+fn each_command_writes_a_page_and_sets_aside_the_results_of_another_run() {
     let folder = folder("pages");
     let has_page = |out: &str| {
         let page = fs::read_to_string(folder.join(out).join("index.html")).expect("a page");

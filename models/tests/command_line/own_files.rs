@@ -61,7 +61,7 @@ fn a_file_of_the_user_with_the_name_of_an_output_is_an_error_before_anything_run
 
 #[test]
 #[ignore = "takes seconds; `.ci/run slow` runs it"]
-fn commands_replace_and_remove_their_own_files_and_no_others() {
+fn commands_replace_their_own_files_and_no_others() {
     let folder = folder("others");
     // No command but `sweep` writes the last one.
     let own = ["notes.txt", "notes.csv", "decided.csv", "sweep.csv"];
@@ -79,7 +79,7 @@ fn commands_replace_and_remove_their_own_files_and_no_others() {
         );
     }
     netsplit(&folder, &[&command[..], &["--set", "plots=[]"]].concat()).assert_code(0);
-    assert!(!folder.join("throughput.csv").exists(), "a plot of an earlier command was left");
+    assert!(folder.join("throughput.csv").exists(), "a figure of an earlier command is gone");
 
     fs::write(folder.join("summary.json"), "{}").expect("a file");
     let output = netsplit(&folder, &command);
@@ -137,7 +137,9 @@ fn a_single_run_moves_the_results_of_a_sweep_away() {
     let mut before = files(&folder.join("out"));
     before.remove(".netsplit");
     netsplit(&folder, &["run", "holds.toml", "--out", "out"]).assert_code(0);
-    assert!(files(&folder.join("out/old")) == before && !folder.join("out/sweep.csv").exists());
+    let mut moved = files(&folder.join("out/old"));
+    moved.remove(".netsplit");
+    assert!(moved == before && !folder.join("out/sweep.csv").exists());
 }
 
 #[test]

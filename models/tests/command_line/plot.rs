@@ -20,7 +20,7 @@ fn it_needs_no_flag_for_its_seeds_its_directory_or_its_title() {
     output.assert_code(0).assert_contains("seeds 0..20").assert_contains("only measures");
     assert!(!output.stdout.contains("hold"), "{output:?}");
 
-    let out = directory.join("plots/raft");
+    let out = directory.join("plots/raft/loss");
     assert_eq!(figures(&out), ["availability-against-loss", "latency-against-loss"]);
     assert!(
         fs::read_to_string(out.join("latency-against-loss.svg"))
@@ -45,10 +45,11 @@ fn a_built_in_scenario_has_a_figure_and_the_numbers_of_its_sweep() {
             &directory,
             &format!("sweep {name} --seeds 3 --json --search-states 0 --no-shrink"),
         );
-        let metrics = &plot.assert_code(0).json()["rows"][0]["metrics"];
+        let metrics = &plot.json()["rows"][0]["metrics"];
         assert_eq!(*metrics, sweep.json()["rows"][0]["metrics"], "{name}");
 
-        let count = figures(&directory.join("plots").join(&name)).len();
+        let count = figures(&directory.join("plots").join(&name).join("overview")).len();
+        plot.assert_code(if count == 0 { 2 } else { 0 });
         assert!(
             count <= 2 && (count > 0 || metrics["measures"]["invocations_per_s"].is_null()),
             "{name}: {plot:?}"
@@ -71,14 +72,18 @@ fn merge_prints_the_command_that_has_values_over_time() {
         .assert_code(0);
     netsplit_line(&directory, "merge plots/abd --plot y=availability,lines=operation,name=types")
         .assert_code(0);
-    assert!(!fs::read_to_string(directory.join("plots/abd/types.svg")).unwrap().contains("earlier version"));
+    assert!(
+        !fs::read_to_string(directory.join("plots/abd/replicas/types.svg"))
+            .unwrap()
+            .contains("earlier version")
+    );
 
     let output = netsplit_line(&directory, "merge plots/abd --plot x=time,y=p50");
     output.assert_code(2).assert_contains("no values over time").assert_contains("size=slide");
     let line = output.stderr.lines().last().unwrap();
     let (_, arguments) = line.split_once(" plot ").unwrap();
     netsplit_quoted(&directory, &format!("plot {arguments}")).assert_code(0);
-    assert_eq!(figures(&directory.join("plots/abd")), ["p50-over-time"]);
+    assert_eq!(figures(&directory.join("plots/abd/replicas-2")), ["p50-over-time"]);
 }
 
 #[test]

@@ -204,7 +204,8 @@ fn a_long_run_is_drawn_in_part_with_a_warning() {
 #[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_refusal_keeps_the_file_and_names_an_interval_that_works() {
     let directory = empty_directory("space-time-refused");
-    fs::write(directory.join("old.svg"), "old").expect("a file");
+    netsplit_line(&directory, "run paxos_ballot --trace old.svg").assert_code(0);
+    let old = fs::read(directory.join("old.svg")).expect("a file");
     for (run, flags, problem) in [
         ("run raft --set duration=3s", "--between 1s..", "the interval has too many events"),
         ("run paxos_ballot", "--between 1h..", "nothing happens in the interval"),
@@ -212,7 +213,7 @@ fn a_refusal_keeps_the_file_and_names_an_interval_that_works() {
         let (status, printed) =
             netsplit_line(&directory, &format!("{run} {flags} --trace old.svg")).code_and_text();
         assert!(status == 2 && printed.contains(problem), "{status:?} {printed}");
-        assert_eq!(fs::read(directory.join("old.svg")).expect("a file"), b"old");
+        assert_eq!(fs::read(directory.join("old.svg")).expect("a file"), old);
         checked(&directory, run, printed.split_whitespace().last().expect("an interval"));
     }
 

@@ -159,7 +159,7 @@ pub(crate) fn explain(models: &Models, options: &Options) -> Result<Exit> {
     for check in finished.checks.iter().filter(|check| finished.inconclusive(check).is_some()) {
         say_fitted(&format!("  inconclusive {}: {} ({})", check.when, check.name, finished.reason(check)));
     }
-    gaps::warn_of_unused_keys(&[&finished.tally]);
+    gaps::warn_of_unused_keys(&[(&runner, &finished.tally)]);
     for cue in (runner.experiment.scenario)(seed).describe_cues() {
         say_fitted(&format!("  {cue}"));
     }
@@ -178,7 +178,11 @@ pub(crate) fn explain(models: &Models, options: &Options) -> Result<Exit> {
     }
 
     if let (Some(mut directory), Explanation::Fails(explained)) = (directory, &explanation) {
-        let figure = Drawing::decided(&explained.decided, scenario.title(), finished.metrics.bands())?;
+        let figure = Drawing::decided(
+            &explained.decided,
+            &scenario.with_changes(scenario.title()),
+            finished.metrics.bands(),
+        )?;
         let written = directory.add_figure(&figure).and_then(|()| directory.finish());
         report(written.map(|files| say_written(&files)));
     }

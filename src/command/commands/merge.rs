@@ -7,6 +7,7 @@ use crate::Exit;
 use crate::arguments::PlotOptions;
 use crate::commands::sweep::figures;
 use crate::commands::sweep::part::{FINISHED, Progress, parts_in};
+use crate::commands::sweep::question;
 use crate::commands::sweep::results::ReportOptions;
 use crate::commands::sweep::running;
 use crate::commands::sweep::state::Shared;
@@ -38,7 +39,8 @@ pub(crate) struct Options {
 }
 
 pub(crate) fn merge(models: &Models, options: &Options) -> Result<Exit> {
-    if let [directory] = &options.parts[..]
+    let paths = options.parts.iter().map(|path| question::results_in(path)).collect::<Result<Vec<_>>>()?;
+    if let [directory] = &paths[..]
         && directory.is_dir()
         && parts_in(directory)?.is_empty()
         && let Some(finished) = Progress::read(&directory.join(FINISHED))?
@@ -46,7 +48,7 @@ pub(crate) fn merge(models: &Models, options: &Options) -> Result<Exit> {
         return redraw(models, directory, &finished, options);
     }
     let mut parts: BTreeMap<u64, (PathBuf, Progress)> = BTreeMap::new();
-    for path in files(&options.parts)? {
+    for path in files(&paths)? {
         inputs::record(&path);
         let Some(progress) = Progress::read(&path)? else { continue };
         if let Some((first, other)) = parts.values().next() {
@@ -118,7 +120,7 @@ fn redraw(models: &Models, directory: &Path, finished: &Progress, options: &Opti
 
     let target = options.out.as_deref().unwrap_or(directory);
     let mut out = figures::prepare(target, &[], plan, &rows)?;
-    figures::draw(plan, &mut rows).drawn.iter().try_for_each(|figure| out.add_figure(figure))?;
+    figures::draw(plan, &mut rows).add_to(&mut out)?;
     say_written(&out.finish()?);
 
     if options.verbose {

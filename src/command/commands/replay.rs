@@ -107,7 +107,7 @@ fn replay_saved(models: &Models, mut saved: Saved, options: &run::Options) -> Re
         let runs = saved.runs(saved.case.as_ref().zip(failure.as_ref()), &warn);
         let written = runs.and_then(|runs| {
             if let Some((scenario, _)) = &figures {
-                run::add_figures(&mut directory, scenario, &finished)?;
+                run::add_figures(&mut directory, runner, scenario, &finished)?;
             }
             directory.add_runs(runner, runs)?;
             keep(runner, &saved.trial(), &mut directory)?;

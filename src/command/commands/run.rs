@@ -11,6 +11,7 @@ use crate::results::outcome;
 use crate::results::received::{Per, Received};
 use crate::results::timers;
 use crate::results::trace::TraceOptions;
+use crate::results::undrawn::Undrawn;
 use crate::system::output::{Directory, say_written};
 use crate::system::terminal::{
     program_name, report, say, say_all_under, say_aside, say_caveats, say_fitted, say_heading, say_under,
@@ -37,9 +38,11 @@ use netsplit_scenario::page::whole;
 use netsplit_scenario::runner::{Finished, Observe, Runner};
 use serde_json::json;
 use std::borrow::Cow;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::time::Duration;
+
+const NEEDS_SWEEP: &str = "only `netsplit sweep` draws it; a run needs x=time or kind=cdf";
 
 /// The arguments of `netsplit run`, which `netsplit replay` takes too.
 #[derive(clap::Args)]
@@ -91,6 +94,11 @@ impl Options {
             scenario.window()?;
         }
 
+        // A file can list figures for its sweeps, too.
+        for (place, plot) in &scenario.plots.listed {
+            ensure!(plot.shows_a_run() || !scenario.plots.is_chosen, "{place}: {NEEDS_SWEEP}");
+        }
+
         let drawn = names.iter().zip(&scenario.plots.listed).filter(|(_, (_, plot))| plot.shows_a_run());
         let figures = Vec::from_iter(drawn.map(|(name, _)| name.as_str()).chain(plot::NAMES));
         let directory = Directory::prepare(out, files, &figures)?;
@@ -122,7 +130,7 @@ impl Options {
         }
         for (name, _) in names.iter().zip(&scenario.plots.listed).filter(|(_, (_, plot))| !plot.shows_a_run())
         {
-            say(&format!("  skipped {name}: only `netsplit sweep` draws it; a run needs x=time or kind=cdf"));
+            say(&format!("  skipped {name}: {NEEDS_SWEEP}"));
         }
     }
 }
@@ -130,7 +138,6 @@ impl Options {
 pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
     let scenario = options.plots.apply(options.input.read(models, &[])?)?;
     let runner = progress::preparing(|| Runner::new(models, scenario))?;
-    let runner = runner.with_added_faults(options.input.set.added_faults());
     let scenario = &*runner.scenario;
     let (mut directory, names) =
         options.directory(scenario, &["index.html", "summary.json", "operations.csv", "reads.csv"])?;
@@ -145,7 +152,6 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
     let attach = |sim: &mut Engine| trace.iter().for_each(|trace| trace.attach(sim));
     let command = options.input.run_line(seed, &[]);
     let finished = watch_seed(&runner, seed, &command, &observe, &attach)?;
-    let finished = finished.with_inert_faults();
     interrupt::listen();
     if finished.violated().is_some() || Operations::of(&finished.metrics).has_trouble() {
         let is_stuck = finished.plan.is_empty()
@@ -164,9 +170,10 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
 
     let runs = as_runs(&finished);
     let basis = Basis::of([&runs]);
-    let verdicts = runner.verdicts(&finished.tally, Extent::Sample);
+    let verdicts = runner.verdicts(&finished.tally, Extent::Run);
     if !options.json {
-        say_heading(scenario, runner.model.name(), &format!("seed {seed}"));
+        let faults = if found.is_some() { "" } else { gaps::lack_of_faults([&finished.tally]) };
+        say_heading(scenario, runner.model.name(), &format!("seed {seed}{faults}"));
         if let Some(Counterexample { finding, .. }) = &mut found {
             print_failure(&runner, finding, &finished, basis, options.verbose);
             say_replay(saved.as_deref(), &command);
@@ -178,7 +185,11 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
         }
     }
 
-    gaps::warn_of_unused_keys(&[&finished.tally]);
+    // A violation may have ended the run before an event.
+    if found.is_none() {
+        gaps::print_errors(&verdicts.gaps, "");
+    }
+    gaps::warn_of_unused_keys(&[(&runner, &finished.tally)]);
     runs.warnings().iter().for_each(|warning| warn(&gaps::with_advice(warning, &warning.to_string())));
     let summary = summary_json(&runner, seed, &finished, &runs);
     if options.json {
@@ -189,7 +200,7 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
         say(&summary.to_string());
     }
     if let Some(mut directory) = directory {
-        let written = add_figures(&mut directory, scenario, &finished).and_then(|()| {
+        let written = add_figures(&mut directory, &runner, scenario, &finished).and_then(|()| {
             directory.add("summary.json", format!("{summary:#}\n"))?;
             keep(
                 &runner,
@@ -249,10 +260,21 @@ fn print_failure(
     say_fitted(&format!("  --verbose adds the whole states, and the summary of the whole run{also}{others}"));
 }
 
-pub(super) fn add_figures(directory: &mut Directory, scenario: &Scenario, finished: &Finished) -> Result<()> {
+/// Adds the figures of `scenario`, which can differ from those of the runner's.
+pub(super) fn add_figures(
+    directory: &mut Directory,
+    runner: &Runner,
+    scenario: &Scenario,
+    finished: &Finished,
+) -> Result<()> {
     for figure in scenario.figures(&finished.metrics) {
         match figure {
-            Ok(figure) => directory.add_figure(&figure)?,
+            Ok(figure) if figure.why_empty.is_none() => directory.add_figure(&figure)?,
+            Ok(figure) => {
+                let is_asked = scenario.has_own_figures();
+                Undrawn::of(&figure, is_asked, runner, &[&as_runs(finished)], &BTreeSet::new())
+                    .inspect(Undrawn::report);
+            }
             error => report(error),
         }
     }
@@ -312,7 +334,7 @@ pub(super) fn summary_json(
         })
         .collect();
     // A single run has a band only if it has not recovered.
-    let recovery = runs.value(&Measure::Recovery).filter(|it| it.band.is_none());
+    let recovery = runs.value(&Measure::Recovery).filter(|it| it.band().is_none());
     let mut json = json!({
         "model": scenario.content.model.get_ref(),
         "scenario": scenario.name,
@@ -328,7 +350,7 @@ pub(super) fn summary_json(
             "latency_label": metrics.latency_label(),
             "availability": {
                 "deadline_ms": metrics.deadlines().limit().map(|deadline| deadline.as_secs_f64() * 1e3),
-                "share": overall.availability(),
+                "ok_in_time_share": overall.availability(),
                 "late": overall.late,
                 "late_answers": measures.late_answers.part,
                 "unknown_share": overall.unknown_share(),
@@ -340,7 +362,7 @@ pub(super) fn summary_json(
                 "errors_share": measures.errors.value(),
                 "unanswered_share": measures.unanswered.value(),
                 "longest_outage_ms": measures.longest_outage.as_secs_f64() * 1e3,
-                "recovery_ms": recovery.map(|it| it.median as f64 / 1e6),
+                "recovery_ms": recovery.map(|it| it.value() * 1e3),
             },
             "reads": staleness_json(&metrics.staleness()),
             "messages": {
@@ -380,7 +402,7 @@ pub(super) fn summary_json(
     if !finished.counts.is_empty() {
         json["metrics"]["counts"] = json!(finished.counts.iter().copied().collect::<BTreeMap<_, _>>());
     }
-    json["undecided"] = json!(gaps::undecided(&runner.verdicts(&finished.tally, Extent::Sample).gaps));
+    json["undecided"] = json!(gaps::undecided(&runner.verdicts(&finished.tally, Extent::Run).gaps));
     json
 }
 

@@ -1,6 +1,5 @@
 //! Failures in the terminal and on disk: saves them, shrinks them with a progress bar, and prints them.
 
-use crate::system::memory::Growth;
 use crate::system::output::Directory;
 use crate::system::terminal::{
     program, quoted, quoted_path, report, report_lost, say_aside, say_document, warn,
@@ -46,13 +45,11 @@ pub(crate) fn watch_seed(
     };
     let reporting = Reporting { at_once: Some(&at_once), ..Reporting::AT_END };
 
-    let growth = Growth::default();
     let status = || {
         let reached = runner.progress().map(|reached| format!(" {reached}")).unwrap_or_default();
-        let shortage = growth.shortage(runner).map(|shortage| format!("; {shortage}")).unwrap_or_default();
         match first.get() {
-            Some(check) => format!("running seed {seed}{reached}, which has violated `{check}`{shortage}"),
-            None => format!("running seed {seed}{reached}{shortage}"),
+            Some(check) => format!("running seed {seed}{reached}, which has violated `{check}`"),
+            None => format!("running seed {seed}{reached}"),
         }
     };
     let run = || runner.run_with(&Trial::of(seed), observe, reporting, attach);
@@ -149,12 +146,8 @@ pub(crate) fn save(
     found: &Counterexample,
     directory: Option<&mut Directory>,
 ) -> Option<String> {
-    let file = found.file(runner).map_err(|error| report_lost(&error)).ok()??;
-    #[cfg(not(target_family = "wasm"))]
-    if let Some(note) = netsplit_compose::shared_in_failures(&runner.scenario) {
-        static TOLD: std::sync::Once = std::sync::Once::new();
-        TOLD.call_once(|| warn(&note));
-    }
+    let mut file = found.file(runner).map_err(|error| report_lost(&error)).ok()??;
+    crate::consent::sign(&mut file);
 
     let add = |directory: &mut Directory| {
         let name = file.name(&|name| directory.read(name));

@@ -1,13 +1,13 @@
 //! Reports in the XML format of JUnit, which CI services show as a list of tests.
 
+use crate::system::foreign;
 use crate::system::output::{Directory, PartialFile};
 use crate::system::terminal::printable;
-use anyhow::{Result, ensure};
+use anyhow::Result;
 use quick_xml::Writer;
 use quick_xml::events::BytesText;
 use quick_xml::writer::ElementWriter;
-use std::fs::File;
-use std::io::{self, Read, Write};
+use std::io::{self, Write};
 use std::path::Path;
 
 const DECLARATION: &str = r#"<?xml version="1.0" encoding="UTF-8"?>"#;
@@ -30,17 +30,9 @@ pub(crate) enum Outcome {
     Skipped(String),
 }
 
-/// Checks before the runs that the report can be written, and replaces nothing but XML.
+/// Checks before the runs that the report can be written, and replaces nothing but a report.
 pub(crate) fn check(path: &Path) -> Result<()> {
-    let mut start = Vec::new();
-    if path.is_file() {
-        let _ = File::open(path).and_then(|file| file.take(5).read_to_end(&mut start));
-    }
-    ensure!(
-        DECLARATION.as_bytes().starts_with(&start),
-        "--junit {}: the file exists and is not XML; choose another name",
-        path.display()
-    );
+    foreign::refuse("--junit", path, "a JUnit report", &[b"<testsuite"])?;
     create(path).map(drop)
 }
 

@@ -24,5 +24,6 @@ pub(crate) mod slider;
 pub(crate) mod text;
 pub(crate) mod timers;
 pub(crate) mod trace;
+pub(crate) mod undrawn;
 #[cfg(not(target_family = "wasm"))]
 pub(crate) mod url;

@@ -15,7 +15,7 @@
 
 #[cfg(target_family = "wasm")]
 use super::no_terminal::ctrlc;
-use super::output::{keep_earlier_results, leave};
+use super::output::leave;
 use super::terminal::say_aside;
 use crate::Exit;
 use netsplit::check::driver::TimeLimit;
@@ -29,7 +29,8 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 static LISTENS: AtomicBool = AtomicBool::new(false);
-static HAPPENED: AtomicBool = AtomicBool::new(false);
+/// Whether a signal came before the results were [settled](settle).
+static HAPPENED: OnceLock<bool> = OnceLock::new();
 static IS_SUPERVISED: AtomicBool = AtomicBool::new(false);
 static CANCELLED: OnceLock<Instant> = OnceLock::new();
 static TIME_LIMIT: OnceLock<TimeLimit> = OnceLock::new();
@@ -56,8 +57,7 @@ pub(crate) fn handle_signals() {
     let mut first = None;
     let handler = move || {
         let first: &mut Instant = first.get_or_insert_with(Instant::now);
-        keep_earlier_results();
-        HAPPENED.store(true, Ordering::SeqCst);
+        HAPPENED.get_or_init(|| true);
         if !LISTENS.load(Ordering::SeqCst) || first.elapsed() > ONE_SIGNAL {
             give_up();
         }
@@ -85,16 +85,21 @@ pub(crate) fn set_best(result: &str, replay: Option<&str>) {
 
 /// Ends an interrupted command with its best result.
 pub(crate) fn give_up() -> ! {
+    abandon("interrupted", Exit::Interrupted)
+}
+
+/// Ends a command at once, and prints `why` with its best result.
+pub(super) fn abandon(why: &str, exit: Exit) -> ! {
     // Printing blocks if stderr is a full pipe.
-    thread::spawn(|| {
+    thread::spawn(move || {
         thread::sleep(UNTIL_REPORTED);
-        leave(Exit::Interrupted)
+        leave(exit)
     });
 
     // The lock keeps a second thread from printing, too.
     let best = BEST.lock().unwrap_or_else(PoisonError::into_inner);
-    say_last(&format!("interrupted{best}"));
-    leave(Exit::Interrupted)
+    say_last(&format!("{why}{best}"));
+    leave(exit)
 }
 
 fn say_last(text: &str) {
@@ -182,7 +187,13 @@ pub(crate) fn listen() {
 
 /// Returns whether the command should finish.
 pub(crate) fn happened() -> bool {
-    HAPPENED.load(Ordering::SeqCst)
+    HAPPENED.get() == Some(&true)
+}
+
+/// Decides for good whether a signal has [`happened`], so that the place of the results and the exit status agree.
+pub(crate) fn settle() -> bool {
+    listen();
+    *HAPPENED.get_or_init(|| false)
 }
 
 /// Returns whether the command should go on.

@@ -1,14 +1,15 @@
-//! Tells early that a run needs more memory than the process can get.
+//! Refuses the runs that need more memory than the process can get, as early as that is known.
 
+use super::interrupt;
+use crate::Exit;
 use anyhow::{Result, bail};
 use netsplit::check::experiment::Trial;
 use netsplit::time::Time;
 use netsplit_scenario::file::Scenario;
 use netsplit_scenario::file::overrides::Setting;
 use netsplit_scenario::memory;
-use netsplit_scenario::models::Models;
+use netsplit_scenario::models::{AnyModel, Models};
 use netsplit_scenario::runner::Runner;
-use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
 /// A sample has one in so many nodes. It is a power of two, so that its vectors are as full as those of the whole run.
@@ -17,6 +18,24 @@ const SAMPLED: u64 = 16;
 const MIN_SAMPLE: u64 = 4_000;
 /// A sample runs for this long: a client starts and sends its first request. Later, shared state would grow, too.
 const EVENTS_PER_NODE: u64 = 2;
+
+/// From this utilization on, a bare number is more likely a percentage.
+const MIN_PERCENTAGE: f64 = 10.0;
+
+/// Refuses a utilization that was probably meant as a percentage. The queue of an open system would fill the memory.
+pub(crate) fn check_utilization(model: &dyn AnyModel, scenario: &Scenario) -> Result<()> {
+    const KEY: &str = "utilization";
+    let value = scenario.content.parameters.get(KEY);
+    let Some(load) = value.and_then(|value| value.to_string().parse::<f64>().ok()) else { return Ok(()) };
+    if load < MIN_PERCENTAGE || scenario.content.overload || model.offered_load(scenario).is_none() {
+        return Ok(());
+    }
+
+    let problem = format!(
+        "{KEY} is {load}, which is {load} times what the servers can do; did you mean {load}%? Otherwise set overload=true"
+    );
+    scenario.refuse(&["parameters", KEY], &problem)
+}
 
 /// Refuses a scenario whose nodes cannot even start. `read` returns it with one more setting.
 ///
@@ -75,34 +94,13 @@ fn count_nodes(models: &Models, scenario: &Scenario) -> Option<u64> {
     Some(make(0).ok()?.world().ids().count() as u64)
 }
 
-/// Extrapolates the memory of a run in progress. That is no reason to refuse it, since its clients may finish long before its end.
-#[derive(Default)]
-pub(crate) struct Growth {
-    /// The fraction of the run and the bytes in use, when its progress was first seen.
-    first: OnceLock<(f64, f64)>,
-}
-
-impl Growth {
-    /// Describes the memory that the whole run needs at its rate so far, if that exceeds the limit.
-    pub(crate) fn shortage(&self, runner: &Runner) -> Option<String> {
-        let used = memory::used()? as f64;
-        let limit = memory::limit()? as f64;
-        let reached = runner.reached();
-        if reached == 0.0 {
-            return None;
+/// Calls `work`, but ends the command with an error before the system kills it or an allocation aborts it.
+pub(crate) fn watch<T>(work: impl FnOnce() -> T) -> T {
+    let tick = || {
+        if let Some(shortage) = memory::shortage() {
+            let advice = "lower the load, the duration or --jobs";
+            interrupt::abandon(&format!("out of memory ({shortage}; {advice})"), Exit::Error);
         }
-
-        let (reached_first, used_first) = *self.first.get_or_init(|| (reached, used));
-        if reached <= reached_first {
-            return None;
-        }
-
-        let rate = (used - used_first) / (reached - reached_first);
-        let needed = used + rate * (1.0 - reached);
-        if needed <= limit {
-            return None;
-        }
-        let [needed, limit] = [needed, limit].map(memory::format);
-        Some(format!("at this rate it needs {needed} of memory, but the limit is {limit}"))
-    }
+    };
+    interrupt::ticking(tick, work)
 }

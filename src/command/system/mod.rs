@@ -1,6 +1,7 @@
 //! The surroundings of a command: output files, the terminal, signals and memory.
 
 mod file_names;
+pub(crate) mod foreign;
 mod in_use;
 pub(crate) mod interrupt;
 pub(crate) mod memory;
@@ -10,4 +11,4 @@ pub(crate) mod output;
 mod program;
 pub(crate) mod progress;
 pub(crate) mod terminal;
-mod written;
+pub(crate) mod written;

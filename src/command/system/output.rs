@@ -1,10 +1,11 @@
 //! Output files. They appear complete or not at all, and never replace an input.
 
 use super::terminal::{report_lost, say, say_aside};
-use super::written::{self, Entry, Written, entry, entry_of_file};
-use super::{file_names, in_use};
+use super::written::{self, Entry, PAGE, Results, Written, entry, entry_of_file};
+use super::{file_names, in_use, interrupt};
 use crate::Exit;
 use anyhow::{Context, Result, anyhow, bail, ensure};
+use netsplit::mask::masked_bytes;
 use netsplit::page::{Page, Run};
 use netsplit::plot::{self, Drawing};
 use netsplit_scenario::file::{inputs, is_same_file};
@@ -14,7 +15,6 @@ use std::collections::BTreeSet;
 use std::fs::{self, File, TryLockError};
 use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 /// Temporary files and new directories.
@@ -24,19 +24,12 @@ fn unfinished() -> MutexGuard<'static, BTreeSet<PathBuf>> {
     UNFINISHED.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-static KEEPS_EARLIER: AtomicBool = AtomicBool::new(false);
-
-/// From now on, results replace no earlier ones. After a signal they may be partial.
-pub(super) fn keep_earlier_results() {
-    KEEPS_EARLIER.store(true, Ordering::SeqCst);
-}
-
 /// Ends the process and removes unfinished output.
 pub(crate) fn leave(exit: Exit) -> ! {
     // Nothing is created while this is locked. Directories come before their files.
     let unfinished = unfinished();
     unfinished.iter().rev().for_each(|path| remove(path));
-    std::process::exit(exit as i32);
+    std::process::exit(exit.settled() as i32);
 }
 
 /// Removes a file or an empty directory, if it exists.
@@ -63,6 +56,29 @@ impl Drop for Unfinished {
         let mut unfinished = unfinished();
         remove(&self.0);
         unfinished.remove(&self.0);
+    }
+}
+
+/// Separates the name of a file from the id of the process that is writing it.
+const PARTIAL: &str = ".partial-";
+
+fn process_id() -> u32 {
+    if cfg!(target_family = "wasm") { 0 } else { std::process::id() }
+}
+
+/// Removes the temporary files that a killed command has left in `directory` for the results of this one.
+fn clear_temporary_files(directory: &Path, is_result: impl Fn(&str) -> bool) {
+    let is_of_other = |name: &str| {
+        let Some((result, process)) = name.rsplit_once(PARTIAL) else { return false };
+        process.parse().is_ok_and(|process: u32| process != process_id()) && is_result(result)
+    };
+    let is_locked = |file: File| matches!(file.try_lock_shared(), Err(TryLockError::WouldBlock));
+
+    // An empty path names no directory. What cannot be removed harms no result.
+    for file in fs::read_dir(Path::new(".").join(directory)).into_iter().flatten().flatten() {
+        if is_of_other(&file.file_name().to_string_lossy()) && !File::open(file.path()).is_ok_and(is_locked) {
+            let _ = fs::remove_file(file.path());
+        }
     }
 }
 
@@ -98,10 +114,13 @@ impl PartialFile {
         }
         file_names::check(&path)?;
         let mut name = path.file_name().unwrap_or_default().to_os_string();
-        let process = if cfg!(target_family = "wasm") { 0 } else { std::process::id() };
-        name.push(format!(".partial-{process}"));
+        clear_temporary_files(path.parent().unwrap_or(&path), |result| name == result);
+        name.push(format!("{PARTIAL}{}", process_id()));
         let created = Unfinished::create(path.with_file_name(name), |path| File::create(path));
         let (temporary, file) = created.with_context(cannot)?;
+
+        // The lock tells other commands that this one is alive. Some file systems have no locks.
+        let _ = file.try_lock();
         Ok(PartialFile { path, temporary: Some(temporary), writer: BufWriter::new(file) })
     }
 
@@ -189,8 +208,6 @@ fn is_at(_: &File, path: &Path) -> io::Result<bool> {
     Ok(path.exists())
 }
 
-const PAGE: &str = "index.html";
-
 /// The results of all commands that are no figures.
 const FILES: [&str; 6] = [PAGE, "summary.json", "sweep.csv", "sweep.jsonl", "table.md", "cases.md"];
 
@@ -217,10 +234,7 @@ impl Outputs {
     }
 
     fn contains(&self, name: &str) -> bool {
-        // A page can have several files.
-        let name = name.to_lowercase();
-        let is_page = name.starts_with("index-") && name.ends_with(".html");
-        let name = if is_page { PAGE } else { &name };
+        let name = if written::is_page(&name.to_lowercase()) { PAGE } else { name };
         self.0.iter().any(|output| is_same_file(output, name))
     }
 }
@@ -236,8 +250,8 @@ pub(crate) struct Directory {
     outputs: Outputs,
     /// The results, with their names.
     files: Vec<(String, CompleteFile)>,
-    results: BTreeSet<Entry>,
-    has_page: bool,
+    entries: BTreeSet<Entry>,
+    results: Results,
     tree: Option<(String, WriteTree)>,
     /// The earlier results. `None` if this command only writes failures.
     written: Option<(Written, Lock)>,
@@ -281,6 +295,7 @@ impl Directory {
         let mut written = Written::read(path)?;
         let all_figures = [&plot::sweep::names()[..], &["decided"]].concat();
         let of_any_command = Outputs::new(&FILES, &all_figures)?;
+        clear_temporary_files(path, |name| outputs.contains(name) || of_any_command.contains(name));
         for file in fs::read_dir(path)? {
             let file = file?;
             let name = file.file_name().to_string_lossy().into_owned();
@@ -320,10 +335,10 @@ impl Directory {
         Directory::prepare(path, &[PAGE], &[])
     }
 
-    /// Prepares the directory for files that replace all earlier results, and creates their subdirectories.
+    /// Prepares the directory for files that replace an earlier site, and creates their subdirectories.
     #[cfg(not(target_family = "wasm"))]
     pub(crate) fn for_site<'n>(path: &Path, names: impl Iterator<Item = &'n String>) -> Result<Directory> {
-        let mut directory = Directory { has_page: true, ..Directory::for_page(path)? };
+        let mut directory = Directory { results: Results::Site, ..Directory::for_page(path)? };
         for name in names {
             directory.create(directory.path_of(name)?.parent().unwrap_or(path))?;
             directory.written.iter_mut().try_for_each(|(written, _)| written.check(name))?;
@@ -343,8 +358,12 @@ impl Directory {
 
     /// Adds a result, which appears with [`Directory::finish`].
     pub(crate) fn add(&mut self, name: &str, content: impl AsRef<[u8]>) -> Result<()> {
+        // The other formats have code or checksums, and are made from masked texts.
+        let is_data = [".csv", ".json", ".md"].iter().any(|extension| name.ends_with(extension));
+        let content = if is_data { masked_bytes(content.as_ref()) } else { content.as_ref().into() };
+
         // A figure may be asked for twice.
-        if !self.results.insert(entry(name, content.as_ref())) {
+        if !self.entries.insert(entry(name, content.as_ref())) {
             return Ok(());
         }
         let file = self.write(name, |writer| writer.write_all(content.as_ref()))?;
@@ -361,7 +380,7 @@ impl Directory {
         let file = self.write(name, write)?;
         if let Some(Unfinished(temporary)) = &file.temporary {
             let entry = entry_of_file(name, temporary).with_context(|| temporary.display().to_string())?;
-            self.results.insert(entry);
+            self.entries.insert(entry);
         }
         self.files.push((name.to_string(), file));
         Ok(())
@@ -406,27 +425,23 @@ impl Directory {
         path.exists().then(|| fs::read_to_string(path).unwrap_or_default())
     }
 
-    /// Adds a figure in all formats. If it is empty, says on stderr what it needs instead.
+    /// Adds a figure in all formats.
     pub(crate) fn add_figure(&mut self, figure: &Drawing) -> Result<()> {
         let name = &figure.name;
-        if let Some((why, needs)) = figure.why_empty.zip(figure.needs()) {
-            say_aside(&format!("note: {name} is not written: {why}; it needs {needs}"));
-            return Ok(());
-        }
         figure.tables.iter().for_each(|table| say_aside(&format!("note: {name}: {table}")));
         figure.warnings.iter().for_each(|warning| say_aside(&format!("warning: {name}: {warning}")));
         let mut files = Drawing::FORMATS.iter().filter_map(|format| Some((format, figure.file(format)?)));
         files.try_for_each(|(format, content)| self.add(&format!("{name}.{format}"), content))
     }
 
-    /// Adds a page as `index.html`. [`Directory::finish`] then removes the results of earlier commands from the directory.
+    /// Adds a page as `index.html`. [`Directory::finish`] then sets the results of earlier commands aside.
     pub(crate) fn add_page(&mut self, page: Page) -> Result<()> {
         self.add_pages(page.to_files("index"))
     }
 
     /// Like [`Directory::add_page`], for the names and the texts of its files.
     pub(crate) fn add_pages(&mut self, files: Vec<(String, String)>) -> Result<()> {
-        self.has_page = true;
+        self.results = Results::Page;
         files.into_iter().try_for_each(|(name, page)| self.add(&name, page))
     }
 
@@ -457,8 +472,10 @@ impl Directory {
 
     /// Moves all files to their paths and returns these. After a signal, they replace no earlier results.
     pub(crate) fn finish(mut self) -> Result<Vec<String>> {
+        // Failures replace nothing, and a command saves them before its work is done.
+        let is_interrupted = self.written.is_some() && interrupt::settle();
         let has_earlier = self.written.as_ref().is_some_and(|(written, _)| !written.is_empty());
-        if KEEPS_EARLIER.load(Ordering::SeqCst) && has_earlier && !self.files.is_empty() {
+        if is_interrupted && has_earlier && !self.files.is_empty() {
             say_aside(&format!("note: interrupted, so {}", self.divert("partial")?));
         } else if let Some((written, _)) = &self.written
             && let Err(error) = written.refuse_open()
@@ -467,16 +484,17 @@ impl Directory {
             report_lost(&anyhow!("{error}. {}", self.divert("new")?));
         }
 
+        let mut obsolete = Vec::new();
         if let Some((written, _)) = &mut self.written {
             // Others may have written files since the start.
-            self.results.iter().try_for_each(|(_, name)| written.check(name))?;
-            written.make_room(&self.results)?;
-            written.add(&self.results);
+            self.entries.iter().try_for_each(|(_, name)| written.check(name))?;
+            obsolete = written.make_room(&self.entries, self.results)?;
+            written.add(&self.entries);
         }
         self.save_list()?;
         self.files.iter().try_for_each(|(_, file)| file.finish())?;
         if let Some((written, _)) = &mut self.written {
-            written.finish(&self.results, self.has_page);
+            written.finish(&self.entries, &obsolete);
         }
         self.save_list()?;
 
@@ -529,12 +547,12 @@ mod tests {
         fs::write(&outside, "real").expect("a file");
         let (print, name) = entry("../outside", b"real");
         let list = fs::read_to_string(out.join(written::NAME)).expect("the list");
-        fs::write(out.join(written::NAME), format!("{list}{print} {name}\n")).expect("the list");
+        fs::write(out.join(written::NAME), format!("{list}{print} {name}\n0 {PAGE}\n")).expect("the list");
 
         let mut directory = Directory::for_page(&out).expect("the directory");
         assert!(directory.add_failure(&name, "other").is_err());
         assert!(directory.add_failure(&outside.display().to_string(), "other").is_err());
-        directory.has_page = true;
+        directory.results = Results::Site;
         directory.finish().expect("the directory");
         let left = fs::read_to_string(&outside).ok();
         fs::remove_dir_all(above).expect("the directory of the test");

@@ -8,6 +8,9 @@
 //! ee6b21c9a2ab4f1f74d58b0a9ee0d1c2 index.html
 //! ```
 //!
+//! A figure stays in its place until another has its name, because a slide may include it. Once the rest of its results have moved to
+//! the directory `old`, it is listed under a heading of its own.
+//!
 //! Results without a list were written by netsplit 0.1.0, or copied with `cp out/*`. Nothing tells whether they were edited, so
 //! new results do not replace them: they move to the directory `old`.
 
@@ -15,6 +18,7 @@ use super::in_use;
 use super::terminal::say_aside;
 use anyhow::{Context, Result, bail};
 use netsplit::fingerprint::{Fingerprinter, fingerprint};
+use netsplit::plot::Drawing;
 use netsplit_scenario::file::{inputs, is_same_file};
 use std::collections::BTreeSet;
 use std::fs::{self, File};
@@ -26,11 +30,12 @@ use std::path::{Path, PathBuf};
 pub(crate) const NAME: &str = ".netsplit";
 const HEAD: &str = "# Written by netsplit, which replaces these files if they are unchanged. Version 1";
 
-/// The file by which the results of a sweep are recognized. No figure may have its name, in any command.
-pub(crate) const SWEEP_TABLE: &str = "sweep.csv";
+const KEPT: &str = "# Figures of earlier results";
 
-/// The max number of removed files that a note names.
-const MAX_NAMED: usize = 8;
+pub(super) const PAGE: &str = "index.html";
+
+/// No figure may have this name, in any command.
+pub(crate) const SWEEP_TABLE: &str = "sweep.csv";
 
 /// The max size of a file that is read whole to compare its line endings.
 const MAX_CHECKED_OUT: u64 = 100 << 20;
@@ -38,10 +43,24 @@ const MAX_CHECKED_OUT: u64 = 100 << 20;
 /// The fingerprint of a file, and its name.
 pub(crate) type Entry = (String, String);
 
+/// What a command writes into a directory.
+#[derive(Clone, Copy, Default, PartialEq)]
+pub(super) enum Results {
+    /// Single files, which join the earlier results.
+    #[default]
+    Files,
+    /// A page with its figures and their data, which follow the earlier results.
+    Page,
+    /// A site, which replaces an earlier site as a whole.
+    Site,
+}
+
 pub(crate) struct Written {
     directory: PathBuf,
     /// After a kill, a file may have two entries: for its old content and the new one.
     entries: BTreeSet<Entry>,
+    /// The names of the figures whose results have moved away.
+    kept: BTreeSet<String>,
     /// The names of earlier results, which are in the way. `None` if the directory has a list, or no results.
     unlisted: Option<BTreeSet<String>>,
 }
@@ -81,11 +100,20 @@ pub(crate) fn stays_in(directory: &Path, name: &str) -> bool {
     name.split('/').all(is_plain) && !parents.any(|parent| parent.is_symlink())
 }
 
-/// Creates the first of `NAME`, `NAME-2` and so on that does not exist in `directory`.
+/// Returns whether a file belongs to a page, which can have several.
+pub(super) fn is_page(name: &str) -> bool {
+    name == PAGE || name.starts_with("index-") && name.ends_with(".html")
+}
+
+/// Returns the paths of `NAME`, `NAME-2` and so on in `directory`.
+pub(crate) fn numbered(directory: &Path, name: &str) -> impl Iterator<Item = PathBuf> {
+    let later = (2..).map(move |number| format!("{name}-{number}"));
+    [name.to_string()].into_iter().chain(later).map(|name| directory.join(name))
+}
+
+/// Creates the first of the [`numbered`] paths that does not exist.
 pub(crate) fn create_subdirectory(directory: &Path, name: &str) -> Result<PathBuf> {
-    let numbered = (2..).map(|number| format!("{name}-{number}"));
-    let mut paths = [name.to_string()].into_iter().chain(numbered).map(|name| directory.join(name));
-    let path = paths.find(|path| !path.exists()).expect("some number is free");
+    let path = numbered(directory, name).find(|path| !path.exists()).expect("some number is free");
     fs::create_dir(&path).with_context(|| path.display().to_string())?;
     Ok(path)
 }
@@ -95,6 +123,7 @@ impl Written {
     pub(crate) fn read(directory: &Path) -> Result<Written> {
         let path = directory.join(NAME);
         let mut unlisted = None;
+        let mut kept = BTreeSet::new();
         let entries = match fs::read_to_string(&path) {
             Ok(text) => {
                 let mut lines = text.lines();
@@ -106,7 +135,11 @@ impl Written {
                 }
                 let entry =
                     |line: &str| line.split_once(' ').map(|(print, name)| (print.into(), name.into()));
-                lines.filter_map(entry).filter(|(_, name): &Entry| stays_in(directory, name)).collect()
+                let figures = lines.clone().skip_while(|line| *line != KEPT).skip(1);
+                kept.extend(figures.filter_map(entry).map(|(_, name): Entry| name));
+
+                let entries = lines.filter(|line| *line != KEPT).filter_map(entry);
+                entries.filter(|(_, name): &Entry| stays_in(directory, name)).collect()
             }
             Err(error) if error.kind() == ErrorKind::NotFound => {
                 unlisted = has_results(directory).then(BTreeSet::new);
@@ -114,12 +147,17 @@ impl Written {
             }
             Err(error) => return Err(error).with_context(|| path.display().to_string()),
         };
-        Ok(Written { directory: directory.to_path_buf(), entries, unlisted })
+        Ok(Written { directory: directory.to_path_buf(), entries, kept, unlisted })
     }
 
     /// Returns whether the directory has no earlier results.
     pub(crate) fn is_empty(&self) -> bool {
         self.unlisted.is_none() && !self.entries.iter().any(|(_, name)| self.directory.join(name).exists())
+    }
+
+    /// Returns whether the list has a file with this name.
+    pub(super) fn lists(&self, name: &str) -> bool {
+        has(&self.entries, name)
     }
 
     /// Fails if one of the earlier results is open in another program.
@@ -142,7 +180,7 @@ impl Written {
         if self.is_unchanged(name) || self.moves(name) {
             return Ok(());
         }
-        let why = match self.entries.iter().any(|(_, listed)| listed == name) {
+        let why = match self.lists(name) {
             true => "has changed since netsplit wrote it",
             false => "is not from netsplit",
         };
@@ -182,36 +220,69 @@ impl Written {
         self.entries.contains(&entry(name, text.replace("\r\n", "\n").as_bytes()))
     }
 
-    /// Moves the earlier results that are in the way: those without a list, and those of a sweep if `new` are the results of a
-    /// single run.
-    pub(crate) fn make_room(&mut self, new: &BTreeSet<Entry>) -> Result<()> {
-        if let Some(unlisted) = self.unlisted.take() {
-            return self.move_away(unlisted, "the results there have no list, so they may have been edited");
-        }
-        let has = |entries: &BTreeSet<Entry>, wanted| entries.iter().any(|(_, name)| name == wanted);
-        if has(new, SWEEP_TABLE) || !has(new, "index.html") || !has(&self.entries, SWEEP_TABLE) {
-            return Ok(());
-        }
-        let names = self.entries.iter().map(|(_, name)| name).filter(|name| self.is_unchanged(name));
-        self.move_away(names.cloned().collect(), "a single run does not replace the results of a sweep")
+    fn is_figure(&self, name: &str) -> bool {
+        let Some((stem, _)) = name.rsplit_once('.') else { return false };
+        let mut pictures = Drawing::FORMATS.iter().filter(|format| **format != "csv");
+        pictures.any(|format| self.lists(&format!("{stem}.{format}")))
     }
 
-    /// Moves files to the directory `old`, or to `old-2` and so on. Inputs of this command stay.
-    fn move_away(&self, mut names: BTreeSet<String>, why: &str) -> Result<()> {
-        names.retain(|name| !inputs::contains(&self.directory.join(name)));
+    /// Moves the earlier results away if the `new` ones would cost a file, or the data of a figure. Returns the names of the
+    /// files that are obsolete once the new ones are written.
+    pub(super) fn make_room(&mut self, new: &BTreeSet<Entry>, results: Results) -> Result<Vec<String>> {
+        if let Some(unlisted) = self.unlisted.take() {
+            self.move_away(&unlisted, "the results there have no list, so they may have been edited")?;
+            return Ok(Vec::new());
+        }
+        if results == Results::Files {
+            return Ok(Vec::new());
+        }
+
+        let last = self.entries.iter().map(|(_, name)| name.clone());
+        let last =
+            BTreeSet::from_iter(last.filter(|name| !self.kept.contains(name) && self.is_unchanged(name)));
+        let left = Vec::from_iter(last.iter().filter(|name| !has(new, name)).cloned());
+
+        // What an author has withdrawn must not stay published. Runs and sweeps have a summary, and sites have none.
+        if results == Results::Site && self.lists(PAGE) && !self.lists("summary.json") {
+            return Ok(left);
+        }
+
+        let (figures, left): (Vec<_>, Vec<_>) = left.into_iter().partition(|name| self.is_figure(name));
+        let others = BTreeSet::from_iter(last.into_iter().filter(|name| !figures.contains(name)));
+        let is_repeated = self.entries.iter().all(|entry| !others.contains(&entry.1) || new.contains(entry));
+        if left.iter().all(|name| is_page(name)) && (figures.is_empty() || is_repeated) {
+            return Ok(left);
+        }
+
+        let why = match figures.is_empty() {
+            true => "this command does not write all earlier results again",
+            false => "earlier figures stay, but their runs and their page would be replaced",
+        };
+        if let Some(old) = self.move_away(&others, why)? {
+            // Further commands, such as `merge`, can then write there.
+            let list = old.join(NAME);
+            let text = format!("{HEAD}\n{}", self.lines(|name| others.contains(name)));
+            fs::write(&list, text).with_context(|| list.display().to_string())?;
+        }
+        self.kept.extend(figures);
+        Ok(Vec::new())
+    }
+
+    /// Moves files to the directory `old`, or to `old-2` and so on, and returns that. Inputs of this command stay.
+    fn move_away(&self, names: &BTreeSet<String>, why: &str) -> Result<Option<PathBuf>> {
+        let names = Vec::from_iter(names.iter().filter(|name| !inputs::contains(&self.directory.join(name))));
         if names.is_empty() {
-            return Ok(());
+            return Ok(None);
         }
         let old = create_subdirectory(&self.directory, "old")?;
         for name in names {
-            let path = self.directory.join(&name);
-            let to = old.join(&name);
+            let path = self.directory.join(name);
+            let to = old.join(name);
             let moved = fs::create_dir_all(to.parent().unwrap_or(&old)).and_then(|()| fs::rename(&path, &to));
             moved.with_context(|| path.display().to_string())?;
         }
-        let (directory, old) = (self.directory.display(), old.display());
-        say_aside(&format!("{directory}: {why}; moved them to {old}"));
-        Ok(())
+        say_aside(&format!("{}: {why}; moved them to {}", self.directory.display(), old.display()));
+        Ok(Some(old))
     }
 
     /// Adds files that are about to be written.
@@ -219,37 +290,37 @@ impl Written {
         self.entries.extend(new.iter().cloned());
     }
 
-    /// Updates the list after all `new` files are written. Removes the others on request, except inputs of this command.
-    pub(crate) fn finish(&mut self, new: &BTreeSet<Entry>, removes_others: bool) {
-        let is_other = |entry: &&Entry| !new.iter().any(|(_, name)| *name == entry.1);
-        let mut current = new.clone();
-        let mut removed = BTreeSet::new();
-        for other in self.entries.iter().filter(is_other).filter(|(_, name)| self.is_unchanged(name)) {
-            let path = self.directory.join(&other.1);
-            if removes_others && !inputs::contains(&path) && fs::remove_file(path).is_ok() {
-                removed.insert(other.1.as_str());
-            } else {
-                current.insert(other.clone());
+    /// Updates the list after all `new` files are written, and removes the `obsolete` ones, except inputs of this command.
+    pub(crate) fn finish(&mut self, new: &BTreeSet<Entry>, obsolete: &[String]) {
+        for path in obsolete.iter().map(|name| self.directory.join(name)) {
+            if !inputs::contains(&path) {
+                // A file that cannot be removed stays in the list.
+                let _ = fs::remove_file(path);
             }
         }
-        self.say_removed(&Vec::from_iter(removed));
-        self.entries = current;
-    }
 
-    fn say_removed(&self, names: &[&str]) {
-        let listed = match names.split_at_checked(MAX_NAMED) {
-            _ if names.is_empty() => return,
-            Some((first, more @ [_, ..])) => format!("{} and {} more", first.join(", "), more.len()),
-            _ => names.join(", "),
-        };
-        say_aside(&format!("note: removed the earlier results in {}: {listed}", self.directory.display()));
+        let others = self.entries.iter().filter(|(_, name)| !has(new, name) && self.is_unchanged(name));
+        self.entries = others.chain(new).cloned().collect();
+        self.kept.retain(|name| !has(new, name));
     }
 
     /// Returns the text of the list.
     pub(crate) fn text(&self) -> String {
-        let entries = self.entries.iter().map(|(print, name)| format!("{print} {name}\n"));
-        format!("{HEAD}\n{}", entries.collect::<String>())
+        let last = self.lines(|name| !self.kept.contains(name));
+        match self.lines(|name| self.kept.contains(name)) {
+            kept if kept.is_empty() => format!("{HEAD}\n{last}"),
+            kept => format!("{HEAD}\n{last}{KEPT}\n{kept}"),
+        }
     }
+
+    fn lines(&self, is_wanted: impl Fn(&str) -> bool) -> String {
+        let entries = self.entries.iter().filter(|(_, name)| is_wanted(name));
+        entries.map(|(print, name)| format!("{print} {name}\n")).collect()
+    }
+}
+
+fn has(entries: &BTreeSet<Entry>, name: &str) -> bool {
+    entries.iter().any(|(_, listed)| listed == name)
 }
 
 /// A result of each command of netsplit 0.1.0, which wrote no list, and a part of its text.

@@ -129,6 +129,21 @@ impl Plot {
         self.preset.is_none() && self.x.is_none() && self.y.is_none() && self.kind.is_none()
     }
 
+    /// Removes its title, its note, its labels, and its names for values and lines.
+    #[must_use]
+    pub fn without_words(self) -> Plot {
+        Plot {
+            title: None,
+            note: None,
+            x_label: None,
+            y_label: None,
+            x_names: None,
+            legend: None,
+            rename: None,
+            ..self
+        }
+    }
+
     /// Puts a sentence before its note.
     #[doc(hidden)]
     #[must_use]

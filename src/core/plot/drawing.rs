@@ -61,7 +61,9 @@ impl Drawing {
     pub fn file(&self, extension: &str) -> Option<Vec<u8>> {
         match extension {
             "svg" => Some(self.svg().into_bytes()),
-            "png" => Some(raster::png(&self.canvas)),
+            // Only a diagram has no data. By this text, `--trace` tells an earlier one from other pictures.
+            "png" if self.csv.is_empty() => Some(raster::png(&self.canvas, Some("netsplit"))),
+            "png" => Some(raster::png(&self.canvas, None)),
             "pdf" => Some(pdf::pdf(&self.canvas)),
             "csv" => Some(self.csv.clone().into_bytes()),
             _ => None,

@@ -43,10 +43,7 @@ impl Missing {
             Missing::Partition => "the same partition in every run, with clients on both sides",
             Missing::Recovery => "a fault after the warm-up, and operations that succeed after it",
             Missing::Costs => "a scenario without figures.operations",
-            Missing::Successes | Missing::Outcomes => {
-                "clients whose operations succeed within `duration`: programs must have `client = true` and send requests over \
-                 TCP, or print a history"
-            }
+            Missing::Successes | Missing::Outcomes => "clients whose operations succeed within `duration`",
             Missing::Durations => "a duration that starts after the warm-up",
             Missing::SavedMeasure => "a new sweep",
             Missing::Measurements => "at least one measurement",

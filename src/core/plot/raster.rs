@@ -24,7 +24,7 @@ const COMPRESSION: u8 = 3;
 type Area = (Colour, usize);
 
 /// Returns a PNG file, with a palette if the image has at most 256 colours, which cuts the size to a third.
-pub(super) fn png(canvas: &Canvas) -> Vec<u8> {
+pub(super) fn png(canvas: &Canvas, software: Option<&str>) -> Vec<u8> {
     let scale = (LENGTH / canvas.size.0.max(canvas.size.1) as f32).max(MIN_SCALE);
     let [width, height] = [canvas.size.0, canvas.size.1].map(|size| (size as f32 * scale).round() as usize);
     let areas = areas(canvas, scale, width, height);
@@ -44,6 +44,9 @@ pub(super) fn png(canvas: &Canvas) -> Vec<u8> {
         expand(&areas, |colour| colour).into_flattened()
     };
 
+    if let Some(software) = software {
+        encoder.add_text_chunk("Software".to_string(), software.to_string()).expect("a valid keyword");
+    }
     let written = encoder.write_header().and_then(|mut writer| writer.write_image_data(&image));
     written.expect("the image has the size in its header");
     bytes

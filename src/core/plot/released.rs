@@ -40,7 +40,7 @@ impl Figure {
         let unknown = || PlotError::UnknownName { name: name.to_string(), known: known.to_vec() };
         let name = known.iter().find(|known| **known == name).ok_or_else(unknown)?;
         let drawing = draw(Plot::default().preset(*name))?;
-        Ok(Figure { name, svg: drawing.svg(), png: raster::png(&drawing.canvas), csv: drawing.csv })
+        Ok(Figure { name, svg: drawing.svg(), png: raster::png(&drawing.canvas, None), csv: drawing.csv })
     }
 }
 

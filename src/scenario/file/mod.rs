@@ -1,7 +1,9 @@
 //! Scenario files: a model, its environment and its faults, as TOML.
 
+pub mod changes;
 pub mod command_line;
 mod content;
+pub mod credentials;
 pub mod dotenv;
 mod entries;
 mod errors;
@@ -21,6 +23,7 @@ pub mod overrides;
 pub(crate) mod pace;
 #[cfg(feature = "plot")]
 mod plots;
+pub mod private;
 pub mod readiness;
 mod recorded_failures;
 mod requests;
@@ -37,6 +40,7 @@ pub mod time_scale;
 pub(crate) mod unused;
 mod variables;
 pub mod volumes;
+pub mod withheld;
 
 pub use content::{Content, SECTIONS};
 pub(crate) use fault_line::FaultLine;
@@ -104,8 +108,16 @@ pub struct Scenario {
     /// The limits of its nodes. A scenario that the user has named has none.
     pub boundary: Option<Boundary>,
     pub is_from_compose: bool,
-    /// The values that stay out of its failure files.
+    /// The files from which Compose may have taken variables.
+    pub env_files: Vec<PathBuf>,
+    /// The files of its tables, except for reference curves.
+    pub(crate) table_files: Vec<PathBuf>,
+    /// The values that stay out of its failure files, besides those of [private] files.
     pub secrets: secrets::Values,
+    /// The values that have replaced the placeholders of its failure file.
+    pub(crate) restored: secrets::Values,
+    /// The changes that take the place of its description.
+    changes: Vec<String>,
     /// For the line numbers of errors.
     pub text: Text,
 }
@@ -156,6 +168,13 @@ impl Scenario {
     /// Parses the text that stands for the file at `path`, and reads the files that it names.
     pub fn of_text(path: &Path, name: String, text: Text) -> Result<Scenario> {
         let (file, directory) = (shipped::shown(path), path.parent().unwrap_or(Path::new("")));
+        if let Some(at) = text.text.find(secrets::PLACEHOLDER) {
+            let place = text.place(&file, at);
+            bail!(
+                "{place}: this placeholder stands for a secret that a failure file left out; write its value here"
+            );
+        }
+
         let inputs = RefCell::new(vec![path.to_path_buf()]);
         let read = |named: &str, what: &str| {
             let path = shipped::table(directory, named);
@@ -166,6 +185,7 @@ impl Scenario {
         let matrix = |named: &str| read(named, "the round-trip times");
         let mut scenario =
             Scenario::parse_with_tables(file, name, text, Box::new(matrix), &read, Some(directory))?;
+        scenario.table_files = inputs.borrow()[1..].to_vec();
         #[cfg(feature = "plot")]
         scenario.plots.read_files(&|named| Ok(read(named, "the reference curve")?.text))?;
         #[cfg(feature = "plot")]
@@ -205,7 +225,7 @@ impl Scenario {
 
     /// Like [`Scenario::parse`], where `tables` reads the files of recorded times. Only with a `directory`, the files
     /// that nodes name are read.
-    fn parse_with_tables(
+    pub(crate) fn parse_with_tables(
         file: String,
         name: String,
         mut text: Text,
@@ -251,7 +271,11 @@ impl Scenario {
             saved_images: Default::default(),
             boundary: None,
             is_from_compose: false,
+            env_files: Vec::new(),
+            table_files: Vec::new(),
             secrets: Default::default(),
+            restored: Default::default(),
+            changes: Vec::new(),
             text,
         };
         scenario.read_recorded_times(tables)?;
@@ -397,8 +421,13 @@ impl Scenario {
         self.content.network.ordered
     }
 
-    /// Applies the keys `ordered` and `delay_of` to a simulation that has its nodes.
+    /// Applies the keys `delay`, `delay_of` and `ordered` to a simulation that has its nodes.
     pub(crate) fn configure_links(&self, sim: &mut Engine) {
+        // The search must respect a delay that the user has set, also if it equals the default.
+        if self.sets_delay() {
+            let delay = sim.network_mut().default_link_mut().delay.clone();
+            sim.set_delay(delay);
+        }
         for (kind, delay) in &self.content.network.delay_of {
             sim.set_delay_of_kind(kind, delay.clone());
         }
@@ -426,6 +455,11 @@ impl Scenario {
     pub(crate) fn has_faults(&self) -> bool {
         let Content { faults, failures, nemesis, .. } = &self.content;
         !faults.is_empty() || !failures.is_empty() || nemesis.is_some()
+    }
+
+    /// Returns the file of `topology.round_trip_times`, as the scenario names it.
+    pub(crate) fn matrix_name(&self) -> Option<&str> {
+        Some(self.content.topology.as_ref()?.round_trip_times.get_ref())
     }
 
     pub(crate) fn uses_nearest_servers(&self) -> bool {
@@ -477,8 +511,7 @@ impl Scenario {
         let (Some(entry), Some(matrix)) = (&self.content.topology, &self.matrix) else { return Ok(setup) };
         let mut reading = Reading::new(&matrix.file);
         let text = composed(&matrix.text);
-        let unit = entry.unit.map(tables::Unit::length);
-        let parsed = Topology::from_table(&text, entry.columns.as_ref(), unit, &entry.r#where, &mut reading);
+        let parsed = Topology::from_table(&text, entry.columns.as_ref(), &entry.keys(), &mut reading);
         let mut topology = tables::located(parsed, &reading)?;
         // The wrong columns can be the cause of a missing region or time.
         let source = format!("{reading}; the key `columns` chooses those of a list");

@@ -1,12 +1,11 @@
 //! The `plots` of a scenario.
 
 use super::time_scale::noted;
-use super::{Content, Scenario, format_long, inputs};
+use super::{Content, Scenario, format_long, inputs, shipped};
 use crate::did_you_mean::unknown;
 use anyhow::{Context, Result, bail};
 use netsplit::metrics::Metrics;
-use netsplit::plot::sweep::Key;
-use netsplit::plot::sweep::default_window;
+use netsplit::plot::sweep::{Key, Runs, SweepData, default_window};
 use netsplit::plot::{Drawing, Plot, PlotError};
 use netsplit::table::times::Clock;
 use std::path::Path;
@@ -44,6 +43,16 @@ impl Plots {
         }
     }
 
+    /// Removes the titles and the labels of the file.
+    pub(super) fn drop_words(&mut self) {
+        if self.is_chosen {
+            return;
+        }
+        for plot in self.listed.iter_mut().map(|(_, plot)| plot).chain([&mut self.style]) {
+            *plot = std::mem::take(plot).without_words();
+        }
+    }
+
     /// Reads the files of the reference curves that are not read yet.
     pub fn read_files(&mut self, read: &dyn Fn(&str) -> Result<String>) -> Result<()> {
         let read = |named: &str| read(named).map_err(|error| format!("{error:#}"));
@@ -63,6 +72,20 @@ impl Plots {
             *file = path.display().to_string();
         }
         Ok(())
+    }
+
+    /// Returns the names of the fonts and the reference curves that the descriptions would read, unless only reading can tell.
+    pub(crate) fn named_files(&mut self) -> Option<Vec<String>> {
+        let mut names = Vec::new();
+        for plot in self.listed.iter_mut().map(|(_, plot)| plot).chain([&mut self.style]) {
+            names.extend(plot.font_file().cloned());
+            let stand_in = |name: &str| {
+                names.push(name.to_string());
+                Ok("x,y\n1,1\n2,2\n".to_string())
+            };
+            plot.read_files(stand_in).ok()?;
+        }
+        Some(names)
     }
 
     /// Removes the descriptions that would read a file. Returns whether there were any.
@@ -150,6 +173,31 @@ impl Scenario {
         if self.content.description.is_empty() { &self.name } else { &self.content.description }
     }
 
+    /// Returns whether it comes with the command.
+    pub fn is_built_in(&self) -> bool {
+        self.directory.starts_with(shipped::DIRECTORY)
+    }
+
+    /// Returns whether the user has asked for the listed figures, with a flag or in a file.
+    pub fn has_own_figures(&self) -> bool {
+        self.plots.is_chosen || !self.is_built_in()
+    }
+
+    /// Returns the default title of a figure of a run.
+    fn title_of(&self, plot: &Plot, metrics: &Metrics) -> String {
+        let words = metrics.words();
+        if self.changes.is_empty() {
+            // A model that stands for a scenario gives it its name.
+            return words.get(&format!("model={}", self.title())).unwrap_or(self.title()).to_string();
+        }
+
+        let mut runs = Runs::default();
+        runs.set_words(words);
+        let system = words.get(&format!("model={}", self.content.model)).unwrap_or_default();
+        let alone = SweepData { title: "", keys: &[], settings: vec![&runs] };
+        self.with_changes(&alone.title_of(plot, system).unwrap_or_default())
+    }
+
     pub(super) fn read_plots(&mut self) -> Result<()> {
         let read = |entry: &toml::Spanned<toml::Value>| {
             let place = self.text.place(&self.file, entry.span().start);
@@ -181,13 +229,11 @@ impl Scenario {
     /// Draws the plots of the scenario that show a single run.
     pub fn figures(&self, metrics: &Metrics) -> Vec<Result<Drawing>> {
         let shown = self.shown(metrics);
-        // A model that stands for a scenario gives it its name.
-        let title = metrics.words().get(&format!("model={}", self.title())).unwrap_or(self.title());
         let draw = |(place, plot): &(String, Plot)| {
             noted(plot, [self])
                 .draw_with(
                     &shown,
-                    title,
+                    &self.title_of(plot, metrics),
                     self.content.duration.max(metrics.end() - netsplit::time::Time::ZERO),
                     self.window()?,
                     &self.variables(),

@@ -1,6 +1,7 @@
 //! Finds the keys of a scenario that have no effect on a run.
 
 use super::Scenario;
+use super::content::LinksEntry;
 use super::file_fault::FileFault;
 use netsplit::check::tally::Tally;
 use netsplit::fault::Fault;
@@ -19,6 +20,11 @@ enum Need {
         to: BTreeSet<NodeId>,
     },
     Kind(String),
+    /// A message on other links than from and to these nodes, and of none of these kinds.
+    Other {
+        links: Vec<[BTreeSet<NodeId>; 2]>,
+        kinds: Vec<String>,
+    },
     Sync,
     /// No event can give it an effect.
     Nothing,
@@ -33,6 +39,54 @@ pub(crate) struct UnusedKeys {
     repairs: Vec<(Time, Fault)>,
     /// The repairs of the faults of links that are in force.
     link_repairs: Vec<Fault>,
+}
+
+fn key_of(links: &LinksEntry) -> String {
+    format!("[[links]] from {} to {}", links.from, links.to)
+}
+
+/// Returns the keys of `network` that a flag has set, and that do not apply to all messages.
+fn overridden_network_keys(scenario: &Scenario, world: &World) -> Vec<(&'static str, Need)> {
+    let content = &scenario.content;
+    let links = |has_own: fn(&LinksEntry) -> bool| {
+        let own = content.links.iter().filter(|links| has_own(links));
+        Vec::from_iter(
+            own.map(|links| [&links.from, &links.to].map(|role| world.role(role.get_ref()).collect())),
+        )
+    };
+
+    let mut delayed = links(|links| links.delay.is_some());
+    let placed = BTreeSet::from_iter(scenario.setup.placement.keys().flat_map(|role| world.role(role)));
+    if !placed.is_empty() {
+        delayed.push([placed.clone(), placed]);
+    }
+
+    let mut keys = Vec::new();
+    for (key, links, kinds) in [
+        ("delay", delayed, Vec::from_iter(content.network.delay_of.keys().cloned())),
+        ("loss_probability", links(|links| links.loss_probability.is_some()), Vec::new()),
+        ("duplication_probability", links(|links| links.duplication_probability.is_some()), Vec::new()),
+    ] {
+        if (!links.is_empty() || !kinds.is_empty()) && scenario.text.is_key_set(&["network", key]) {
+            keys.push((key, Need::Other { links, kinds }));
+        }
+    }
+    keys
+}
+
+impl Scenario {
+    /// Returns the keys under which a tally can say that the value at `path` has no effect.
+    pub fn watched_keys(&self, path: &[&str]) -> Vec<String> {
+        let index = path.get(1).and_then(|index| index.parse::<usize>().ok());
+        let links = index.and_then(|index| self.content.links.get(index));
+        let fault =
+            index.and_then(|index| self.content.faults.get(index)).map(|entry| entry.get_ref().label());
+        match (path, links, fault) {
+            (["links", ..], Some(links), _) => vec![key_of(links)],
+            (["faults", _, key, ..], _, Some(fault)) => vec![format!("`{key}` of {fault}"), fault],
+            _ => (1..=path.len()).map(|depth| path[..depth].join(".")).collect(),
+        }
+    }
 }
 
 impl UnusedKeys {
@@ -51,7 +105,14 @@ impl UnusedKeys {
         for links in &content.links {
             let (from, to) = (links.from.get_ref(), links.to.get_ref());
             let need = Need::Message { from: Some(nodes(from)), to: nodes(to) };
-            add(&format!("[[links]] from {from} to {to}"), "no message takes these links", need);
+            add(&key_of(links), "no message takes these links", need);
+        }
+        for (key, need) in overridden_network_keys(scenario, world) {
+            add(
+                &format!("network.{key}"),
+                "each message takes that of [[links]], of its regions or of its kind",
+                need,
+            );
         }
         for kind in content.network.delay_of.keys() {
             let why = "no message is of this kind; `netsplit run --verbose` lists the kinds";
@@ -134,6 +195,10 @@ impl Observer for UnusedKeys {
                     to.contains(&address.to) && from.as_ref().is_none_or(|from| from.contains(&address.from))
                 }
                 Need::Kind(kind) => *kind == kind_of(message),
+                Need::Other { links, kinds } => {
+                    !links.iter().any(|[from, to]| from.contains(&address.from) && to.contains(&address.to))
+                        && kinds.iter().all(|kind| *kind != kind_of(message))
+                }
                 Need::Sync | Need::Nothing => false,
             }),
             What::Syncing { .. } => self.meet(|need| matches!(need, Need::Sync)),

@@ -4,6 +4,7 @@
 //! durations, for reference curves.
 
 use super::Content;
+use super::changes::{Stated, is_same};
 use super::overrides::{Setting, Text, effective, is_spread, path_of};
 use crate::did_you_mean::unknown;
 use anyhow::{Result, anyhow, bail, ensure};
@@ -53,6 +54,8 @@ pub(super) fn apply(text: &mut Text, file: &str, settings: &[Setting]) -> Result
     for setting in settings {
         if !all.choose(setting)? {
             others.push(setting);
+        } else if all.differs_from(setting) {
+            text.changes.push(setting.clone());
         }
     }
 
@@ -68,6 +71,7 @@ pub(super) fn apply(text: &mut Text, file: &str, settings: &[Setting]) -> Result
         effective::leave_out_foreign(text, models.defaults_of(&final_model(text, &[])), model);
     }
 
+    let mut stated = None;
     for setting in ordered {
         // A choice can have the name of the parameter that its sets give a value.
         let is_named =
@@ -79,10 +83,22 @@ pub(super) fn apply(text: &mut Text, file: &str, settings: &[Setting]) -> Result
                 choice.name
             );
         }
+
+        // The chosen sets come first, and are part of what the file states.
+        if setting.is_flag() {
+            stated.get_or_insert_with(|| Stated::of(text));
+        }
+        let is_other_quantity = all.differs_from(setting);
         if !all.define(setting)? {
             // A set of settings has the meaning of a file.
             let model = setting.models.as_ref().and(model);
             text.set_for(model, setting, &keys)?;
+        }
+        if setting.is_flag()
+            && let Some(stated) = &mut stated
+            && (is_other_quantity || stated.is_changed_by(setting, text))
+        {
+            text.changes.push(setting.clone());
         }
     }
 
@@ -167,6 +183,13 @@ impl Definitions {
             chosen.ok_or_else(|| anyhow!("{}: {}", setting.place(), unknown("value", wanted, &names)))?;
         choice.is_given = true;
         Ok(true)
+    }
+
+    /// Returns whether a flag has chosen another set than the first, or is about to give a quantity another value.
+    fn differs_from(&self, flag: &Setting) -> bool {
+        let name = name_of(flag);
+        let is_other = |it: &Quantity| it.name == name && !is_same(&it.formula, &formula_in(flag.value()));
+        self.choices.iter().any(|it| it.name == name && it.chosen > 0) || self.quantities.iter().any(is_other)
     }
 
     /// Refuses a key that two chosen sets have, or a flag and a set that a flag has chosen. One of them would have no effect.

@@ -21,7 +21,7 @@ use netsplit::time::format_span;
 
 /// Returns a page with these runs. It opens with the first.
 pub fn page(scenario: &Scenario, about: String, runs: Vec<Run>) -> Page {
-    Page { title: scenario.title().to_string(), about, runs, ..Page::default() }
+    Page { title: scenario.with_changes(scenario.title()), about, runs, ..Page::default() }
 }
 
 /// Runs a shrunk case up to its violation.

@@ -9,12 +9,15 @@
 mod directory;
 
 use crate::Exit;
+use crate::system::foreign;
 use crate::system::output::{PartialFile, leave};
 use crate::system::terminal::{self, quoted_path, say, say_aside};
 use crate::system::{interrupt, progress};
 use anyhow::{Result, anyhow, bail};
 use directory::find;
-use netsplit::checker::files::{CannotCheck, CheckedFile, Consistency, Fail, SPECIFICATIONS, proposals};
+use netsplit::checker::files::{
+    CannotCheck, CheckedFile, Consistency, Fail, Initial, SPECIFICATIONS, proposals,
+};
 use netsplit::checker::{Budget, Progress, Verdict, Witness};
 use netsplit::history::recorded::HistoryError;
 use netsplit::history::{Datum, Kind, RecordedHistory};
@@ -98,7 +101,7 @@ pub(crate) fn history(options: &Options) -> Result<Exit> {
     });
     let initial = initial.transpose()?;
     // Reports a path that cannot be written before the search.
-    options.out.as_deref().map(PartialFile::create).transpose()?;
+    options.out.as_deref().map(check_svg).transpose()?;
     let place = |error: &HistoryError| format!("{}:{}: {}", path.display(), error.line, error.what);
     let file = RecordedHistory::parse(&text).map_err(|error| anyhow!(place(&error)))?;
     if file.events().is_empty() {
@@ -130,11 +133,12 @@ pub(crate) fn history(options: &Options) -> Result<Exit> {
     let checking = end_in_time(limit, options, model, &file);
     let stop = || start.elapsed() >= limit || interrupt::happened();
     let budget = Budget { steps: u64::MAX, bytes: MEMORY, stop: Some(&stop) };
-    let verdict = progress::during("checking the history", || match model {
-        Model::Eventual => checked.check_final_reads(&budget),
-        Model::Of(_) => checked.check(&budget),
-    });
+    let (verdict, other_initial) =
+        progress::during("checking the history", || model.check(&checked, &budget));
     drop(checking);
+    if let Some(initial) = other_initial {
+        return Ok(report_initial(options, model, &file, &initial));
+    }
     let verdict = verdict.map_err(|error| match error {
         CannotCheck::File(error) => anyhow!(place(&error)),
         CannotCheck::Asked(problem) => anyhow!("{}: {problem}", path.display()),
@@ -212,6 +216,22 @@ impl Model {
         found.ok_or_else(|| anyhow!("--consistency: {}", unknown("model", name, &names)))
     }
 
+    /// Returns the verdict. With a violation, it also returns another initial state under which there is none.
+    fn check(
+        self,
+        checked: &CheckedFile,
+        budget: &Budget,
+    ) -> (Result<Verdict, CannotCheck>, Option<Initial>) {
+        // Some initial value explains any final total of a counter.
+        if let Model::Eventual = self {
+            return (checked.check_final_reads(budget), None);
+        }
+        let verdict = checked.check(budget);
+        let Ok(Verdict::Violated(witness)) = &verdict else { return (verdict, None) };
+        let other_initial = checked.consistent_from(witness, budget);
+        (verdict, other_initial)
+    }
+
     fn name(self) -> &'static str {
         match self {
             Model::Of(consistency) => consistency.name(),
@@ -277,10 +297,7 @@ fn report(options: &Options, model: Model, file: &RecordedHistory, verdict: &Ver
     }
     match (&options.out, verdict) {
         (Some(out), Verdict::Violated(witness)) => terminal::report(write_svg(out, witness)),
-        (Some(out), _) => {
-            say_aside(&format!("warning: did not write {}, because there is no violation", out.display()));
-        }
-        (None, _) => {}
+        _ => warn_of_no_figure(options),
     }
     Ok(match verdict {
         Verdict::Holds => Exit::Success,
@@ -288,6 +305,43 @@ fn report(options: &Options, model: Model, file: &RecordedHistory, verdict: &Ver
         Verdict::Unknown(_) if interrupt::happened() => Exit::Interrupted,
         Verdict::Unknown(_) => Exit::Undecided,
     })
+}
+
+/// Reports a history that is consistent from another initial state than the default.
+fn report_initial(options: &Options, model: Model, file: &RecordedHistory, initial: &Initial) -> Exit {
+    let name = model.name();
+    let mut json = as_json(model, count(file), None);
+    let reason = match initial {
+        Initial::Common(value) => {
+            json["initial"] = json!(value.to_string());
+            format!(
+                "{name} if the initial value is {value}, but not from the default; state it with --initial"
+            )
+        }
+        Initial::ByKey(values) => {
+            json["initial_by_key"] =
+                values.iter().map(|(key, value)| (key.to_string(), value.to_string())).collect();
+            let each =
+                Vec::from_iter(values.iter().map(|(key, value)| format!("key {key} begins with {value}")));
+            let advice = "record writes of these values first, or state the value of all keys with --initial";
+            format!("{name} if {}; {advice}", each.join(" and "))
+        }
+    };
+
+    if options.json {
+        json["reason"] = json!(reason);
+        say(&json.to_string());
+    } else {
+        say(&format!("unknown: {reason}"));
+    }
+    warn_of_no_figure(options);
+    Exit::Undecided
+}
+
+fn warn_of_no_figure(options: &Options) {
+    if let Some(out) = &options.out {
+        say_aside(&format!("warning: did not write {}, because there is no violation", out.display()));
+    }
 }
 
 /// Returns why there is no verdict.
@@ -298,6 +352,12 @@ fn undecided(model: Model, progress: &Progress) -> String {
         }
         _ => progress.to_string(),
     }
+}
+
+fn check_svg(out: &Path) -> Result<()> {
+    const SIGN: &[u8] = br#"font-family="DejaVu Sans Mono, Menlo, Consolas, monospace" font-size="12">"#;
+    PartialFile::create(out)?;
+    foreign::refuse("--out", out, "a figure of `netsplit history`", &[SIGN])
 }
 
 fn write_svg(out: &Path, witness: &Witness) -> Result<()> {

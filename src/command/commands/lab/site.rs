@@ -108,8 +108,9 @@ impl Lab<'_> {
                 resolve::read(self.models, name, settings, rules, self.consent, false)
             };
             let settings = Setting::all(&[own, self.settings].concat());
-            let scenario = read(&settings, Rules::FollowingTimers)?;
+            let mut scenario = read(&settings, Rules::FollowingTimers)?;
             if changed.is_empty() {
+                scenario.drop_words_if_changed();
                 return Ok(scenario);
             }
 

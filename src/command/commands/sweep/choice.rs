@@ -4,27 +4,23 @@ use super::plan::Plan;
 use crate::system::terminal::{is_new, say_aside};
 use netsplit::plot::sweep::{self, Key};
 use netsplit::plot::{Kind, Measure, Plot, PlotError};
+use netsplit_scenario::file::Scenario;
 use netsplit_scenario::file::overrides::Setting;
-use netsplit_scenario::file::{Scenario, shipped};
 use netsplit_scenario::runner::Runner;
 
 /// `netsplit plot` draws no more figures unless the user lists them.
 const MAX_FIGURES: usize = 2;
 
-fn is_built_in(scenario: &Scenario) -> bool {
-    scenario.directory.starts_with(shipped::DIRECTORY)
-}
-
 /// Returns whether the description is that of a built-in scenario, and was written for other figures.
 pub(super) fn has_foreign_description(plan: &Plan, scenario: &Scenario) -> bool {
     let is_set = Setting::all(&plan.input.set.0).iter().any(|setting| setting.key() == "description");
     let has_other_figures = scenario.plots.is_chosen || scenario.plots.listed.is_empty();
-    plan.only_measures && is_built_in(scenario) && !is_set && has_other_figures
+    plan.only_measures && scenario.is_built_in() && !is_set && has_other_figures
 }
 
 /// Removes the figures of a built-in scenario that need another `--vary`, and those that `netsplit plot` has no room for.
 pub(super) fn fit(plan: &Plan, scenario: &mut Scenario, keys: &[Key], has_figures: bool) {
-    if scenario.plots.is_chosen || !is_built_in(scenario) {
+    if scenario.has_own_figures() {
         return;
     }
 

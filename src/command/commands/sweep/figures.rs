@@ -4,6 +4,7 @@ use super::choice;
 use super::plan::Plan;
 use super::row::{Row, words_of};
 use crate::arguments::PlotOptions;
+use crate::results::undrawn::Undrawn;
 use crate::system::output::Directory;
 use crate::system::terminal::{program, quoted, report};
 use anyhow::{Context, Result, ensure};
@@ -42,9 +43,18 @@ pub(crate) fn check_windows(plan: &Plan, rows: &[Row], plots: &PlotOptions) -> R
 }
 
 pub(crate) struct Figures {
-    pub(crate) drawn: Vec<Drawing>,
+    pub(super) drawn: Vec<Drawing>,
+    undrawn: Vec<Undrawn>,
     /// The names of the other suitable presets.
     pub(super) others: Vec<&'static str>,
+}
+
+impl Figures {
+    /// Adds those with data to a directory, and reports the others.
+    pub(crate) fn add_to(&self, directory: &mut Directory) -> Result<()> {
+        self.undrawn.iter().for_each(Undrawn::report);
+        self.drawn.iter().try_for_each(|figure| directory.add_figure(figure))
+    }
 }
 
 /// Draws the figures against the varied key, and the plots of the first scenario or all suitable ones if it lists none. A figure that
@@ -89,7 +99,7 @@ pub(crate) fn draw(plan: &Plan, rows: &mut [Row]) -> Figures {
         if is_described && !is_foreign {
             return sweep.draw(plot);
         }
-        let title = sweep.title_of(plot, system).unwrap_or_default();
+        let title = with_changes(rows, &sweep.title_of(plot, system).unwrap_or_default());
         SweepData { title: &title, ..sweep.clone() }.draw(plot)
     };
 
@@ -108,8 +118,10 @@ pub(crate) fn draw(plan: &Plan, rows: &mut [Row]) -> Figures {
     }
 
     let has_data = |figure: &Drawing| figure.why_empty.is_none();
+    let is_asked = scenario.has_own_figures() && !scenario.plots.listed.is_empty();
     if plan.only_measures
         && !scenario.plots.is_chosen
+        && !is_asked
         && !figures.iter().any(has_data)
         && let Some(substitute) = choice::substitutes(scenario).iter().flat_map(draw).find(has_data)
     {
@@ -117,7 +129,34 @@ pub(crate) fn draw(plan: &Plan, rows: &mut [Row]) -> Figures {
         suitable.retain(|name| name.starts_with("gauges"));
     }
     suitable.retain(|name| figures.iter().all(|figure| figure.name != *name));
-    Figures { drawn: figures, others: suitable }
+    let undrawn = undrawn(plan, rows, &figures);
+    figures.retain(has_data);
+    Figures { drawn: figures, undrawn, others: suitable }
+}
+
+/// Explains the figures without data.
+fn undrawn(plan: &Plan, rows: &[Row], figures: &[Drawing]) -> Vec<Undrawn> {
+    let runner = rows[0].runner;
+    let keys = plan.free_keys();
+    let mut asked = Vec::new();
+    if runner.scenario.has_own_figures() {
+        asked.extend(runner.scenario.plots.listed.iter().flat_map(|(_, plot)| plot.check(&keys)));
+    }
+
+    // `netsplit plot` itself asks for some figure.
+    let lacks_all = plan.only_measures && figures.iter().all(|figure| figure.why_empty.is_some());
+    let settings = Vec::from_iter(rows.iter().map(Row::shown_runs));
+    let counts = rows.iter().flat_map(|row| row.measured.counts.keys()).collect();
+    let explain = |figure: &Drawing| {
+        Undrawn::of(figure, lacks_all || asked.contains(&figure.name), runner, &settings, &counts)
+    };
+    figures.iter().filter_map(explain).collect()
+}
+
+/// Returns a title that names what flags have changed in the scenarios of the rows.
+pub(super) fn with_changes(rows: &[Row], title: &str) -> String {
+    let titles = rows.iter().map(|row| row.runner.scenario.with_changes(title));
+    titles.max_by_key(String::len).unwrap_or_default()
 }
 
 fn blocking(plan: &Plan, rows: &[Row]) -> Option<(String, Plot)> {
@@ -151,8 +190,7 @@ pub(super) fn systems(rows: &[Row]) -> Vec<String> {
 
 /// Returns whether a row has no faults, loses no message, and is always available.
 fn is_undisturbed(Row { tally, measured, .. }: &Row) -> bool {
-    let is_available =
-        measured.runs.value(&Measure::Availability).is_none_or(|it| it.median == 1_000_000_000);
+    let is_available = measured.runs.value(&Measure::Availability).is_none_or(|it| it.value() == 1.0);
     is_available && tally.faults.is_empty() && measured.dropped == 0
 }
 

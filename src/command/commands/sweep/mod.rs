@@ -9,6 +9,7 @@ mod comparison;
 mod drawable;
 mod failures;
 pub(crate) mod figures;
+mod idle;
 mod meanings;
 mod measured;
 mod page;
@@ -16,6 +17,7 @@ pub(crate) mod part;
 pub(crate) mod plan;
 pub(crate) mod plot;
 mod plotted;
+pub(crate) mod question;
 pub(crate) mod results;
 pub(crate) mod row;
 mod row_input;
@@ -44,8 +46,9 @@ use netsplit_scenario::models::Models;
 use page::SweepPage;
 use part::Progress;
 use plan::Plan;
+use question::Question;
 use results::ReportOptions;
-use row::Figures;
+use row::{Figures, Row};
 use saved::Saved;
 use state::{Shared, SweepResults};
 use std::sync::OnceLock;
@@ -72,29 +75,43 @@ pub(crate) struct Options {
     report: ReportOptions,
 }
 
-pub(crate) fn sweep(models: &Models, options: &Options) -> Result<Exit> {
-    let Options { plan, part, resume, report, .. } = options;
-    let out = report.out.as_deref();
+pub(crate) fn sweep(models: &Models, mut options: Options) -> Result<Exit> {
+    let Options { plan, part, resume, time: limit, report, .. } = &mut options;
     let mut plan = plan.with_all_sets(models)?;
-    // A sweep goes on with the timers that it began with.
-    if *resume && let Some(earlier) = out.and_then(Progress::any_in) {
+    // A sweep goes on with the timers that it began with, even if it would be refused today.
+    if *resume && let Some(earlier) = report.out.as_deref().and_then(Progress::any_in) {
         plan.input.rules = earlier.plan().input.rules;
+        plan.input.is_saved = true;
     }
     let plan = &plan;
-    let time = options.time.map(|limit| TimeLimit::start(limit, !report.shrink.no_shrink));
-    let figures = match (out, part) {
-        (None, _) => Figures::None,
-        (Some(_), None) => Figures::Now,
-        (Some(_), Some(_)) => Figures::Later,
+    let time = limit.map(|limit| TimeLimit::start(limit, !report.shrink.no_shrink));
+    let figures = match part {
+        _ if report.out.is_none() && !plan.only_measures => Figures::None,
+        None => Figures::Now,
+        Some(_) => Figures::Later,
     };
     let rows = || -> Result<_> {
         let rows = plan.rows(models, figures, &report.plots)?;
+        idle::check(plan, &rows)?;
         if figures == Figures::Now {
             drawable::check(plan, &rows)?;
         }
         Ok(rows)
     };
-    let mut rows = interrupt::prepare_within(time, || preparing(rows))?;
+    let rows = interrupt::prepare_within(time, || preparing(rows))?;
+
+    let question;
+    if report.out.is_none() && plan.only_measures {
+        question = Question::open(plan, &rows, &report.plots.plot, *limit)?;
+        report.out = Some(question.directory.clone());
+    }
+    run(&options, plan, rows, time)
+}
+
+/// Runs the prepared rows of a plan, and reports them.
+fn run(options: &Options, plan: &Plan, mut rows: Vec<Row>, time: Option<TimeLimit>) -> Result<Exit> {
+    let Options { part, resume, report, .. } = options;
+    let out = report.out.as_deref();
     let directory = match part {
         Some(_) if !report.plots.plot.is_empty() => {
             anyhow::bail!("a part draws no figures; give --plot to `netsplit merge`")
@@ -129,6 +146,12 @@ pub(crate) fn sweep(models: &Models, options: &Options) -> Result<Exit> {
     let page = OnceLock::new();
     let work = || {
         running::run(&shared, &driver, &plan.seeds)?;
+
+        // Only all runs together show that a key has no effect.
+        let is_whole = shared.lock().extent() == Extent::Whole;
+        if is_whole && part.is_none() {
+            idle::check(plan, &shared.lock().rows)?;
+        }
         match part {
             // Its failures can be replayed before the other parts are finished.
             Some(_) => self::report(failures::examine(&shared, Search { runs: 0, threads: 1 }, false)),

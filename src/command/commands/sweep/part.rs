@@ -9,7 +9,7 @@ use super::plan::Plan;
 use super::row::Row;
 use crate::released;
 use crate::system::terminal::say_aside;
-use anyhow::{Context, Result, anyhow, bail};
+use anyhow::{Context, Result, anyhow, bail, ensure};
 use netsplit::check::seeds::Part;
 use netsplit::check::tally::Tally;
 use netsplit::fingerprint::fingerprint;
@@ -131,6 +131,11 @@ impl Progress {
         &self.sweep.plan
     }
 
+    /// Returns a text that all parts of a sweep share, and that comments and titles in its scenario do not change.
+    pub(super) fn identity(&self) -> String {
+        json!([self.sweep.plan, self.sweep.meaning_fingerprint]).to_string()
+    }
+
     pub(crate) fn part(&self) -> Part {
         Part { number: self.part, of: self.sweep.parts }
     }
@@ -200,10 +205,12 @@ impl Progress {
     /// Adds the runs that are saved in the file of this part to the rows.
     pub(crate) fn add_runs(&self, path: &Path, rows: &mut [Row]) -> Result<()> {
         let mut lines = lines(path)?.into_iter().flatten().skip(1);
-        for row in rows {
+        let keys = self.plan().free_keys();
+        for (index, row) in rows.iter_mut().enumerate() {
             let line =
                 lines.next().with_context(|| format!("{}: the file is truncated", path.display()))??;
             let mut tally = parse(path, &line)?;
+            check_values(path, index, &tally, &Plan::free_values(&keys, index))?;
             if released::add_evidence(&mut tally, self.plan().seeds.start) {
                 released::add_answers(&mut tally, &row.runner.scenario);
 
@@ -233,6 +240,14 @@ impl Progress {
                 examples.merge(parse::<SavedExamples>(path, &line)?.examples);
             }
         }
+
+        for line in lines {
+            ensure!(
+                line?.trim().is_empty(),
+                "{}: the file has more lines than the sweep has rows; {DAMAGED}",
+                path.display()
+            );
+        }
         Ok(())
     }
 
@@ -243,10 +258,25 @@ impl Progress {
             // `to_writer` would escape the long strings in this crate, which is not optimized.
             let line = Line { tally: &row.tally, measured: &row.measured, examples: row.examples.as_ref() };
             let line = serde_json::to_value(line)?;
-            write!(writer, "\n{line}")?;
+            write!(writer, "\n{}", netsplit::mask::masked(&line.to_string()))?;
         }
         Ok(())
     }
+}
+
+const DAMAGED: &str = "it was changed after netsplit saved it, so restore it, or sweep again";
+
+/// Fails unless the `line` of the row at `index` has the runs of these `values`.
+fn check_values(path: &Path, index: usize, line: &serde_json::Value, values: &[String]) -> Result<()> {
+    let saved = &line["runs"]["values"];
+    let expected = json!(values);
+    ensure!(
+        *saved == expected,
+        "{}:{}: this line has the runs of {saved}: expected those of {expected}; {DAMAGED}",
+        path.display(),
+        index + 2
+    );
+    Ok(())
 }
 
 /// Says once what follows from a file being of an earlier version.

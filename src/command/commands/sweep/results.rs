@@ -109,8 +109,10 @@ impl ReportOptions {
             warn("--time has cut off the runs in progress; they are missing from the counts and the files");
         }
 
-        gaps::warn_of_unused_keys(&Vec::from_iter(results.rows.iter().map(|row| &row.tally)));
-        warn_of_inert_rows(&results.rows);
+        for row in results.rows.iter().filter(|row| row.failures.is_empty()) {
+            gaps::print_errors(&results.verdicts(row).gaps, &row.settings());
+        }
+        gaps::warn_of_unused_keys(&Vec::from_iter(results.rows.iter().map(|row| (row.runner, &row.tally))));
 
         // The warnings are about the measures, which the report of a failure leaves out.
         if self.json || self.out.is_some() || summary::has_measures(results, self.verbose) {
@@ -135,7 +137,7 @@ impl ReportOptions {
     ) -> Result<()> {
         // Without a finished run, the advice of an empty figure would blame the scenario.
         if results.runs() > 0 {
-            page.figures.drawn.iter().try_for_each(|figure| directory.add_figure(figure))?;
+            page.figures.add_to(&mut directory)?;
         }
         page.write(&mut directory, results)?;
         directory.add("sweep.csv", summary::csv(&results.rows))?;
@@ -157,19 +159,6 @@ impl ReportOptions {
             );
         }
         Ok(())
-    }
-}
-
-/// Names the rows in which a fault has had no effect, although it had one in others.
-fn warn_of_inert_rows(rows: &[Row]) {
-    for entry in &rows[0].runner.scenario.content.faults {
-        let label = entry.get_ref().label();
-        let with_fault = rows.iter().filter_map(|row| Some((row, row.tally.keys.get(&label)?)));
-        let (inert, others): (Vec<_>, Vec<_>) = with_fault.partition(|(_, why)| why.is_some());
-        if !inert.is_empty() && !others.is_empty() {
-            let settings = Vec::from_iter(inert.iter().map(|(row, _)| row.settings()));
-            warn(&format!("{label} has no effect with {}", settings.join("; ")));
-        }
     }
 }
 

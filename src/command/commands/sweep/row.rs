@@ -74,11 +74,8 @@ pub(crate) enum Figures {
 }
 
 impl Plan {
-    /// Returns a row for each combination of values, without runs. Fails if one of them cannot run.
-    ///
-    /// Values over time are only kept for figures.
-    pub(crate) fn rows(&self, models: &Models, figures: Figures, plots: &PlotOptions) -> Result<Vec<Row>> {
-        let has_figures = figures != Figures::None;
+    /// Refuses a key that is given twice, and the seed.
+    fn check_keys(&self) -> Result<()> {
         let set = self.input.set.0.iter().filter_map(|setting| setting.split_once('=')).map(|(key, _)| key);
         if set.clone().chain(self.vary.iter().map(|vary| &*vary.name)).any(|key| key.trim() == "seed") {
             bail!("seed: use --seeds to choose the seeds of a sweep");
@@ -93,12 +90,32 @@ impl Plan {
                 bail!("--vary {name}: --set gives the key a single value; leave one of them out");
             }
         }
+        Ok(())
+    }
+
+    /// Returns a row for each combination of values, without runs. Fails if one of them cannot run.
+    ///
+    /// Values over time are only kept for figures.
+    pub(crate) fn rows(&self, models: &Models, figures: Figures, plots: &PlotOptions) -> Result<Vec<Row>> {
+        let has_figures = figures != Figures::None;
+        self.check_keys()?;
         let free = self.free_keys();
+        let all = self.combinations()?;
+        let inputs = comparison::inputs(self, models, &all)?;
+
+        // The words of a scenario fit a figure that compares it with other settings, but not one that lacks it.
+        let is_unvaried = |input: &RowInput| input.read(models).is_ok_and(|scenario| !scenario.is_varied());
+        let keeps_words = !has_figures || self.vary.is_empty() || inputs.iter().any(is_unvaried);
+
         // The first row has the figures of all.
         let is_over_time = OnceCell::new();
         let zeros = OnceCell::new();
         let row = |index: usize, values: Vec<(String, String)>, input: RowInput| -> Result<Row> {
-            let mut scenario = plots.apply(input.read(models)?)?;
+            let mut scenario = input.read(models)?;
+            if !keeps_words {
+                scenario.drop_words();
+            }
+            let mut scenario = plots.apply(scenario)?;
             if input.input.scenario != self.input.scenario {
                 scenario.plots.listed.clear();
             }
@@ -110,7 +127,6 @@ impl Plan {
                 }
                 _ => error,
             })?;
-            let runner = runner.with_added_faults(input.input.set.added_faults());
             let runner = if self.only_measures { runner.without_checks() } else { runner };
             let scenario = &runner.scenario;
             let content = &scenario.content;
@@ -146,10 +162,9 @@ impl Plan {
         };
 
         // Rows that differ from the first in one key come first, so that a bad value is refused before the combinations.
-        let all = self.combinations()?;
         let differences =
             |index: usize| all[index].iter().zip(&all[0]).filter(|(one, other)| one != other).count();
-        let mut order = Vec::from_iter(comparison::inputs(self, models, &all)?.into_iter().enumerate());
+        let mut order = Vec::from_iter(inputs.into_iter().enumerate());
         order.sort_by_cached_key(|(index, _)| differences(*index));
         let rows =
             order.into_iter().map(|(index, input)| Ok((index, row(index, all[index].clone(), input)?)));
@@ -217,7 +232,10 @@ impl Row {
             // Exhaustive search never applies to programs, so that needs no remark.
             Event::Remark(_) if self.runner.model.runs_programs() => {}
             Event::Remark(Remark::ReadsClock) => self.is_timed_only = true,
-            Event::Remark(remark) => say_aside(&format!("netsplit: {remark}")),
+            Event::Remark(remark) => {
+                self.tally.add_remark(&remark);
+                say_aside(&format!("netsplit: {remark}"));
+            }
         }
     }
 

@@ -181,9 +181,20 @@ impl Command {
         let mut parts = path.rsplit('/');
         let is_trace = parts.next() == last_of("--trace");
 
+        let directory = parts.next();
+        match last_of("--out") {
+            _ if is_trace => true,
+            Some(out) => directory == Some(out),
+            None => self.words[1] == "plot" && self.is_default_directory(parts.next(), directory),
+        }
+    }
+
+    /// Returns whether a `directory` in this `parent` is that of its question, or of its scenario, where earlier releases wrote.
+    fn is_default_directory(&self, parent: Option<&str>, directory: Option<&str>) -> bool {
         let scenario = self.words[2].rsplit('/').next().unwrap_or_default().trim_end_matches(".toml");
-        let directory = last_of("--out").or((self.words[1] == "plot").then_some(scenario));
-        is_trace || directory.is_some() && parts.next() == directory
+        let key = self.value("--vary").and_then(|vary| vary.split('=').next()).unwrap_or_default();
+        directory == Some(scenario)
+            || parent == Some(scenario) && directory.is_some_and(|it| it.starts_with(key))
     }
 }
 
@@ -233,6 +244,10 @@ mod tests {
         let markdown = "    netsplit plot redis.toml\n\n![](plots/redis/x.svg)\n";
         assert_eq!(with_built_in_links(markdown, "p"), markdown);
         assert_eq!(links(&markdown.replace(".toml", "")).len(), 1);
+
+        let markdown = "    netsplit plot mm1 --vary loss=0,0.1\n    netsplit plot mm1 --vary servers=1,2\n\n\
+                        ![](plots/mm1/loss/x.svg)\n";
+        assert_eq!(links(markdown), ["figure=x.svg&command=netsplit plot mm1 --vary loss=0,0.1"]);
 
         for command in ["replay failure.json", "merge runs", "plot mm1 mine.toml", "plot mm1 > table.txt"] {
             assert_eq!(links(&format!("    netsplit {command}\n\n![](x.svg)\n")), [""; 0]);

@@ -3,6 +3,7 @@
 mod figure;
 mod lines;
 
+use crate::system::foreign;
 use crate::system::output::{Directory, PartialFile};
 use crate::system::terminal::warn;
 use anyhow::{Context, Result, bail, ensure};
@@ -18,6 +19,18 @@ use std::path::{Path, PathBuf};
 
 const EXTENSIONS: &str = ".jsonl (lines of JSON), .svg, .pdf or .png (space-time diagram), .mmd (Mermaid), \
                           .json (Perfetto), .pcapng (Wireshark) or .shiviz";
+
+/// For each format, bytes near the start of its files that those of other programs lack.
+const SIGNS: [&[u8]; 8] = [
+    br#"{"event":"added","node":"n0","#,
+    br#"pt" stroke-linejoin="round" viewBox="0 0 "#,
+    b"%PDF-1.5\n%\x80\x80\x80\x80\n\n1 0 obj\n<<\n  /Type /Catalog\n  /Pages 2 0 R\n>>",
+    b"tEXtSoftware\0netsplit",
+    b" n0 as ",
+    br#"{"ph":"M","name":"process_name","pid":1,"tid":0,"ts":0,"#,
+    b"\xff\x1c\0\0\0\x01\0\0\0\x20\0\0\0\xe4\0",
+    br#"(?<event>.*)\n(?<host>.*?) (?<clock>{".*})"#,
+];
 
 /// The flags that ask for a trace.
 #[derive(Clone, clap::Args)]
@@ -70,7 +83,7 @@ impl TraceOptions {
         if matches!(&*self.extension(), "csv" | "eps" | "html" | "jpeg" | "jpg" | "pcap") {
             bail!("--trace {}: cannot write this format; expected {EXTENSIONS}", path.display());
         }
-        Ok(())
+        foreign::refuse("--trace", path, "a trace of netsplit", &SIGNS)
     }
 
     /// Creates the file before the run, so that a mistake costs no time.

@@ -61,6 +61,10 @@ impl Setting {
         matches!(self.source, Source::Flag(_))
     }
 
+    pub(super) fn is_varied(&self) -> bool {
+        self.source == Source::Flag("--vary")
+    }
+
     /// Returns the flag or the line that errors name.
     pub(super) fn place(&self) -> String {
         match &self.source {
@@ -108,6 +112,8 @@ pub struct Text {
     pub(super) unused_variables: Vec<String>,
     /// The path of each key that a flag has set, with that flag.
     flags: Vec<(Vec<String>, String)>,
+    /// The flags that have [changed](super::changes) a value of the file.
+    pub(super) changes: Vec<Setting>,
     /// The flags whose values were replaced by another form, each with the flag that did so.
     pub superseded: Vec<(String, String)>,
     /// The parameters of the file that another model does not have, each with the file's own model.
@@ -169,6 +175,7 @@ impl Text {
             choices: Vec::new(),
             unused_variables: Vec::new(),
             flags: Vec::new(),
+            changes: Vec::new(),
             superseded: Vec::new(),
             left_out: Vec::new(),
             defaults: Vec::new(),
@@ -235,6 +242,13 @@ impl Text {
     pub fn states(&self, path: &[&str]) -> bool {
         let is_default = self.defaults.iter().any(|default| owned(path).starts_with(default));
         self.find(path).is_some() && !is_default
+    }
+
+    /// Returns whether the value at `path` is a copied default, or a time that has followed the timers.
+    pub(super) fn is_derived(&self, path: &[&str]) -> bool {
+        let keys = super::Content::names();
+        self.defaults.iter().any(|default| owned(path).starts_with(default))
+            || self.time_scale.settings.iter().any(|setting| path_of(setting.key(), &keys) == path)
     }
 
     /// Applies a setting. `keys` are the top-level keys of a scenario.

@@ -202,11 +202,8 @@ fn failures(results: &SweepResults) -> (Vec<Value>, Vec<(String, String)>) {
 fn title(rows: &[Row]) -> String {
     let scenario = &rows[0].runner.scenario;
     let systems = figures::systems(rows).join(", ");
-    if scenario.content.description.is_empty() && !systems.is_empty() {
-        systems
-    } else {
-        scenario.title().to_string()
-    }
+    let has_system = scenario.content.description.is_empty() && !systems.is_empty();
+    figures::with_changes(rows, if has_system { &systems } else { scenario.title() })
 }
 
 /// Returns the result of a sweep in a few sentences.
