@@ -1,7 +1,9 @@
 //! The rules of exhaustive search, one at a time.
 
-use netsplit::explorer::{Exploration, Verdict};
+use netsplit::explorer::{Bound, Exploration, Verdict};
 use netsplit::prelude::*;
+use netsplit::service::Async;
+use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 
 #[derive(Clone, Debug, Hash, PartialEq)]
 enum Message {
@@ -135,4 +137,66 @@ fn a_message_to_an_unknown_node_is_a_violation() {
 #[should_panic(expected = "n0 sends to n9: there is no such node, there are 1")]
 fn a_message_to_an_unknown_node_panics_in_a_timed_run() {
     astray(1).run();
+}
+
+/// Runs a function when its timer fires.
+#[derive(Clone, Debug, Hash)]
+struct Once(fn(&mut Context<Once>));
+
+impl Process for Once {
+    type Message = ();
+    type Timer = ();
+
+    fn on_start(&mut self, ctx: &mut Context<Self>) {
+        ctx.set_timer((), seconds(1));
+    }
+
+    fn on_timer(&mut self, (): (), ctx: &mut Context<Self>) {
+        (self.0)(ctx);
+    }
+
+    fn on_message(&mut self, _: NodeId, (): (), _: &mut Context<Self>) {}
+}
+
+fn alone(process: impl Process) -> Exploration<'static> {
+    let mut sim = Simulation::new(0);
+    sim.add("node", process);
+    netsplit::explore_from(sim)
+}
+
+/// A browser cannot catch a panic.
+#[test]
+fn a_search_reaches_its_limits_without_a_panic() {
+    static RETURNED: AtomicUsize = AtomicUsize::new(0);
+    fn returned<T>(_: T) -> bool {
+        RETURNED.fetch_add(1, Relaxed);
+        true
+    }
+
+    let of_task = Async::new(async |node| {
+        node.sleep(seconds(1)).await;
+        returned(node.now());
+    });
+    for search in [
+        alone(Once(|ctx| _ = returned(ctx.now()))),
+        alone(of_task),
+        alone(Once(|_| {})).always("it reads the time", |world| returned(world.now())),
+    ] {
+        let verdict = search.run().verdict;
+        assert!(matches!(&verdict, Verdict::Violated(path) if path.needs_time()), "{verdict:?}");
+        assert!(RETURNED.swap(0, Relaxed) > 0);
+    }
+
+    let samples = Once(|ctx| {
+        while ctx.choose(1_000) < 900 {}
+        returned(());
+    });
+    assert_eq!(alone(samples).run().stopped, Some(Bound::States));
+    assert!(RETURNED.load(Relaxed) > 0);
+}
+
+#[test]
+fn a_panic_after_a_reading_of_the_clock_is_no_violation() {
+    let verdict = alone(Once(|ctx| assert!(ctx.now().as_nanoseconds() > 0))).run().verdict;
+    assert!(matches!(&verdict, Verdict::Violated(path) if path.needs_time()), "{verdict:?}");
 }

@@ -30,6 +30,62 @@ fn two_phase_holds_and_has_the_states_that_others_count() {
 }
 
 #[test]
+fn the_first_line_and_the_verdict_name_the_budgets() {
+    for (flags, budgets) in [
+        (&["--timers", "2"][..], "no fault was injected; at most 2 timers"),
+        (&["--drops", "1"], "faults: at most 1 loss"),
+    ] {
+        let output = explore(&[&[TWO_PHASE], flags].concat());
+        let printed = &output.assert_code(0).stdout;
+        assert!(printed.lines().next().is_some_and(|line| line.contains(budgets)), "{printed}");
+        assert!(printed.contains(&format!("verdict      holds; {budgets}")), "{printed}");
+    }
+    assert_eq!(json(&[TWO_PHASE, "--drops", "1"]).1["budgets"]["drops"], 1);
+}
+
+#[test]
+fn only_the_ordered_links_of_a_scenario_keep_order() {
+    let directory = empty_directory("ordered");
+    let scenario = r#"
+        model = "paxos"
+        duration = "1s"
+        parameters.acceptors = 1
+
+        [[links]]
+        from = "proposer"
+        to = "acceptor"
+        ordered = true
+    "#;
+    std::fs::write(directory.join("s.toml"), scenario).expect("a file");
+    let states = |flags: &[&str]| {
+        let output =
+            netsplit(&directory, &[&["explore", "s.toml", "--timers", "2", "--json"], flags].concat());
+        output.json()["distinct"].as_u64().expect("a count")
+    };
+    assert!(states(&["--network", "ordered"]) < states(&[]));
+    assert!(states(&[]) < states(&["--network", "multiset"]));
+}
+
+#[test]
+fn settings_of_times_and_other_faults_are_refused() {
+    for (flag, value, advice) in [
+        ("--loss", "10%", "--drops 1"),
+        ("--set", "loss=10%", "--drops 1"),
+        ("--set", "network.duplication_probability=0.1", "--duplicates 1"),
+        ("--delay", "5ms", "no time"),
+        ("--duration", "5s", "--timers"),
+        ("--nemesis", "crashes", "--crashes"),
+        ("--fault", "crash resource-0 at 1ms", "--crashes"),
+        ("--set", "nemesis.kinds=[\"crashes\"]", "--crashes"),
+    ] {
+        let output = explore(&[TWO_PHASE, flag, value]);
+        let said = &output.assert_code(2).stderr;
+        assert!(said.contains("does not apply to exhaustive search") && said.contains(advice), "{said}");
+    }
+    explore(&[TWO_PHASE, "--set", "no_faults=true", "--loss", "0"]).assert_code(0);
+}
+
+#[test]
 fn what_must_happen_eventually_is_asked_for_with_a_flag() {
     let (ended, of_all) = json(&[TWO_PHASE, "--eventually"]);
     assert_eq!((ended, &of_all["left_out"]), (0, &serde_json::json!([])), "{of_all}");

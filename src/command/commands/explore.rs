@@ -33,6 +33,7 @@ use std::time::{Duration, Instant};
 
 /// The arguments of `netsplit explore`.
 #[derive(clap::Args)]
+#[command(mut_args = hide_timed)]
 pub(crate) struct Options {
     #[command(flatten)]
     input: ScenarioArguments,
@@ -60,7 +61,7 @@ pub(crate) struct Options {
     /// Maximum number of timers that fire in a run [default: no limit]
     #[arg(long, value_name = "N")]
     timers: Option<u32>,
-    /// How links deliver messages: once in any order, any number of times, or in order [default: multiset, or ordered with network.ordered]
+    /// How links deliver messages: once in any order, any number of times, or in order [default: multiset, but ordered where the scenario says so]
     #[arg(long, value_enum)]
     network: Option<NetworkOption>,
     /// Also check eventual properties, in all fair runs. This needs more memory
@@ -88,16 +89,23 @@ enum NetworkOption {
     Ordered,
 }
 
-/// The keys of `--loss`, `--delay`, `--fault`, `--nemesis` and `--duration`.
-const TIMED_KEYS: [&str; 7] = [
-    "loss=",
-    "delay=",
-    "network.loss_probability=",
-    "network.delay=",
-    "faults+=",
-    "nemesis.kinds=",
-    "duration=",
-];
+impl From<NetworkOption> for Messages {
+    fn from(network: NetworkOption) -> Messages {
+        match network {
+            NetworkOption::Multiset => Messages::Multiset,
+            NetworkOption::Set => Messages::Set,
+            NetworkOption::Ordered => Messages::Ordered,
+        }
+    }
+}
+
+/// Leaves the flags that [`refuse_timed`] refuses out of the help.
+fn hide_timed(flag: clap::Arg) -> clap::Arg {
+    match flag.get_id().as_str() {
+        "loss" | "delay" | "fault" | "nemesis" | "duration" => flag.hide(true),
+        _ => flag,
+    }
+}
 
 /// Why a search of all states has no verdict.
 const OUT_OF_TIMERS: &str = "--timers ends some runs before an eventual check holds";
@@ -120,12 +128,7 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
     if runner.model.runs_programs() {
         bail!("{}: programs cannot be searched exhaustively; use `netsplit sweep`", scenario.file);
     }
-    let is_parameter = |key: &str| scenario.content.parameters.contains_key(key.trim_end_matches('='));
-    let is_timed =
-        |setting: &&String| TIMED_KEYS.iter().any(|key| setting.starts_with(key) && !is_parameter(key));
-    for setting in options.input.set.0.iter().filter(is_timed) {
-        warn(&format!("the search ignores {setting}; its faults are --drops, --crashes and --partitions"));
-    }
+    refuse_timed(&options.input.set.0, scenario)?;
 
     let mut directory = options.out.as_deref().map(Directory::for_page).transpose()?;
     interrupt::listen();
@@ -204,6 +207,37 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
     })
 }
 
+/// Refuses the settings of times and of random or scheduled faults, since the search would answer another question.
+fn refuse_timed(settings: &[String], scenario: &Scenario) -> Result<()> {
+    for setting in settings {
+        let (key, value) = setting.split_once('=').unwrap_or_default();
+        let section = key.split(['.', '+']).next().unwrap_or_default().trim();
+        let is_own = scenario.content.parameters.contains_key(section)
+            || scenario.variable_names().any(|it| it == section);
+        let is_zero = matches!(value.trim(), "0" | "0%");
+        if is_own || is_zero {
+            continue;
+        }
+
+        let sets = |name| section == name || matches!(section, "network" | "links") && setting.contains(name);
+        let advice = if matches!(section, "faults" | "failures" | "nemesis") {
+            "it tries faults at every step, so bound them with --crashes, --partitions or --drops"
+        } else if sets("loss") {
+            "it has no probabilities, so use --drops 1"
+        } else if sets("duplication") {
+            "it has no probabilities, so use --duplicates 1"
+        } else if sets("delay") {
+            "it has no time, and tries every order of deliveries"
+        } else if section == "duration" {
+            "it has no time, so bound a run with --timers"
+        } else {
+            continue;
+        };
+        bail!("{setting} does not apply to exhaustive search: {advice}");
+    }
+    Ok(())
+}
+
 /// Returns the flags that may let a search finish.
 fn advice(options: &Options, stopped: Option<Bound>) -> Vec<String> {
     let limit = match stopped {
@@ -280,9 +314,6 @@ fn search(options: &Options, runner: &Runner, watch: &dyn Fn(&Progress) -> bool)
     let (promises, at_end): (Vec<_>, Vec<_>) = checks.promises.into_iter().partition(Promise::holds_before);
     let mut left_out: Vec<String> = at_end.iter().map(|promise| promise.name().to_string()).collect();
     let reduces = !options.no_reduction && options.partitions == 0 && promises.is_empty();
-    if options.network.is_none() && !scenario.is_ordered() && sim.has_ordered_links() {
-        warn("the search ignores `ordered` in [[links]]; --network ordered makes all links keep order");
-    }
 
     // The search asks whether a condition ever holds, which proves nothing if it does so at the start.
     let is_vacuous = |property: &Property<'_>| property.phase().is_some() && property.holds(world);
@@ -292,12 +323,6 @@ fn search(options: &Options, runner: &Runner, watch: &dyn Fn(&Progress) -> bool)
     left_out.extend(checks.properties.extract_if(.., is_left_out).map(|property| property.name));
 
     let mut search = netsplit::explore(|_| sim)
-        .messages(match options.network {
-            None if scenario.is_ordered() => Messages::Ordered,
-            None | Some(NetworkOption::Multiset) => Messages::Multiset,
-            Some(NetworkOption::Set) => Messages::Set,
-            Some(NetworkOption::Ordered) => Messages::Ordered,
-        })
         .drops(options.drops)
         .duplicates(options.duplicates)
         .crashes(options.crashes)
@@ -308,6 +333,7 @@ fn search(options: &Options, runner: &Runner, watch: &dyn Fn(&Progress) -> bool)
         .promises(promises)
         .watch(watch);
     search = if reduces { model.symmetries(search) } else { search };
+    search = options.network.into_iter().fold(search, |search, network| search.messages(network.into()));
     search = options.timers.into_iter().fold(search, |search, timers| search.timers(timers));
     search = options.max_depth.into_iter().fold(search, |search, depth| search.max_depth(depth as usize));
 
@@ -345,10 +371,10 @@ fn search(options: &Options, runner: &Runner, watch: &dyn Fn(&Progress) -> bool)
 impl Searched {
     /// Describes the result in a sentence.
     fn about(&self) -> String {
-        let Explored { distinct, verdict, .. } = &self.explored;
+        let Explored { distinct, verdict, budgets, .. } = &self.explored;
         match (verdict, &self.bound) {
             (Verdict::Holds, _) => {
-                format!("All checks hold in all {distinct} states of an exhaustive search.")
+                format!("All checks hold in all {distinct} states of an exhaustive search; {budgets}.")
             }
             (Verdict::Violated(_), _) => format!("Found by an exhaustive search of {distinct} states."),
             (Verdict::Unknown, Some(bound)) => {
@@ -363,7 +389,7 @@ impl Searched {
     }
 
     fn json(&self, scenario: &Scenario) -> serde_json::Value {
-        let Explored { distinct, generated, depth, verdict, unreached, bytes, .. } = &self.explored;
+        let Explored { distinct, generated, depth, verdict, budgets, unreached, bytes, .. } = &self.explored;
         let mut json = json!({
             "model": scenario.content.model.get_ref(),
             "scenario": scenario.name,
@@ -374,6 +400,13 @@ impl Searched {
                 Verdict::Holds => "holds",
                 Verdict::Violated(_) => "violated",
                 Verdict::Unknown => "unknown",
+            },
+            "budgets": {
+                "crashes": budgets.crashes,
+                "partitions": budgets.partitions,
+                "drops": budgets.drops,
+                "duplicates": budgets.duplicates,
+                "timers": budgets.timers,
             },
             "bound": self.bound,
             "states_per_second": self.rate().round(),
@@ -390,9 +423,9 @@ impl Searched {
     }
 
     fn print(&self, scenario: &Scenario) {
-        let Explored { distinct, generated, depth, verdict, unreached, bytes, .. } = &self.explored;
+        let Explored { distinct, generated, depth, verdict, budgets, unreached, bytes, .. } = &self.explored;
         say_fitted(&format!(
-            "{}  ({}, exhaustive search)\n",
+            "{}  ({}, exhaustive search; {budgets})\n",
             scenario.name,
             scenario.content.model.get_ref()
         ));
@@ -403,7 +436,7 @@ impl Searched {
         say_under("not reached", unreached.iter().cloned());
         say_under("left out", self.left_out.iter().cloned());
         let verdict_text = match (verdict, &self.bound) {
-            (Verdict::Holds, _) => "holds".to_string(),
+            (Verdict::Holds, _) => format!("holds; {budgets}"),
             (Verdict::Violated(_), _) => "violated".to_string(),
             (Verdict::Unknown, Some(bound)) => format!("unknown; stopped by {bound}"),
             (Verdict::Unknown, None) => format!("unknown; {OUT_OF_TIMERS}"),

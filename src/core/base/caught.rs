@@ -23,10 +23,12 @@ thread_local! {
     static SHOWS_PANICS: Cell<bool> = const { Cell::new(false) };
     static IS_ABORTING: Cell<bool> = const { Cell::new(false) };
     static CAUGHT: RefCell<String> = const { RefCell::new(String::new()) };
-    static LIMIT: Cell<Option<Limit>> = const { Cell::new(None) };
+    static EXPECTS_LIMIT: Cell<bool> = const { Cell::new(false) };
+    /// The first limit that the running [`caught_with_limit`] has reached, with its message.
+    static LIMIT: Cell<Option<(String, Limit)>> = const { Cell::new(None) };
 }
 
-/// A limit of exhaustive search. Code that reaches one panics, which is no violation.
+/// A limit of exhaustive search. Reaching one is no violation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Limit {
     /// There is no time.
@@ -37,35 +39,47 @@ pub(crate) enum Limit {
 }
 
 impl Limit {
+    /// Makes the running [`caught_with_limit`] fail. The caller goes on with any value, because a browser cannot catch a panic.
+    ///
+    /// # Panics
+    /// Panics if there is no such call, since the value would then count.
     #[cold]
     #[track_caller]
-    pub(crate) fn reach(self, message: std::fmt::Arguments<'_>) -> ! {
-        LIMIT.set(Some(self));
-        panic!("{message}")
+    pub(crate) fn reach(self, message: std::fmt::Arguments<'_>) {
+        assert!(EXPECTS_LIMIT.get(), "{message}");
+        let at = Location::caller();
+        let first = LIMIT.take().unwrap_or_else(|| (format!("{message} at {at}"), self));
+        LIMIT.set(Some(first));
     }
 }
 
 /// Returns the reading of a clock by `call`, or reaches [`Limit::Time`] if there is none.
 #[inline]
 #[track_caller]
-pub(crate) fn expect_time<T>(reading: Option<T>, call: &str) -> T {
-    match reading {
-        Some(reading) => reading,
-        None => no_time(call),
+pub(crate) fn expect_time<T: Default>(reading: Option<T>, call: &str) -> T {
+    if reading.is_none() {
+        no_time(call);
     }
+    reading.unwrap_or_default()
 }
 
 #[cold]
 #[inline(never)]
 #[track_caller]
-fn no_time(call: &str) -> ! {
-    Limit::Time.reach(format_args!("{call} under exhaustive search, which has no time"))
+fn no_time(call: &str) {
+    Limit::Time.reach(format_args!("{call} under exhaustive search, which has no time"));
 }
 
-/// Like [`caught`], but also returns the limit that has caused the panic, if one has.
+/// Like [`caught`], but also fails if `body` reaches a limit. All that it does after that is meaningless, including a panic.
 pub(crate) fn caught_with_limit<R>(body: impl FnOnce() -> R) -> Result<R, (String, Option<Limit>)> {
-    LIMIT.set(None);
-    caught(body).map_err(|message| (message, LIMIT.take()))
+    let outer = EXPECTS_LIMIT.replace(true);
+    let result = caught(body);
+    EXPECTS_LIMIT.set(outer);
+
+    match LIMIT.take() {
+        Some((message, limit)) => Err((message, Some(limit))),
+        None => result.map_err(|message| (message, None)),
+    }
 }
 
 /// Returns true if the current panic of this thread will be caught and reported.

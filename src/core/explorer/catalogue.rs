@@ -284,6 +284,8 @@ impl<'s> Catalogue<'s> {
             if let Err((panic, limit)) =
                 caught_with_limit(|| world.apply(event, &mut **mail, &mut choices, &mut effects))
             {
+                // A copy of an async node would replay the event.
+                world.restore_node(NodeId::new(node), &node_states[node_state].saved);
                 return Transition::Panics(Violated::panic(panic, limit));
             }
             let after = self.current_state(node);

@@ -2,6 +2,7 @@
 
 use crate::base::caught::Limit;
 use crate::base::distribution::Distribution;
+use crate::base::fingerprint::fingerprint;
 use crate::base::time::Time;
 use crate::nodes::effect::Environment;
 use crate::nodes::forecast::{Forecast, Numbers};
@@ -17,6 +18,8 @@ pub(super) const TOO_MANY: &str = "random outcomes under exhaustive search, whic
 pub(super) struct Choices {
     pub(super) script: Vec<u32>,
     bounds: Vec<u32>,
+    /// The product of the bounds.
+    outcomes: usize,
     /// The largest number of outcomes.
     most: usize,
 }
@@ -27,12 +30,15 @@ impl Environment for Choices {
     }
     fn choose(&mut self, bound: u32) -> u32 {
         self.bounds.push(bound);
-        let outcomes = self.bounds.iter().fold(1usize, |all, bound| all.saturating_mul(*bound as usize));
-        if outcomes > self.most {
-            Limit::Outcomes.reach(format_args!("an event has more than {} {TOO_MANY}", self.most));
-        }
         if self.script.len() < self.bounds.len() {
             self.script.push(0);
+        }
+
+        self.outcomes = self.outcomes.saturating_mul(bound as usize);
+        if self.outcomes > self.most {
+            Limit::Outcomes.reach(format_args!("an event has more than {} {TOO_MANY}", self.most));
+            // The answers vary, so that a handler that samples until it succeeds comes to an end.
+            return (fingerprint(&self.bounds.len()) % u128::from(bound)) as u32;
         }
         self.script[self.bounds.len() - 1]
     }
@@ -56,7 +62,7 @@ impl Environment for Choices {
 
 impl Choices {
     pub(super) fn new(script: Vec<u32>, most: usize) -> Self {
-        Choices { script, bounds: Vec::new(), most }
+        Choices { script, bounds: Vec::new(), outcomes: 1, most }
     }
 
     /// Returns the next script, counting up like an odometer, or none after the last.

@@ -13,7 +13,7 @@ use super::path::counterexample;
 use super::search::StateSearch;
 use super::successors::{Initial, StepKind};
 use super::{Bound, Counterexample, Progress, Verdict};
-use crate::base::caught::caught;
+use crate::base::caught::caught_with_limit;
 use crate::base::components::each_component;
 use crate::base::fingerprint::fingerprint;
 use crate::base::node::NodeId;
@@ -90,7 +90,9 @@ impl StateSearch<'_> {
                 let world = self.workers[0].checker.world(&self.space, &state);
                 let is_violated =
                     |it: &Property<'_>| it.unmet_precondition(world).is_none() && !it.holds(world);
-                if let Some(property) = properties.iter().find(|it| caught(|| is_violated(it)) == Ok(true)) {
+                if let Some(property) =
+                    properties.iter().find(|it| caught_with_limit(|| is_violated(it)) == Ok(true))
+                {
                     let (start, steps) = graph.path_to(number);
                     let violated = Violated::new(property.name.clone());
                     return Some(counterexample(&self.space, &initial[start], steps, None, violated));

@@ -12,6 +12,7 @@
 //! input and caches the result, `successors.rs` computes steps from it, and `search.rs`, `depth.rs` and `liveness.rs`
 //! are the search algorithms.
 
+mod budgets;
 mod catalogue;
 mod checker;
 mod choices;
@@ -38,6 +39,7 @@ mod worker;
 use crate::base::names::quoted;
 use crate::base::outlined::Outlined;
 use crate::base::warning::warn;
+pub use budgets::Budgets;
 pub(crate) use catalogue::envelope_fingerprint;
 pub use history::{History, Operation};
 pub use outcome::{Bound, Counterexample, Explored, Progress, Verdict};
@@ -90,6 +92,8 @@ pub const MOST_SPLIT: usize = 16;
 #[derive(Clone, Debug, Default)]
 struct Rules {
     messages: Messages,
+    /// The links that are exempt from [`Messages::Ordered`], as a matrix. It may be empty.
+    unordered: Vec<bool>,
     /// Whether to skip deliveries without an effect.
     skips_idle: bool,
     drops: u32,
@@ -102,6 +106,18 @@ struct Rules {
     keeps_history: bool,
     /// The largest number of random outcomes of an event, and of the start of all nodes together.
     most_outcomes: usize,
+}
+
+impl Rules {
+    /// Returns the rules without faults, under which the ordered links of a simulation keep their order.
+    fn of(sim: &Engine) -> Rules {
+        if !sim.has_ordered_links() {
+            return Rules::default();
+        }
+        let nodes = || sim.world().ids();
+        let unordered = nodes().flat_map(|from| nodes().map(move |to| !sim.keeps_order(from, to))).collect();
+        Rules { messages: Messages::Ordered, unordered, ..Rules::default() }
+    }
 }
 
 type HistoryProperty<'a> = (String, Box<dyn Fn(&History) -> Result<(), String> + Send + Sync + 'a>);
@@ -175,8 +191,8 @@ impl<'a> Exploration<'a> {
     #[track_caller]
     pub(crate) fn new(start: Engine) -> Self {
         Exploration {
+            rules: Rules::of(&start),
             start: Outlined::new(start.without_time()),
-            rules: Rules::default(),
             max_states: 1_000_000,
             max_depth: usize::MAX,
             max_memory: usize::MAX,
@@ -194,10 +210,12 @@ impl<'a> Exploration<'a> {
         }
     }
 
-    /// Sets how messages in flight are stored. The default is [`Messages::Multiset`].
+    /// Sets how the messages in flight on all links are stored. The default is [`Messages::Ordered`] on the links that
+    /// [keep order](Engine::keep_order) in the simulation, and [`Messages::Multiset`] on the others.
     #[must_use]
     pub fn messages(mut self, messages: Messages) -> Self {
         self.rules.messages = messages;
+        self.rules.unordered.clear();
         self
     }
 
@@ -451,12 +469,17 @@ impl<'a> Exploration<'a> {
     /// in the result, and change nothing else. Symmetry requires a breadth-first search without partitions, histories,
     /// storage, and properties that remember. It does not speed up eventual properties, and has no effect on more than
     /// eight nodes.
+    ///
+    /// # Panics
+    /// Panics if the search has such a role already.
     #[must_use]
     #[track_caller]
     pub fn symmetric(mut self, role: &str) -> Self {
-        if self.symmetry.replace(symmetry::Symmetry::new(role)).is_some() {
-            warn("`symmetric` replaces the role of the earlier call, since a search has only one");
-        }
+        assert!(
+            self.symmetry.is_none(),
+            "symmetric: `{role}` is a second role, but a search can have only one"
+        );
+        self.symmetry = Some(symmetry::Symmetry::new(role));
         self
     }
 

@@ -1,5 +1,6 @@
 //! The result of a search: a verdict, a counterexample, and statistics.
 
+use super::Budgets;
 use crate::base::caught::{Limit, caught_with_limit};
 use crate::base::node::NodeId;
 use crate::network::links::Links;
@@ -9,7 +10,7 @@ use std::fmt;
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[allow(clippy::large_enum_variant, reason = "a search has only one")]
 pub enum Verdict {
-    /// All states were searched, and all properties hold.
+    /// All states within the [budgets](Explored::budgets) were searched, and all properties hold.
     Holds,
     /// A property is violated.
     Violated(Counterexample),
@@ -168,6 +169,8 @@ pub struct Explored {
     pub depth: usize,
     /// Whether the properties hold.
     pub verdict: Verdict,
+    /// The faults and timers of the runs that the verdict is about.
+    pub budgets: Budgets,
     /// The bound that stopped the search.
     pub stopped: Option<Bound>,
     /// The reachable properties that hold in no state, and the promises that check nothing because only servers have their operations.
@@ -177,7 +180,7 @@ pub struct Explored {
 }
 
 impl Explored {
-    /// Asserts that all properties hold and that all reachable properties were reached.
+    /// Asserts that all properties hold and that all reachable properties were reached. Prints the budgets that this holds for.
     ///
     /// # Panics
     /// Panics otherwise, with the counterexample if there is one.
@@ -195,6 +198,7 @@ impl Explored {
             ),
         }
         assert!(self.unreached.is_empty(), "no state reaches {:?}", self.unreached);
+        eprintln!("netsplit: the checks hold in all {} states; {}", self.distinct, self.budgets);
     }
 }
 

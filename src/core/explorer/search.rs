@@ -16,7 +16,7 @@ use super::successors::{Initial, StateSpace, StepKind, Successor};
 use super::symmetry::Orbits;
 use super::table::{SHARDS, Table};
 use super::worker::{Worker, insert_all, shards_per_thread};
-use super::{Bound, Counterexample, Exploration, Explored, Order, Progress, Rules, Trail, Verdict};
+use super::{Bound, Budgets, Counterexample, Exploration, Explored, Order, Progress, Rules, Trail, Verdict};
 use crate::base::caught::Limit;
 use crate::properties::property::When;
 use crate::simulation::SearchStart;
@@ -455,6 +455,7 @@ impl<'s> StateSearch<'s> {
             generated: self.generated,
             depth,
             verdict,
+            budgets: Budgets::of(&self.options.rules),
             stopped,
             unreached: unreached.map(|(property, _)| property.name.clone()).collect(),
             bytes: self.bytes,

@@ -200,9 +200,15 @@ impl<'s> StateSpace<'s> {
         sum
     }
 
-    /// Whether the message before this one is on the same link.
+    /// Whether the message before this one is on the same link, which is ordered.
     fn is_queued(&self, in_flight: &[u32], at: usize) -> bool {
-        at > 0 && self.link(in_flight[at - 1]) == self.link(in_flight[at])
+        at > 0 && self.link(in_flight[at - 1]) == self.link(in_flight[at]) && self.is_ordered(in_flight[at])
+    }
+
+    /// Whether [`Messages::Ordered`] applies to the link of a message.
+    fn is_ordered(&self, envelope: u32) -> bool {
+        let (from, to) = self.link(envelope);
+        self.rules.unordered.get(from * self.nodes + to) != Some(&true)
     }
 
     fn link(&self, envelope: u32) -> (usize, usize) {
@@ -233,11 +239,8 @@ impl<'s> StateSpace<'s> {
         let Rules { messages, drops, duplicates, .. } = self.rules;
         let simple = |action| self.successor(state, fingerprint, action, NO_OUTCOME, header[HISTORY]);
         for (at, &number) in in_flight.iter().enumerate() {
-            let is_skipped = match messages {
-                Messages::Ordered => self.is_queued(in_flight, at),
-                _ => at > 0 && in_flight[at - 1] == number,
-            };
-            if is_skipped {
+            let is_repeated = at > 0 && in_flight[at - 1] == number;
+            if is_repeated || messages == Messages::Ordered && self.is_queued(in_flight, at) {
                 continue;
             }
             let (from, to) = self.link(number);
@@ -441,7 +444,12 @@ impl<'s> StateSpace<'s> {
     fn send(&self, into: &mut Vec<u32>, first: usize, number: u32) {
         let in_flight = &into[first..];
         let at = match self.rules.messages {
-            Messages::Ordered => in_flight.partition_point(|other| self.link(*other) <= self.link(number)),
+            Messages::Ordered if self.is_ordered(number) => {
+                in_flight.partition_point(|other| self.link(*other) <= self.link(number))
+            }
+            Messages::Ordered => {
+                in_flight.partition_point(|other| (self.link(*other), *other) <= (self.link(number), number))
+            }
             Messages::Multiset => in_flight.partition_point(|other| *other <= number),
             Messages::Set => match in_flight.binary_search(&number) {
                 Ok(_) => return,

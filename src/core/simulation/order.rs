@@ -17,10 +17,15 @@ pub(super) struct Order {
 }
 
 impl Order {
+    fn contains(&self, from: NodeId, to: NodeId) -> bool {
+        self.is_everywhere || self.links.iter().any(|links| links.contains(from, to))
+    }
+
     /// Delays a message and its copy until the earlier messages of their link have arrived.
     pub(super) fn apply(&mut self, Address { from, to, .. }: Address, now: Time, fate: Fate) -> Fate {
-        let is_ordered = self.is_everywhere || self.links.iter().any(|links| links.contains(from, to));
-        let (true, Fate::Arrives { after, copy_after }) = (is_ordered, fate) else { return fate };
+        let (true, Fate::Arrives { after, copy_after }) = (self.contains(from, to), fate) else {
+            return fate;
+        };
 
         let last = self.last_arrivals.entry((from, to)).or_insert(now);
         let min = nanoseconds_of(last.since(now));
@@ -47,8 +52,12 @@ impl Engine {
         self.transmission.has_unusual_links = true;
     }
 
-    #[doc(hidden)]
-    pub fn has_ordered_links(&self) -> bool {
+    #[cfg(feature = "explorer")]
+    pub(crate) fn keeps_order(&self, from: NodeId, to: NodeId) -> bool {
+        self.transmission.order.contains(from, to)
+    }
+
+    pub(crate) fn has_ordered_links(&self) -> bool {
         self.transmission.order.is_everywhere || !self.transmission.order.links.is_empty()
     }
 }
