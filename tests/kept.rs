@@ -123,7 +123,7 @@ fn service(edits: &str) -> netsplit::check::Sweep<'_> {
             sim.add("audit", Async::with_state(false, billing));
         }
         sim.add("billing", Async::with_state(false, billing));
-        sim.add_client_running("relay", Async::new(relay));
+        sim.add_client_running("relay", Async::new(relay).endless());
         sim
     };
     let sweep = netsplit::check(outbox).regression_events(20_000);
@@ -174,6 +174,10 @@ fn outbox() {
     let Ok(edits) = env::var("NETSPLIT_TEST_EDITS") else { return };
     if edits.contains("second") {
         netsplit::check(Simulation::<()>::new).seeds(0..1).run();
+    }
+    if edits.contains("first") {
+        sweep(&edits).duration(seconds(3)).seeds(0..1).run();
+        return netsplit::check(Simulation::<()>::new).seeds(0..1).run();
     }
     if edits.contains("thread") {
         return std::thread::spawn(move || sweep(&edits).seeds(0..1).always("never", |_| false).run())
@@ -266,6 +270,10 @@ fn said(command: &mut Command) -> (bool, String) {
     (output.status.success(), netsplit_tests::as_on_linux(&String::from_utf8_lossy(&said)))
 }
 
+/// A file of the first release.
+const OLD: &str = "test outbox\nengine 5\nproperty an order is charged once\nhow it does not hold at 3s\n\
+                   digest 0\nseed 7\ndelay of all 10ms\ncrash n0 at 2.111s\n";
+
 const AGAIN: &str = "fails again: `an order is charged once`";
 
 #[test]
@@ -320,19 +328,35 @@ fn a_kept_file_can_be_replayed() {
 }
 
 #[test]
-fn a_test_says_if_it_cannot_run_or_save_kept_failures() {
+fn a_test_fails_if_it_cannot_run_a_kept_failure() {
     let project = Project::new("lost", "");
-    project.fails("thread", ".case does not run here: it is of the test `outbox`");
-    project.fails("thread keep", "the failure is not kept: the sweep runs in a thread without");
+    project.fails("thread fix", ".case does not run: it is of the test `outbox`");
 
     fs::write(project.0.join(file!()), "fn outbox() {}").expect("a file");
     project.write(&project.text().replace("test outbox", "test inbox"));
-    project.fails("search", "has no test `inbox`");
+    project.fails("fix", "has no test `inbox`");
 
     let directory = project.0.join("tests/regressions");
-    fs::remove_dir_all(&directory).and_then(|()| fs::write(directory, "")).expect("a file in its place");
-    project.fails("search", "no kept failure runs: tests/regressions");
-    project.fails("search keep", "the failure is not kept: tests/regressions");
+    fs::remove_dir_all(&directory).expect("it can be removed");
+    project.fails("thread keep", "the failure is not kept: the sweep runs in a thread without");
+
+    fs::write(directory, "").expect("a file in its place");
+    project.fails("fix", "cannot look for kept failures: tests/regressions");
+}
+
+#[test]
+fn a_file_of_the_first_release_must_fit_a_sweep() {
+    let project = Project::new("old_misfit", "");
+    project.write(OLD);
+    project.passes("fix first");
+
+    project.fails("second fix", "add a line such as `sweep 2 in kept.rs`");
+    project.write(&format!("{OLD}sweep 2 in kept.rs\n"));
+    project.fails("second", AGAIN);
+    project.passes("second fix");
+
+    project.write(&OLD.replace("charged once", "billed once"));
+    project.fails("fix", "no property is named `an order is billed once`");
 }
 
 #[test]
@@ -415,12 +439,10 @@ fn a_malformed_line_is_an_error() {
 #[test]
 fn a_file_of_the_first_release_runs_with_neighbours_and_can_be_rewritten() {
     let project = Project::new("old", "");
-    let old = "test outbox\nengine 5\nproperty an order is charged once\nhow it does not hold at 3s\n\
-               digest 0\nseed 7\ndelay of all 10ms\ncrash n0 at 2.111s\n";
-    project.write(old);
+    project.write(OLD);
     project.fails("", AGAIN);
     project.fails("poll long", AGAIN);
-    assert_eq!(project.text(), old);
+    assert_eq!(project.text(), OLD);
     // Rewriting does not need the bug.
     project.passes("keep fix");
     assert!(

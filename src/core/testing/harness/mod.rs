@@ -5,6 +5,7 @@ mod cargo;
 pub(super) use crate::replay::report::shell::Variable;
 pub(crate) use cargo::Target;
 
+use crate::base::sorted::Set;
 use crate::replay::report::shell::{self, Shell};
 use std::backtrace::Backtrace;
 use std::cell::RefCell;
@@ -19,6 +20,8 @@ pub(super) struct Test {
     /// Shows whether the harness has started the thread. Symbols are slow to load, so only reports read it.
     stack: Backtrace,
     pub(super) finished_sweeps: AtomicU64,
+    /// The kept failures that its sweeps have run.
+    pub(super) passed_files: Mutex<Set<PathBuf>>,
     pub(super) generated: Mutex<Generated>,
 }
 
@@ -35,6 +38,7 @@ thread_local! {
         thread: thread::current().name().map(str::to_string),
         stack: Backtrace::force_capture(),
         finished_sweeps: AtomicU64::new(0),
+        passed_files: Mutex::default(),
         generated: Mutex::default(),
     }));
 }

@@ -3,13 +3,12 @@
 //! The failure files of the command have another format: they contain the scenario, which a Rust test has only as code.
 //!
 //! A file names its test, and the sweep in that test. If it does not fit that sweep, the test fails. Other sweeps of the test run
-//! the recorded case if it fits them. Files of version 0.1.0 name no sweep, so they are only reported if they do not fit.
+//! the recorded case if it fits them. Files of version 0.1.0 name no sweep, so they must fit the first one.
 
 use super::place::{Place, as_file_name};
 use super::replay::{Reported, is_generated};
 use crate::base::caught::caught;
 use crate::base::sorted::Set;
-use crate::base::warning::warn;
 use crate::faults::fault::NESTS_FROM_ENGINE;
 use crate::replay::finding::{Finding, headline_with};
 use crate::replay::regressions::{Again, Kept, Misfit, field, lines, one_line};
@@ -19,10 +18,11 @@ use crate::run::variables::{CASE, KEEP, is_set};
 use crate::simulation::Engine;
 use crate::sweep::tally::Extent;
 use crate::testing::Sweep;
-use crate::testing::harness;
+use crate::testing::harness::{self, Test};
 use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
+use std::sync::PoisonError;
 
 pub(super) const UNNAMED: &str = "the sweep runs in a thread without the name of its test; give it that name with `std::thread::Builder::name`";
 
@@ -100,7 +100,7 @@ fn why_orphaned(text: &str, place: &Place) -> Option<String> {
         return None;
     }
     Some(format!(
-        "{} has no test `{named}`; if that was renamed, change the line `test`",
+        "{} has no test `{named}`; if that was renamed, change the line `test`, or else delete the file",
         place.source.display()
     ))
 }
@@ -114,12 +114,14 @@ impl Sweep<'_> {
     pub(crate) fn run_regressions(&self, place: &Place) {
         let paths = match list(place) {
             Ok(paths) => paths,
-            Err(why) if place.number == 1 && harness::is_test() => {
-                return warn(&format!("no kept failure runs: {why}"));
+            Err(why) if harness::is_test() && place.may_have_regressions() => {
+                panic!("netsplit: cannot look for kept failures: {why}")
             }
             Err(_) => return,
         };
 
+        let current = Test::current();
+        let passed = || current.passed_files.lock().unwrap_or_else(PoisonError::into_inner);
         let test = harness::label();
         for path in paths.iter() {
             let file = path.display().to_string();
@@ -127,7 +129,7 @@ impl Sweep<'_> {
             let text = read.as_deref().unwrap_or_default();
             if !test.as_ref().is_some_and(|test| is_of_test(path, text, test)) {
                 if let Some(why) = why_orphaned(text, place) {
-                    warn(&format!("{file} does not run here: {why}"));
+                    panic!("netsplit: {file} does not run: {why}");
                 }
                 continue;
             }
@@ -136,12 +138,15 @@ impl Sweep<'_> {
             }
             let is_own = is_of_sweep(&file, text, place);
             match self.run_file(path, text, place, is_own) {
-                Ok(None) => {}
+                Ok(None) => _ = passed().insert(path.clone()),
                 Ok(Some(failure)) => terminal::fail(&failure.after("netsplit: ")),
                 Err(_) if is_own == Some(false) => {}
-                Err((line, problem)) if is_old(text) => {
-                    warn(&format!("{file}:{line}: {problem}; skipping it"))
-                }
+                Err(_) if is_old(text) && passed().contains(path) => {}
+                Err((line, problem)) if is_old(text) => panic!(
+                    "netsplit: {file}:{line}: {problem}\nCorrect this kept failure, or delete it. If it is of a later sweep, add a \
+                     line such as `sweep 2 in {}`.",
+                    place.source.file_name().unwrap_or_default().display()
+                ),
                 Err((line, problem)) => {
                     panic!("netsplit: {file}:{line}: {problem}\nCorrect this kept failure, or delete it.")
                 }

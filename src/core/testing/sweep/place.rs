@@ -29,9 +29,14 @@ impl Place {
             return Ok(directory);
         }
         Err(format!(
-            "{} cannot be found; start the test in the directory of its package",
+            "{} cannot be found; start the test in the directory of its package, or beside a directory `{REGRESSIONS}`, which may be empty",
             self.source.display()
         ))
+    }
+
+    /// Returns `false` for a missing source outside the workspace, as if the standard library calls the sweep. It keeps no failures.
+    pub(super) fn may_have_regressions(&self) -> bool {
+        !self.source.has_root() || self.source.exists()
     }
 
     /// Returns the name of the test's target, if the source is a module, which several targets may share.
