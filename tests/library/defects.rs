@@ -122,8 +122,8 @@ impl System {
     fn is_covered(self) -> bool {
         match self.defect {
             Defect::None => false,
-            // Beside the answer to a greeting, an `Err` is an ordinary result.
-            Defect::OnlyErrors if self.quirk == Quirk::LostGreeting => false,
+            // Beside the answer to a greeting, a single `Err` may be an ordinary result.
+            Defect::OnlyErrors if self.quirk == Quirk::LostGreeting && self.shape == Shape::GivesUp => false,
             Defect::Relapses(_) => self.check == Check::Converges,
             Defect::Forgets(_) => self.check == Check::LeadsTo,
             Defect::FallsSilent(_) => self.check == Check::Progress,

@@ -79,6 +79,18 @@ fn a_set_up_that_takes_time_has_its_last_state_checked_and_faults_after_it() {
     assert!(small.shrunk.case.absent.is_empty() && small.shrunk.case.faults.len() == 1, "{small}");
 }
 
+#[test]
+#[should_panic(expected = "undecided: `p` has no verdict under seed 0: the set-up runs the simulation")]
+fn a_check_that_misses_the_events_of_the_set_up_is_undecided() {
+    netsplit::check(warmed_up).seeds(0..3).search_states(0).always("p", |world| ticks(world) != 1).run();
+}
+
+#[test]
+fn a_set_up_may_run_if_no_check_needs_its_events() {
+    let sweep = netsplit::check(warmed_up).seeds(0..3).search_states(0);
+    sweep.reachable("it ticks on", |world| ticks(world) > 2).run();
+}
+
 /// A correct store in its only client. Each second it writes (`w`) or reads (`r`).
 #[derive(Clone, Debug, Hash)]
 struct Local {
@@ -125,9 +137,10 @@ fn verdict(script: &'static str, set_up: Option<u64>, promise: Promise<'static>)
 }
 
 #[test]
-fn a_history_is_not_accused_for_what_the_set_up_has_written() {
+fn a_history_without_the_operations_of_the_set_up_has_no_verdict() {
     assert_eq!(verdict("wrr", Some(500), Promise::linearizable(Store)), "holds");
     assert_eq!(verdict("wrr", Some(1_500), Promise::linearizable(Store)), "inconclusive");
+    assert_eq!(verdict("wrwr", Some(2_500), Promise::linearizable(Store)), "inconclusive");
 }
 
 #[test]
@@ -152,7 +165,7 @@ fn subject(name: &str) -> Command {
 #[test]
 #[ignore = "another test runs it"]
 fn subject_that_looks_away() {
-    netsplit::check(warmed_up).seeds(0..3).search_states(0).always("p", |world| ticks(world) != 1).run();
+    netsplit::check(warmed_up).seeds(0..3).search_states(0).always("p", |_| true).allow_inconclusive().run();
     large().sample_checks(7).always("p", |_| true).run();
 
     let mut sim = tickers(0, 2);
@@ -168,10 +181,9 @@ fn a_test_says_which_events_were_not_checked_or_never_came() {
     let output = subject("subject_that_looks_away").output().expect("it runs");
     let stderr = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success(), "{stderr}");
-    assert_eq!(stderr.matches(concat!("warning: ", file!(), ":")).count(), 4, "{stderr}");
+    assert_eq!(stderr.matches(concat!("warning: ", file!(), ":")).count(), 3, "{stderr}");
     for text in [
-        "the set-up runs the simulation, and no check sees those events",
-        "the events of the set-up were not checked",
+        "`p` is inconclusive (the set-up runs the simulation, and no check sees those events",
         "`drop n0>n1#1` has no effect",
         "sampled only 1 of 7 events",
         "\"ticker fires Tock\" has not happened: the event never occurs, only with `Tick`",

@@ -61,10 +61,8 @@ impl Shop {
         sim.set_delay(self.delay);
         let server = |_, _: &[NodeId]| Async::with_state(Jobs::default(), move |node| self.serve(node));
         let servers = Vec::from_iter(sim.add_group("server", self.servers, server).iter().map(|it| it.id()));
-        sim.add_client_running(
-            "client",
-            Async::new(move |node| self.order(node, servers[..self.known].to_vec())),
-        );
+        let client = Async::new(move |node| self.order(node, servers[..self.known].to_vec()));
+        sim.add_client_running("client", if self.stops { client } else { client.endless() });
         sim
     }
 

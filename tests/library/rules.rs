@@ -1,10 +1,10 @@
 //! The rules of liveness on single systems, and the searches for it. `defects.rs` tries them on generated ones.
 
 use netsplit::check::{Property, Sweep, Way};
-use netsplit::explorer::Verdict;
+use netsplit::explorer::{Exploration, Messages, Verdict};
 use netsplit::fault::{Edit, Fault, FaultPlan};
 use netsplit::process::Outcome;
-use netsplit::time::Time;
+use netsplit::time::{Duration, Time};
 use netsplit::{nemesis, prelude::*, service::*};
 use std::collections::BTreeSet;
 use std::process::Command;
@@ -380,11 +380,41 @@ fn an_optional_request_blocks_nothing_also_under_a_limit() {
     assert_eq!([violation(sweep()), violation(sweep().within(seconds(5)))], ["", ""]);
 }
 
+/// Succeeds only for `Ask(0)`.
+fn only_zero(ask: u32) -> Option<Result<(), ()>> {
+    Some(if ask == 0 { Ok(()) } else { Err(()) })
+}
+
+/// A client that makes `count` calls, of which `succeeds` selects those that get no `Err`.
+fn with_errors(count: u32, pause: Duration, succeeds: fn(u32) -> bool) -> Sweep<'static> {
+    let client = async move |node: Node, server| {
+        for number in 0..count {
+            _ = node.call(server, Ask((!succeeds(number)).into())).await;
+            node.sleep(pause).await;
+        }
+    };
+    calling(client, only_zero)
+}
+
 #[test]
-fn an_error_is_an_ordinary_result_only_beside_other_responses() {
-    let answer = |ask| Some(if ask == 0 { Ok(()) } else { Err(()) });
-    assert_eq!(violation(asking(&[1, 0], answer)), "");
-    assert!(violation(asking(&[1], answer)).contains("every response is an `Err`"));
+fn an_error_is_no_success() {
+    assert!(violation(asking(&[1], only_zero)).contains("an `Err` is no success"));
+    assert!(violation(asking(&[1, 0], only_zero)).contains("is never served, although others are"));
+
+    for (count, pause) in [(20, Duration::ZERO), (u32::MAX, milliseconds(100)), (u32::MAX, seconds(5))] {
+        let verdict = violation(with_errors(count, pause, |number| number == 0));
+        assert!(verdict.contains("an `Err` is no success"), "{count} {pause:?}: {verdict}");
+    }
+}
+
+#[test]
+fn a_few_errors_accuse_nobody_and_prove_nothing() {
+    for pause in [Duration::ZERO, seconds(1)] {
+        assert_eq!(violation(with_errors(41, pause, |number| number % 4 == 0)), "");
+
+        let report = with_errors(5, pause, |number| number < 3).report();
+        assert_eq!((report.violation, report.unreached), (None, vec!["served".to_string()]));
+    }
 }
 
 // ---- Searches ----
@@ -462,6 +492,72 @@ fn a_search_fails_a_test_in_one_call() {
     netsplit::explore(session).always("closed", is_closed).assert_holds();
 }
 
+#[test]
+fn a_search_keeps_the_order_of_the_ordered_links_and_of_no_others() {
+    let (server, client) = (NodeId::new(0), NodeId::new(1));
+    let ordered = |from, to| {
+        let mut sim = session(0);
+        sim.keep_order_of(from, to);
+        netsplit::explore_from(sim)
+    };
+    let states = |search: Exploration<'_>| search.run().distinct;
+
+    let unordered = states(netsplit::explore(session));
+    let in_order = states(netsplit::explore(session).messages(Messages::Ordered));
+    assert!(in_order < unordered);
+    assert_eq!(states(ordered(client, server)), in_order);
+    assert_eq!(states(ordered(client, server).messages(Messages::Multiset)), unordered);
+    assert_eq!(states(ordered(server, client).messages(Messages::Ordered)), in_order);
+
+    let with_faults = |search: Exploration<'_>| states(search.drops(1).duplicates(2));
+    assert_eq!(with_faults(ordered(server, client)), with_faults(netsplit::explore(session)));
+}
+
+#[test]
+fn a_search_names_its_budgets() {
+    let search = || netsplit::explore(session);
+    for (search, expected) in [
+        (search(), "no fault was injected"),
+        (search().timers(0), "no fault was injected; no timers"),
+        (
+            search().crashes(1).drops(2).timers(1),
+            "faults: at most 1 crash, at most 2 losses; at most 1 timer",
+        ),
+        (search().messages(Messages::Set), "faults: any losses, any duplicates"),
+    ] {
+        assert_eq!(search.run().budgets.to_string(), expected);
+    }
+}
+
+#[test]
+#[should_panic(expected = "`client` is a second role")]
+fn a_search_has_one_symmetric_role() {
+    _ = netsplit::explore(session).symmetric("server").symmetric("client");
+}
+
+// ---- Several calls ----
+
+#[test]
+fn the_faults_of_several_calls_add_up() {
+    let sweep = || {
+        let sweep = netsplit::check(|seed| replicas(seed, true, false)).seeds(0..12).search_states(0);
+        sweep.always("all are up", |world| world.ids().all(|node| world.is_up(node)))
+    };
+    for first in [nemesis::crashes(), nemesis::all().without(nemesis::pauses())] {
+        let second = || nemesis::pauses().until(seconds(3));
+        let tally = sweep().faults(first.clone()).faults(second()).tally();
+        assert!(tally.failing > 0);
+        assert_eq!(tally, sweep().faults(first.and(second())).tally());
+    }
+
+    let [crash, pause] = [Fault::Crash, Fault::Pause].map(|fault| {
+        let mut plan = FaultPlan::default();
+        plan.add(Time::ZERO + seconds(1), fault(NodeId::new(0)));
+        plan
+    });
+    assert!(violation(sweep().plan(&crash).plan(&pause)).starts_with("all are up"));
+}
+
 // ---- Warnings ----
 
 /// Prints its warnings for the next test.
@@ -473,7 +569,7 @@ fn sweeps_pass_with_gaps() {
         sim.set_loss(1.0);
         sim
     };
-    let sweep = netsplit::check(lossy).search_states(0).faults(nemesis::crashes());
+    let sweep = netsplit::check(lossy).search_states(0);
     let pauses_or_clocks = nemesis::pauses().and(nemesis::clock_jumps()).until(milliseconds(100));
     sweep.faults(pauses_or_clocks).seeds(1..2).progress("served").allow_inconclusive().run();
 
@@ -486,17 +582,6 @@ fn sweeps_pass_with_gaps() {
 
     let search = netsplit::explore(session).reachable("closed", is_closed);
     search.properties([Property::converges("it closes", is_closed)]).assert_holds();
-
-    let once = |ask| Some(if ask == 0 { Ok(()) } else { Err(()) });
-    calling(
-        async |node: Node, server| {
-            for ask in 0..20 {
-                _ = node.call(server, Ask(ask)).await;
-            }
-        },
-        once,
-    )
-    .run();
 }
 
 #[test]
@@ -507,14 +592,12 @@ fn a_test_that_passes_says_what_it_has_not_tested() {
 
     let stderr = String::from_utf8_lossy(&output.stderr);
     for warning in [
-        "`faults` replaces the nemesis of the earlier call",
         "seeds 1..2 do not test clock_jumps",
         "no fault lasts, so `served` is only checked after all repairs; five seeds",
         "no fault lasts, so `served` is only checked after all repairs; `sim.add_quorum`",
         "`add_quorum` has no effect, since `it rests` is only checked after all repairs",
         "the network loses 100 % of messages",
         "leaves out `it closes`",
-        "seed 0 ends with a series of `Err`",
     ] {
         assert!(stderr.contains(warning), "{warning}\n{stderr}");
     }

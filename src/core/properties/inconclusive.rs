@@ -24,7 +24,7 @@ pub enum Lack {
     Precondition,
     /// Budget: the consistency checker has reached its limits.
     Budget,
-    /// A history that the checker can read.
+    /// Events that the check can read: a history is malformed, or the set-up has run the simulation.
     Readable,
     /// Time: the system is too slow or too busy for a verdict on its liveness.
     Time,

@@ -246,6 +246,12 @@ fn judge_promise(
     let verdict = |breach| Checked::new(promise.name(), Promise::WHEN, breach);
     let unjudged = |why| (Checked { reached: false, ..verdict(None) }, Some(why));
 
+    if sim.checking.has_partial_history {
+        return unjudged(Lack::Readable.because(
+            "the history lacks the operations of the set-up; let clients begin after the set-up, or wait with `set_ready_when`",
+        ));
+    }
+
     // While a fault is in force, only a violation counts that does not depend on the repairs.
     let is_repaired = world.is_whole() && !sim.keeps_failing();
     let counts = || promise.holds_before() || is_repaired || matches!(judge(now), Ok(Some(_)));
@@ -256,10 +262,6 @@ fn judge_promise(
                 if promise.is_optional { &promise.needs } else { "finished operation for it to compare" };
             (verdict(None), Some(Lack::Operations.because(format!("the history has no {needs}"))))
         }
-        Ok(Some(_)) if sim.checking.has_partial_history => unjudged(Lack::Readable.because(
-            "the history lacks the operations of the set-up, and is inconsistent without them; let clients begin after the set-up, \
-             or wait with `set_ready_when`",
-        )),
         Ok(Some(_)) if !counts() => unjudged(unrepaired(sim)),
         Ok(breach) => (verdict(breach), None),
         Err(gave_up) => unjudged(gave_up),

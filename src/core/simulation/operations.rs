@@ -5,14 +5,15 @@ use crate::base::sorted::{Map, Set};
 use crate::base::time::Time;
 use crate::nodes::client::NoReply;
 use crate::nodes::process::{AnyValue, Outcome};
-use crate::observe::record::{is_name, kind_of, text_up_to};
+use crate::observe::record::{is_name, kind_of};
 use crate::world::World;
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
+use std::fmt::{self, Write};
 use std::sync::Arc;
 
 /// So many timeouts of a kind in a row are no tail of the latency.
 const TIMEOUTS_IN_A_ROW: usize = 3;
-/// So many `Err` in a row that nobody has classified are worth a warning.
+/// So many `Err` of a kind in a row are no ordinary results, such as a key that is not found.
 const ERRORS_IN_A_ROW: usize = 10;
 
 /// A client, and its number for an operation.
@@ -28,9 +29,7 @@ pub(crate) struct Operations {
     pub(crate) failing: Map<String, Ended>,
     /// The clients that have got no message since their last operation timed out.
     unanswered: Set<NodeId>,
-    /// The last responses that count as successes.
-    responses: VecDeque<Arc<dyn AnyValue>>,
-    /// Whether some response was a success and not an `Err`.
+    /// Whether any operation has succeeded.
     has_succeeded: bool,
     /// The latest time up to which a fault or a loss has had an effect.
     disturbed_until: Option<Time>,
@@ -58,13 +57,22 @@ pub(crate) struct Ended {
     pub(crate) has_woken: bool,
     /// Whether it has failed while a fault or a loss had an effect anywhere. Causes are not traced, so any of them may be to blame.
     is_disturbed: bool,
-    /// The number of undisturbed timeouts of its kind in a row, up to this one.
-    timeouts: usize,
+    /// The number of undisturbed operations of its kind in a row that have ended in the same way, up to this one.
+    in_a_row: usize,
 }
 
 impl Ended {
     pub(crate) fn has_failed(&self) -> bool {
         matches!(self.step, Step::Failed | Step::Erred | Step::TimedOut)
+    }
+
+    /// Returns whether it ends a series that chance does not explain.
+    fn ends_series(&self) -> bool {
+        match self.step {
+            Step::TimedOut => self.in_a_row >= TIMEOUTS_IN_A_ROW,
+            Step::Erred => self.in_a_row >= ERRORS_IN_A_ROW,
+            _ => false,
+        }
     }
 }
 
@@ -79,7 +87,7 @@ impl Operation {
 pub(crate) enum Step {
     Invoked,
     Failed,
-    /// Its response is an `Err` that nobody has classified, in a run that has had no other success.
+    /// Its response is an `Err` that nobody has classified. That is no success, but may be correct.
     Erred,
     TimedOut,
     /// It has succeeded after its timeout.
@@ -115,11 +123,13 @@ impl Operations {
     pub(crate) fn unexplained_failures(&self) -> impl Iterator<Item = &Ended> {
         let last = self.last.values().filter(|ended| match ended.step {
             Step::TimedOut => self.unanswered.contains(&ended.operation.client),
+            // Beside other responses, a last `Err` may be an ordinary result.
+            Step::Erred if self.has_succeeded => false,
             // If another client then succeeds, the two have only competed.
             Step::Failed | Step::Erred => self.failing.contains_key(&ended.operation.kind()),
             _ => false,
         });
-        let of_kinds = self.failing.values().filter(|ended| ended.timeouts >= TIMEOUTS_IN_A_ROW);
+        let of_kinds = self.failing.values().filter(|ended| ended.ends_series());
         last.filter(|ended| !ended.is_disturbed).chain(of_kinds)
     }
 
@@ -127,11 +137,6 @@ impl Operations {
     pub(crate) fn has_done_without(&self, kind: &str) -> bool {
         let Some(failure) = self.failing.get(kind) else { return false };
         failure.is_disturbed && self.last[&failure.operation.client].step == Step::Succeeded
-    }
-
-    /// Returns whether the last successes are all errors that nobody has classified.
-    pub(crate) fn ends_in_errors(&self) -> bool {
-        self.responses.len() == ERRORS_IN_A_ROW && self.responses.iter().all(|response| is_error(&**response))
     }
 
     /// Notes that a node gets a message, which may be a late answer.
@@ -175,7 +180,7 @@ impl Operations {
         operation.is_answered =
             response.downcast_ref::<NoReply>().is_none() && response.downcast_ref::<()>().is_none();
         let step = match outcome {
-            Outcome::Ok if !self.has_succeeded && is_error(&*response) => Step::Erred,
+            Outcome::Ok if is_error(&*response) => Step::Erred,
             Outcome::Ok => Step::Succeeded,
             Outcome::Failed if operation.is_refused => Step::Refused,
             Outcome::Failed => Step::Failed,
@@ -184,25 +189,11 @@ impl Operations {
         self.tell(step, &operation);
         match step {
             Step::TimedOut => _ = self.timed_out.insert(id, operation.clone()),
-            Step::Succeeded => self.note_success(response),
+            Step::Succeeded => self.has_succeeded = true,
             _ => {}
         }
         if step != Step::TimedOut || !self.is_superseded(&operation) {
             self.end(operation, step, world);
-        }
-    }
-
-    fn note_success(&mut self, response: Arc<dyn AnyValue>) {
-        if self.responses.len() == ERRORS_IN_A_ROW {
-            self.responses.pop_front();
-        }
-        self.responses.push_back(response);
-
-        // Beside other responses, an `Err` is an ordinary result.
-        if !std::mem::replace(&mut self.has_succeeded, true) {
-            self.failing.retain(|_, ended| ended.step != Step::Erred);
-            let erred = self.last.values_mut().filter(|ended| ended.step == Step::Erred);
-            erred.for_each(|ended| ended.step = Step::Succeeded);
         }
     }
 
@@ -217,15 +208,18 @@ impl Operations {
     fn end(&mut self, operation: Operation, step: Step, world: &World) {
         let client = operation.client;
         let mut ended =
-            Ended { operation, at: world.now(), step, has_woken: false, is_disturbed: false, timeouts: 0 };
+            Ended { operation, at: world.now(), step, has_woken: false, is_disturbed: false, in_a_row: 0 };
 
         if ended.has_failed() {
             let kind = ended.operation.kind();
             ended.is_disturbed =
                 self.disturbed_until >= Some(ended.operation.invoked) || world.has_faulty_nodes();
-            if step == Step::TimedOut && !ended.is_disturbed {
-                ended.timeouts = self.failing.get(&kind).map_or(0, |earlier| earlier.timeouts) + 1;
-                self.unanswered.insert(client);
+            if !ended.is_disturbed {
+                let earlier = self.failing.get(&kind).filter(|earlier| earlier.step == step);
+                ended.in_a_row = earlier.map_or(0, |earlier| earlier.in_a_row) + 1;
+                if step == Step::TimedOut {
+                    self.unanswered.insert(client);
+                }
             }
             self.failing.insert(kind, ended.clone());
         } else if !self.failing.is_empty() {
@@ -258,5 +252,16 @@ impl super::Engine {
 
 /// Returns whether a response is an `Err`, also inside of `Ok`, as that of a gateway is. No downcast matches every `Result`.
 fn is_error(response: &dyn AnyValue) -> bool {
-    text_up_to(response, 16).trim_start_matches("Ok(").starts_with("Err(")
+    /// Stops at the first other word, since each response of a run comes here.
+    struct IsError(bool);
+    impl Write for IsError {
+        fn write_str(&mut self, text: &str) -> fmt::Result {
+            self.0 |= text == "Err";
+            if matches!(text, "Ok" | "(") { Ok(()) } else { Err(fmt::Error) }
+        }
+    }
+
+    let mut is_error = IsError(false);
+    _ = write!(is_error, "{response:?}");
+    is_error.0
 }

@@ -12,7 +12,6 @@ pub(crate) mod sweep;
 use crate::base::caught::caught;
 use crate::base::node::NodeId;
 use crate::base::time::{Time, seconds};
-use crate::base::warning::{warn, warn_once};
 use crate::faults::fault::FaultPlan;
 use crate::faults::nemesis::Nemesis;
 use crate::nodes::process::{Process, Value};
@@ -29,7 +28,6 @@ use crate::world::World;
 use budgets::Budgets;
 use std::fmt;
 use std::ops::Range;
-use std::panic::Location;
 use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
@@ -40,6 +38,8 @@ use sweep::expected::MustRun;
 /// `plot::Sweep` is another type, which only measures, for [figures](crate::guide::plots#in-rust).
 pub struct Sweep<'a> {
     pub(crate) experiment: Experiment<'a>,
+    /// The nemesis as it was given. That of the experiment is fitted to the scenario.
+    nemesis: Option<Nemesis>,
     policy: Policy,
     counter: Box<dyn Counter + 'a>,
     budgets: Budgets,
@@ -80,9 +80,6 @@ pub type Check<'a> = Sweep<'a>;
 
 /// See [`Sweep::within`].
 const WITHIN: Duration = seconds(60);
-
-const UNCHECKED_SET_UP: &str = "the set-up runs the simulation, and no check sees those events, though their time counts toward \
-     `duration`; move its steps into a `script`, or wait with `set_ready_when`";
 
 /// Creates a sweep of a scenario. `scenario` creates the simulation for a seed.
 ///
@@ -147,21 +144,18 @@ impl<'a> Sweep<'a> {
         budgets: Budgets,
     ) -> Self {
         let set_up = experiment.scenario;
-        let caller = Location::caller();
         let on_hang = Arc::new(sweep::hang_reporter());
         experiment.scenario = Box::new(move |seed| {
             let _pulse = pulse::Pulse::of_set_up(on_hang.clone(), seed);
             let mut sim = set_up(seed);
             sim.silence_missed_events();
             sim.checking.attachment = Some(on_hang.clone());
-            if sim.stepped {
-                warn_once(caller, UNCHECKED_SET_UP);
-            }
             sim
         });
 
         let (End::At(end) | End::Settled { heal: end, .. }) = experiment.end;
         Sweep {
+            nemesis: experiment.faults.nemesis.clone(),
             experiment,
             policy,
             counter,
@@ -211,17 +205,18 @@ impl<'a> Sweep<'a> {
         self
     }
 
-    /// Generates random faults from `nemesis` for each seed, in place of an earlier one, with a warning: [`Nemesis::and`]
-    /// combines them.
+    /// Generates random faults from `nemesis` for each seed. Several calls add up, as with [`Nemesis::and`].
     ///
     /// The first phase lasts until its end, or for the [`duration`](Self::duration), which stretches a nemesis without
     /// [`Nemesis::until`]. If the duration contradicts a longer `until`, the later call counts.
     #[must_use]
     #[track_caller]
     pub fn faults(mut self, nemesis: Nemesis) -> Self {
-        if self.experiment.faults.nemesis.is_some() {
-            warn("`faults` replaces the nemesis of the earlier call; `Nemesis::and` combines two");
-        }
+        let nemesis = match self.nemesis {
+            Some(earlier) => earlier.and(nemesis),
+            None => nemesis,
+        };
+        self.nemesis = Some(nemesis.clone());
         let has_end = nemesis.has_end();
 
         // The nemesis is fitted to a run whose length must not depend on earlier calls.
@@ -239,20 +234,16 @@ impl<'a> Sweep<'a> {
         self.ending()
     }
 
-    /// Schedules the faults of `plan` under every seed, in addition to those of a nemesis. The first phase
-    /// lasts at least until the last planned fault.
+    /// Schedules the faults of `plan` under every seed, in addition to those of a nemesis and of earlier calls. The first
+    /// phase lasts at least until the last planned fault.
     ///
     /// Shrinking can remove these faults. If they need not shrink, it is simpler to call
     /// [`schedule`](crate::simulation::Engine::schedule) in the scenario.
     ///
     /// [`run`](Self::run) panics if the plan names a node that does not exist.
     #[must_use]
-    #[track_caller]
     pub fn plan(mut self, plan: &FaultPlan) -> Self {
-        if !self.experiment.faults.plan.is_empty() {
-            warn("`plan` replaces the faults of the earlier call; `FaultPlan::extend` combines two");
-        }
-        self.experiment.faults.plan = plan.clone();
+        self.experiment.faults.plan.extend(plan);
         self
     }
 

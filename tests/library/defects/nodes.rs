@@ -185,11 +185,13 @@ pub fn add_nodes(seed: u64, system: System, struck: Struck) -> Simulation {
     let first = Habits { shape, timeout, greetings: if greets { 2 } else { 0 }, defect, struck };
     let others = Habits { greetings: 0, defect: Defect::None, ..first.clone() };
     for habits in [first].into_iter().chain(vec![others; clients - 1]) {
-        match is_async {
-            true => _ = sim.add_client_running("client", Async::new(move |node| ask(node, habits.clone()))),
-            false => {
-                _ = sim.add_client_running("client", Client { habits, job: 0, attempt: 0, has_failed: false })
-            }
+        if is_async {
+            let client = Async::new(move |node| ask(node, habits.clone()));
+            // Undeclared, it shows a defect as a client that is never served.
+            let is_declared = shape == Shape::Endless && defect == Defect::None;
+            sim.add_client_running("client", if is_declared { client.endless() } else { client });
+        } else {
+            sim.add_client_running("client", Client { habits, job: 0, attempt: 0, has_failed: false });
         }
     }
 

@@ -78,16 +78,60 @@ fn clients_that_drain_serve_or_sleep_for_long_reach_their_last_assertion() {
 }
 
 #[test]
-fn endless_clients_pass() {
-    let clients = [
-        Async::new(tick),
-        Async::new(async |node| node.spawn(tick(node)).await),
-        Async::new(|node| node.server(async |super::Add| 0)),
-        Async::new(|_| std::future::pending()),
-    ];
-    for client in clients {
+fn clients_that_only_wait_pass() {
+    for client in
+        [Async::new(|node| node.server(async |super::Add| 0)), Async::new(|_| std::future::pending())]
+    {
         [false, true].into_iter().for_each(|is_busy| sweep(is_busy, client.clone()).run());
     }
+}
+
+#[test]
+fn a_client_that_never_returns_is_undecided_unless_it_is_endless() {
+    for client in [Async::new(tick), Async::new(async |node| node.spawn(tick(node)).await)] {
+        for is_busy in [false, true] {
+            let report = sweep(is_busy, client.clone()).report();
+            assert_eq!((report.violation, report.unreached), (None, vec!["all clients finish".to_string()]));
+            sweep(is_busy, client.clone().endless()).run();
+        }
+    }
+}
+
+#[test]
+#[should_panic(expected = "client does not return, so its later assertions never run")]
+fn a_client_that_is_too_slow_for_its_last_assertion_fails_the_test() {
+    let client = Async::new(async |node| {
+        for _ in 0..100_000 {
+            node.sleep(milliseconds(10)).await;
+        }
+        panic!("the end");
+    });
+    sweep(false, client).run();
+}
+
+#[test]
+fn a_client_may_wait_for_a_fault_that_only_some_seeds_have() {
+    let scenario = |seed| {
+        let mut sim = Simulation::new(seed);
+        let server = sim.add("server", Async::new(|node| node.server(async |super::Add| 0))).id();
+        if seed >= 3 {
+            sim.schedule(seconds(1), Fault::Crash(server));
+        }
+        let client = Async::new(async move |node| {
+            while node.call(server, super::Add).await.is_ok() {
+                node.sleep(milliseconds(200)).await;
+            }
+        });
+        sim.add_client_running("client", client);
+        sim
+    };
+    netsplit::check(scenario).seeds(0..6).search_states(0).run();
+}
+
+#[test]
+fn a_client_that_is_allowed_to_stay_unanswered_need_not_return() {
+    let client = Async::new(async |node| while node.call(node.find("server"), super::Add).await.is_err() {});
+    sweep(false, client).allow_unanswered().run();
 }
 
 #[test]

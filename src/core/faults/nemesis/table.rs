@@ -198,7 +198,7 @@ pub(crate) fn next_long(seed: u64) -> u64 {
     seed.saturating_add(LONG_PERIOD - 1 - seed % LONG_PERIOD)
 }
 
-/// Returns whether a run waits longer before it takes a client for a load generator. A low seed would often have to be shrunk.
+/// Returns whether a run waits longer for a client that stays active. A low seed would often have to be shrunk.
 pub(crate) fn waits_long_for_clients(seed: u64) -> bool {
     is_last_of(100, seed)
 }

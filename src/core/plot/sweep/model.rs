@@ -243,6 +243,9 @@ impl Options {
 
         let start_up = sim.now().since(end);
         let metrics = Folding::drain(&mut sim, observed, &|| false).metrics;
+        if let Some(panic) = metrics.drain.as_ref().and_then(|drain| drain.panic.as_ref()) {
+            panic!("under seed {seed}: a process panicked in the cool-down, at {}: {panic}", sim.now());
+        }
         let metrics = if self.types.is_empty() { metrics } else { metrics.of_types(&self.types) };
         Wanted::by(&self.empty(&[], duration)).fold(&metrics, start_up)
     }

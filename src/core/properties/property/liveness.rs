@@ -43,7 +43,7 @@ pub(crate) enum Kind<'a> {
 
 /// The settings of the property that the functions of async clients return.
 pub(crate) struct ClientsFinish {
-    /// Whether a client must be served in order to count as a load generator.
+    /// Whether a client that is never served must return all the same.
     pub(crate) needs_answers: bool,
     /// The names of the clients that return in a run without faults, once a run has needed them.
     pub(crate) finite: OnceLock<Set<String>>,
@@ -144,7 +144,7 @@ impl<'a> Property<'a> {
         Property::progress(name).of_kind(Kind::Grows(Box::new(count)))
     }
 
-    /// Creates the property that the function of each async client returns, unless the client is a load generator.
+    /// Creates the property that the function of each async client returns, unless the client is endless.
     pub(crate) fn clients_finish() -> Self {
         let have_returned = |world: &World| world.ids().all(|node| world.unfinished_client(node).is_none());
         let property =

@@ -155,7 +155,7 @@ impl Clients {
         !self.callers.is_empty() && self.are_idle(sim)
     }
 
-    pub(super) fn get_only_errors(&self, sim: &Engine) -> bool {
+    pub(super) fn end_in_errors(&self, sim: &Engine) -> bool {
         operations(sim).failing.values().any(|it| it.step == Step::Erred)
     }
 

@@ -146,7 +146,7 @@ impl Clock {
         !self.is_at_rest() && time.since(since.time) > self.now.time - time
     }
 
-    /// Returns whether a client that is still active counts as endless. Each run with a load generator takes this long.
+    /// Returns whether a client that is still active seems never to return.
     pub(super) fn is_endless(&self, within: Duration, waits_long: bool) -> bool {
         let time = self.now.time - self.start.time;
         let enough = if waits_long { MANY_EVENTS } else { self.stable_events() };

@@ -76,7 +76,7 @@ impl<'p> Finishing<'p> {
             };
         }
 
-        // It is served, so it is a load generator unless it is known to end.
+        // It is served, so the run waits longer only if it is known to end.
         let is_endless = |waits_long| view.is_spent() || clock.is_endless(within, waits_long);
         if !is_endless(table::waits_long_for_clients(sim.seed())) {
             return Continue(true);
@@ -87,6 +87,23 @@ impl<'p> Finishing<'p> {
             return Break(inconclusive(Lack::Time, why));
         }
         Continue(is_finite)
+    }
+
+    /// Returns the verdict once the run waits for no client. One that has not returned may do so under another seed.
+    fn verdict(&self, view: &View<'_>) -> Decision {
+        let world = view.sim.world();
+        let may_stay_unserved = |node| {
+            !self.finish.needs_answers && view.clients.wait(node).is_some_and(|wait| view.is_long(wait))
+        };
+        let is_missing =
+            |node: &NodeId| world.unfinished_client(*node).is_some() && !may_stay_unserved(*node);
+        let Some(client) = world.ids().find(is_missing) else { return Decision::Holds };
+
+        let name = world.name(client);
+        let why = format!(
+            "{name} does not return, so its later assertions never run; `within` waits longer, and {ADVICE}"
+        );
+        inconclusive(if world.is_whole() { Lack::Operations } else { Lack::Repair }, why)
     }
 }
 
@@ -114,7 +131,7 @@ impl Watcher for Finishing<'_> {
             }
         }
         self.clients = awaited;
-        self.clients.is_empty().then_some(Decision::Holds)
+        self.clients.is_empty().then(|| self.verdict(view))
     }
 
     fn stops_clients(&self) -> bool {

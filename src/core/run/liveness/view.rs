@@ -138,8 +138,10 @@ impl View<'_> {
 
     /// Returns a clause that says why responses have not counted as successes, or an empty string.
     pub(super) fn about_errors(&self) -> &'static str {
-        match self.clients.get_only_errors(self.sim) {
-            true => "; every response is an `Err`, and `Request::is_refusal` marks those that are correct",
+        match self.clients.end_in_errors(self.sim) {
+            true => {
+                "; an `Err` is no success, and a correct one needs `Request::is_failure` and `is_refusal`"
+            }
             false => "",
         }
     }

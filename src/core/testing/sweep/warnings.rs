@@ -5,7 +5,7 @@ use crate::base::caught::caught;
 use crate::base::names::quoted;
 use crate::base::sorted::Set;
 use crate::faults::nemesis::table::{self, SEEDS_FOR_ALL_KINDS};
-use crate::properties::property::liveness::{Kind, Phase};
+use crate::properties::property::liveness::Phase;
 use crate::run::faults::servers;
 use crate::simulation::Engine;
 use crate::sweep::tally::{Allowed, Extent, Gap, Tally, Verdict};
@@ -16,13 +16,11 @@ const FEW_SEEDS: u64 = 10;
 
 impl Sweep<'_> {
     pub(super) fn warnings(&self, tally: &Tally, extent: Extent) -> Vec<String> {
-        let mut warnings = Vec::from_iter(load_generators(tally));
-        warnings.extend(self.unclassified_errors(tally));
         if extent != Extent::Whole {
-            warnings.extend(without_verdict(tally));
-            return warnings;
+            return without_verdict(tally).collect();
         }
 
+        let mut warnings = Vec::new();
         for (key, why) in &tally.keys {
             warnings.extend(why.as_ref().map(|why| format!("{key} has no effect: {why}")));
         }
@@ -55,15 +53,6 @@ impl Sweep<'_> {
                 )
             })
         })
-    }
-
-    fn unclassified_errors(&self, tally: &Tally) -> Option<String> {
-        let check =
-            &self.experiment.properties.iter().find(|it| matches!(it.kind(), Some(Kind::Progress)))?.name;
-        let seed = tally.ends_in_errors?;
-        Some(format!(
-            "seed {seed} ends with a series of `Err`, which `{check}` counts as successes unless `Request::is_failure` says otherwise"
-        ))
     }
 
     fn absent_types(&self, tally: &Tally) -> Option<String> {
@@ -154,14 +143,6 @@ impl Sweep<'_> {
             "`add_quorum` has no effect, since `{check}` is only checked after all repairs; {advice}"
         ))
     }
-}
-
-/// Names the async clients that the sweep has taken for load generators.
-fn load_generators(tally: &Tally) -> Option<String> {
-    let clients = quoted(tally.unfinished.iter().map(String::as_str));
-    let advice = "within() waits longer, and endless() declares a load generator";
-    (!tally.unfinished.is_empty())
-        .then(|| format!("{clients} did not return, so later assertions never ran; {advice}"))
 }
 
 /// Names the checks that a replay or a part of a sweep has not exercised. Only the whole sweep fails for them.
