@@ -1,5 +1,6 @@
 //! Tests of gauges: how they are recorded, what a crash does to them, and that they do not change a run.
 
+use netsplit::fault::Fault;
 use netsplit::metrics::{Gauge, Metrics};
 use netsplit::prelude::*;
 use netsplit::record::{Observer, Record, What};
@@ -15,7 +16,7 @@ struct Counter {
 impl Counter {
     fn say(&self, ctx: &mut Context<Self>) {
         if !self.silent {
-            ctx.gauge("count", self.count);
+            ctx.durable_gauge("count", self.count);
         }
     }
 }
@@ -56,7 +57,7 @@ fn at(span: u64) -> Time {
 }
 
 #[test]
-fn a_gauge_is_said_in_its_place_among_the_effects_and_stands_through_a_crash() {
+fn a_durable_gauge_is_set_in_its_place_among_the_effects_and_survives_a_crash() {
     let mut metrics = None;
     let mut sim = counted(Counter::default(), |sim| metrics = Some(sim.observe(Metrics::default())));
     let counter = sim.world().find("counter").expect("it was added");
@@ -79,6 +80,45 @@ fn a_gauge_is_said_in_its_place_among_the_effects_and_stands_through_a_crash() {
     let known = sim.world().get::<Counter>(counter).expect("it is up").count;
     assert_eq!(gauge(&sim).last(), known);
     assert_eq!(gauge(&sim).steps().len(), known as usize);
+}
+
+/// A process that sets a gauge of each kind, but only when it first starts.
+#[derive(Clone, Debug, Hash)]
+struct Leader;
+
+impl Process for Leader {
+    type Message = ();
+    type Timer = ();
+
+    fn on_start(&mut self, ctx: &mut Context<Self>) {
+        ctx.gauge("leaders", 1);
+        ctx.durable_gauge("stored", 1);
+    }
+
+    fn on_message(&mut self, _: NodeId, (): (), _: &mut Context<Self>) {}
+
+    fn on_restart(&mut self, _: &mut Context<Self>) {}
+}
+
+#[test]
+fn a_fault_resets_the_gauges_of_what_it_destroys() {
+    let node = NodeId::new(0);
+    for (fault, expected) in [
+        (Fault::Pause(node), [2, 2]),
+        (Fault::Crash(node), [1, 2]),
+        (Fault::Kill(node), [1, 2]),
+        (Fault::Terminate { node, grace: milliseconds(1) }, [1, 2]),
+        (Fault::Wipe(node), [1, 1]),
+    ] {
+        let mut sim = Simulation::new(1);
+        let metrics = sim.observe(Metrics::default());
+        sim.add_group("leader", 2, |_, _| Leader);
+        sim.schedule(milliseconds(5), fault.clone());
+        sim.run_for(milliseconds(10));
+
+        let totals = sim.observer(metrics).totals();
+        assert_eq!(["leaders", "stored"].map(|name| totals[name].last()), expected, "{fault}");
+    }
 }
 
 #[test]

@@ -147,7 +147,7 @@ impl Member {
     fn deliver(&mut self, post: Post, ctx: &mut Context<Self>) {
         if post.past.iter().zip(&self.counts).any(|(past, count)| past > count) {
             self.too_early += 1;
-            ctx.gauge(TOO_EARLY, self.too_early);
+            ctx.durable_gauge(TOO_EARLY, self.too_early);
         }
         self.counts[post.from.index()] += 1;
         self.delivered.push(post);

@@ -24,7 +24,7 @@ use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit::sorted::Map;
 use netsplit::world::Checkpoint;
-use netsplit_scenario::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup, Tolerance};
 use serde::{Deserialize, Serialize};
 
 /// The gauge with the number of messages that have arrived before they were sent, by the clocks on the wall.
@@ -99,7 +99,7 @@ impl Process for Clocks {
         self.count(ctx.id(), Some((from, &message)));
         if message.wall > ctx.now().as_nanoseconds() {
             self.too_early += 1;
-            ctx.gauge(TOO_EARLY, self.too_early);
+            ctx.durable_gauge(TOO_EARLY, self.too_early);
         }
     }
 
@@ -244,6 +244,10 @@ impl Model for LogicalClocks {
 
     fn prices(&self) -> Vec<&'static str> {
         vec![TOO_EARLY]
+    }
+
+    fn tolerance(&self, _: &Parameters) -> Option<Tolerance> {
+        Some(Tolerance::all())
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

@@ -338,9 +338,11 @@ impl Process for Site {
     /// Asks for the outcomes that it does not know.
     fn on_restart(&mut self, ctx: &mut Context<Self>) {
         self.ledger = ctx.fold_log(Ledger::replay);
+        if ctx.id() != self.coordinator {
+            self.ledger.report_all(ctx);
+        }
         let in_doubt: Vec<TransactionId> = self.ledger.in_doubt().collect();
         for transaction in in_doubt {
-            self.report_in_doubt(transaction, ctx);
             self.lead(transaction, Question::Recover, ctx);
         }
     }

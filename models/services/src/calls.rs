@@ -339,7 +339,6 @@ impl Process for Service {
     /// All requests are lost. Late responses to them must not be taken for those to new ones.
     fn on_restart(&mut self, ctx: &mut Context<Self>) {
         self.stub.last = ctx.now().as_nanoseconds();
-        ctx.gauge(BACKLOG, 0);
         if self.stub.connects {
             self.stub.sockets.restart(ctx);
         }

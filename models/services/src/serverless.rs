@@ -172,7 +172,5 @@ impl Process for Platform {
     /// All instances are gone. New ones get other numbers, so that late responses are not for them.
     fn on_restart(&mut self, ctx: &mut Context<Self>) {
         self.last = ctx.now().as_nanoseconds() / 1_000_000;
-        ctx.gauge(COLD_STARTS, 0);
-        ctx.gauge(INSTANCES, 0);
     }
 }

@@ -153,7 +153,7 @@ fn availability_is_the_share_within_the_deadline_and_unknown_outcomes_stand_apar
     let (without, with) = (json("duration=60s"), json("deadline=200ms"));
     assert_eq!(share(&without, "deadline_ms"), 1_000.0);
     assert_eq!(share(&with, "deadline_ms"), 200.0);
-    assert!(share(&with, "share") < share(&without, "share"), "{without} {with}");
+    assert!(share(&with, "ok_in_time_share") < share(&without, "ok_in_time_share"), "{without} {with}");
     assert_eq!((share(&without, "late"), share(&with, "late") > 0.0), (0.0, true));
     assert!(share(&without, "unknown_share") > 0.0);
     // Whether an operation that is still open counts depends on the deadline.
@@ -161,6 +161,24 @@ fn availability_is_the_share_within_the_deadline_and_unknown_outcomes_stand_apar
     assert_eq!(without["digest"], with["digest"]);
     let said = netsplit(root(), &["run", BLOCKING, "--set", "deadline=1s"]).stdout;
     assert!(said.contains(" % of the requests answered within 1 s; "), "{said}");
+}
+
+#[test]
+fn a_crashed_node_counts_only_in_durable_gauges() {
+    let gauges = |model: &str, fault: &str, more: &[&str]| {
+        let arguments = [&["run", model, "--json", "--duration", "30s", "--fault", fault], more].concat();
+        netsplit(root(), &arguments).json()["metrics"]["gauges"].clone()
+    };
+    for model in ["lease", "bully", "ring"] {
+        let leaders = &gauges(model, "crash @leader at 10s", &[])["leaders"];
+        assert!(leaders["mean"].as_f64().is_some_and(|mean| mean > 0.5 && mean < 1.0), "{model}: {leaders}");
+    }
+
+    let seconds_in_line = |durability: &str| {
+        let more = ["--set", durability, "--set", "consumers=1"];
+        gauges("queue", "crash broker at 5s", &more)["line"]["above_zero_s"].as_f64().expect("a time")
+    };
+    assert!(seconds_in_line("durability=volatile") < 5.0 && seconds_in_line("durability=durable") > 25.0);
 }
 
 #[test]

@@ -159,6 +159,7 @@ pub(crate) enum Other {
     Gauge {
         name: &'static str,
         value: u64,
+        is_durable: bool,
     },
     Disk(DiskEvent),
     Caveat(Caveat, String),

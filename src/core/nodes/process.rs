@@ -509,13 +509,23 @@ impl<P: Process> Context<'_, P> {
     /// [`Metrics`](crate::metrics::Metrics) turns gauges into means and maxima over time. They are recorded
     /// only if an observer is attached, and are not part of a run's digest.
     ///
-    /// A gauge keeps its value until it is set again, even through a crash. A process whose count is reset by a
-    /// crash should set it in [`on_restart`](Process::on_restart).
+    /// A crash or a kill resets the gauge to zero. For a count that outlives the process, use
+    /// [`durable_gauge`](Self::durable_gauge).
     ///
     /// The viewer draws the gauges `line` and `handed out` as a queue.
     pub fn gauge(&mut self, name: &'static str, value: u64) {
         if self.core.environment.observed() {
-            self.core.request(Other::Gauge { name, value });
+            self.core.request(Other::Gauge { name, value, is_durable: false });
+        }
+    }
+
+    /// Sets a [gauge](Self::gauge) that keeps its value while the node is down, such as the length of a queue on disk.
+    ///
+    /// Only a [wipe](crate::fault::Fault::Wipe) resets it. If a crash can lose some of what it counts, set it again in
+    /// [`on_restart`](Process::on_restart).
+    pub fn durable_gauge(&mut self, name: &'static str, value: u64) {
+        if self.core.environment.observed() {
+            self.core.request(Other::Gauge { name, value, is_durable: true });
         }
     }
 

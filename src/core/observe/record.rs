@@ -60,7 +60,7 @@ pub enum What<'a> {
     Responded { client: NodeId, operation: u64, outcome: Outcome, value: &'a dyn AnyValue },
     /// An event waits for a paused node, which may be the end of its work. Not part of the digest.
     Waits { node: NodeId },
-    /// A process set a gauge. Not part of the digest.
+    /// A process set a gauge, or a fault reset it. Not part of the digest.
     Gauge { node: NodeId, name: &'static str, value: u64 },
     /// A node read a wall clock that is wrong, or set a timer on a clock that drifts. Not part of the digest.
     Misled { node: NodeId, by_timer: bool },

@@ -140,7 +140,7 @@ impl Engine {
                     self.sight(node, *moment);
                 }
             }
-            Other::Gauge { name, value } => self.record(What::Gauge { node, name, value }),
+            Other::Gauge { name, value, is_durable } => self.set_gauge(node, name, value, is_durable),
             Other::Mark(operation, mark) => {
                 if let (Some(operations), Mark::Refused) = (&mut self.checking.operations, mark) {
                     operations.refuse((operation.client, operation.operation));

@@ -371,6 +371,11 @@ impl Engine {
             Event::Crash { node, .. } | Event::Kill(node) => {
                 self.cancel_events(node);
                 self.transition(event);
+                self.reset_volatile_gauges(node);
+            }
+            Event::Wipe(node) => {
+                self.transition(event);
+                self.reset_all_gauges(node);
             }
             Event::Pause(node) => {
                 self.transition(event);

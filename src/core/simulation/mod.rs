@@ -26,6 +26,7 @@ mod explicit;
 mod failures;
 mod faults;
 mod fork;
+mod gauges;
 mod kinds;
 mod liveness;
 #[cfg(feature = "tracing")]

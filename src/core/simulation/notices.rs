@@ -27,6 +27,7 @@ impl Engine {
     pub(super) fn kill_terminated(&mut self, node: NodeId) {
         self.cancel_events(node);
         self.transition(Event::Kill(node));
+        self.reset_volatile_gauges(node);
     }
 
     /// Tells each node that is up the bandwidth of each of its links.

@@ -1,6 +1,7 @@
 //! Attaching observers to a simulation and reading them.
 
 use super::Engine;
+use super::gauges::Gauges;
 use crate::base::node::{Names, NodeId};
 use crate::base::time::Time;
 use crate::nodes::client::KeyValueOperation;
@@ -22,6 +23,7 @@ pub(crate) struct Detail {
     pub(crate) label: Option<Label>,
     /// See [`Context::is_compared`](crate::process::Context::is_compared).
     pub(crate) is_compared: bool,
+    pub(crate) gauges: Gauges,
 }
 
 /// A handle to an attached observer; see [`Engine::observer`].

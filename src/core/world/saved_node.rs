@@ -79,7 +79,7 @@ fn feed_other(other: &Other, hasher: &mut Fingerprinter) {
         Other::Respond { operation, outcome, value } => {
             (operation, outcome, value.get().fingerprint()).hash(hasher);
         }
-        Other::Gauge { name, value } => (name, value).hash(hasher),
+        Other::Gauge { name, value, .. } => (name, value).hash(hasher),
         Other::Caveat(kind, what) => (kind, what).hash(hasher),
         Other::Disk(event) => event.hash(hasher),
         Other::Resume | Other::Mark(..) | Other::Timeout(_) | Other::Timing(_) | Other::Fact(_) => {}

@@ -59,7 +59,7 @@ impl Bank {
     }
 
     fn report_under_way(&self, ctx: &mut Context<Self>) {
-        ctx.gauge(UNDER_WAY, self.money_under_way as u64);
+        ctx.durable_gauge(UNDER_WAY, self.money_under_way as u64);
     }
 
     /// Changes the balance, as the event or its compensation asks of this bank.

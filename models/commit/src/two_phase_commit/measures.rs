@@ -13,7 +13,7 @@ pub const TIME_IN_DOUBT: &str = "time in doubt";
 impl Ledger {
     /// Tells the measures whether a participant is in doubt about a transaction.
     pub(crate) fn report<P: Process>(&self, transaction: TransactionId, ctx: &mut Context<P>) {
-        ctx.gauge(IN_DOUBT, self.in_doubt().len() as u64);
+        ctx.durable_gauge(IN_DOUBT, self.in_doubt().len() as u64);
         match self.is_in_doubt(transaction) {
             true => ctx.start_duration(TIME_IN_DOUBT, transaction),
             false => ctx.end_duration(TIME_IN_DOUBT, transaction),
@@ -22,7 +22,7 @@ impl Ledger {
 
     /// The same for all transactions, after a restart.
     pub(crate) fn report_all<P: Process>(&self, ctx: &mut Context<P>) {
-        ctx.gauge(IN_DOUBT, self.in_doubt().len() as u64);
+        ctx.durable_gauge(IN_DOUBT, self.in_doubt().len() as u64);
         self.in_doubt().for_each(|transaction| ctx.start_duration(TIME_IN_DOUBT, transaction));
     }
 }

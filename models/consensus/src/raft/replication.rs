@@ -181,7 +181,9 @@ impl<S: Service> Server<S> {
                 self.carry_out(effects, ctx);
             }
             if self.log.members().first() == Some(&ctx.id()) {
-                self.state_machine.gauges().into_iter().for_each(|(name, value)| ctx.gauge(name, value));
+                for (name, value) in self.state_machine.gauges() {
+                    ctx.durable_gauge(name, value);
+                }
             }
         }
         self.step_down_if_removed(ctx);

@@ -47,7 +47,7 @@ pub trait Service: Value + Eq + Serialize + DeserializeOwned {
         self.clone_from(snapshot);
     }
 
-    /// Returns the gauges that the first member reports.
+    /// Returns the gauges that the first member reports. They are durable, like the replicated state.
     fn gauges(&self) -> Vec<(&'static str, u64)> {
         Vec::new()
     }

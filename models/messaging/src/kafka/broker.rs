@@ -84,12 +84,16 @@ impl Broker {
 
     fn report_gauges(&mut self, ctx: &mut Context<Self>) {
         let sum = |count: fn(&Replica) -> u64| self.replicas.iter().map(count).sum();
-        let gauges = [(LAG, sum(Replica::lag)), (TRUNCATED, sum(|replica| replica.log().truncated()))];
-        for ((name, value), last) in gauges.into_iter().zip(&mut self.gauges) {
-            if value != *last {
-                *last = value;
-                ctx.gauge(name, value);
-            }
+        let lag = sum(Replica::lag);
+        let truncated = sum(|replica| replica.log().truncated());
+        let [last_lag, last_truncated] = std::mem::replace(&mut self.gauges, [lag, truncated]);
+
+        // Only a leader knows the lag. After its crash, its successor counts the same records.
+        if lag != last_lag {
+            ctx.gauge(LAG, lag);
+        }
+        if truncated != last_truncated {
+            ctx.durable_gauge(TRUNCATED, truncated);
         }
     }
 
@@ -174,7 +178,7 @@ impl Process for Broker {
         // This syncs the incarnation, too.
         self.sockets.restart(ctx);
         self.heartbeat(ctx);
-        // The gauges still have their values from before the crash.
+        // The durable gauge still has its value from before the crash.
         self.gauges = [u64::MAX; 2];
         self.report_gauges(ctx);
     }

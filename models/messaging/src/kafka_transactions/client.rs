@@ -195,7 +195,7 @@ impl Client {
         } else {
             self.again += 1;
             self.last_again = Some(operation);
-            ctx.gauge(COUNTED_AGAIN, self.again);
+            ctx.durable_gauge(COUNTED_AGAIN, self.again);
         }
     }
 

@@ -227,8 +227,8 @@ impl Client {
         if let Some(message) = message.filter(|message| !self.is_retained(message)) {
             self.process(message);
             ctx.report_fact(Received { subscriber: ctx.id(), message, repeated: self.state.inbox.repeated });
-            ctx.gauge(LOST, self.state.inbox.lost);
-            ctx.gauge(REPEATED, self.state.inbox.repeated);
+            ctx.durable_gauge(LOST, self.state.inbox.lost);
+            ctx.durable_gauge(REPEATED, self.state.inbox.repeated);
             // Nobody waits for an answer to a message of QoS 0, so that it need not be durable.
             if answer.is_none() {
                 ctx.write(STATE, &self.state);

@@ -194,7 +194,7 @@ impl Client {
         ctx.sync();
         ctx.report_fact(WasProcessed(RequestId { client: message.publisher, operation: message.number }));
         if self.options.counts_lost {
-            ctx.gauge(LOST, self.state.inbox.lost);
+            ctx.durable_gauge(LOST, self.state.inbox.lost);
         }
     }
 

@@ -14,8 +14,8 @@ pub const UNREAD: &str = "unread events";
 pub struct Partition {
     records: Vec<Record>,
     ids: LargeSet<RequestId>,
-    /// The offset that was last asked for.
-    read: u64,
+    /// The offset that was last asked for. After a restart, it is unknown until the next fetch.
+    read: Option<u64>,
     /// The largest number of records in an answer.
     max_poll_records: usize,
 }
@@ -23,7 +23,7 @@ pub struct Partition {
 impl Partition {
     /// Creates an empty partition.
     pub fn new(max_poll_records: usize) -> Self {
-        Partition { max_poll_records, ..Partition::default() }
+        Partition { max_poll_records, read: Some(0), ..Partition::default() }
     }
 
     fn on_produce(&mut self, record: Record, ctx: &mut Context<Self>) {
@@ -35,7 +35,7 @@ impl Partition {
     }
 
     fn on_fetch(&mut self, from: NodeId, offset: u64, ctx: &mut Context<Self>) {
-        self.read = offset;
+        self.read = Some(offset);
         let records =
             self.records.iter().skip(offset as usize).take(self.max_poll_records).copied().collect();
         ctx.send(from, Message::Fetched { offset, records, at: ctx.now() - Time::ZERO });
@@ -52,12 +52,15 @@ impl Process for Partition {
             Message::Fetch { offset } => self.on_fetch(from, offset, ctx),
             _ => {}
         }
-        ctx.gauge(UNREAD, (self.records.len() as u64).saturating_sub(self.read));
+        if let Some(read) = self.read {
+            ctx.durable_gauge(UNREAD, (self.records.len() as u64).saturating_sub(read));
+        }
     }
 
     fn on_restart(&mut self, ctx: &mut Context<Self>) {
         // A torn record was never read.
         self.records = ctx.log().flatten().collect();
         self.ids = self.records.iter().map(|record: &Record| record.id).collect();
+        self.read = None;
     }
 }

@@ -68,11 +68,15 @@ impl Leaderless {
             if self.deltas.len() > MOST_DELTAS {
                 self.deltas.pop_first();
             }
-            match self.options.data {
-                Data::Register => {}
-                Data::Counter => ctx.gauge(CONTENT, self.state.total().max(0) as u64),
-                Data::Set | Data::Sequence => ctx.gauge(CONTENT, self.state.items().count() as u64),
-            }
+            self.report_content(ctx);
+        }
+    }
+
+    fn report_content(&self, ctx: &mut Context<Self>) {
+        match self.options.data {
+            Data::Register => {}
+            Data::Counter => ctx.durable_gauge(CONTENT, self.state.total().max(0) as u64),
+            Data::Set | Data::Sequence => ctx.durable_gauge(CONTENT, self.state.items().count() as u64),
         }
     }
 
@@ -174,6 +178,7 @@ impl Process for Leaderless {
         let log: Vec<Causal> = ctx.log().flatten().collect();
         self.count = log.len() as u64;
         self.state = Causal::merged(&log);
+        self.report_content(ctx);
         self.on_start(ctx);
     }
 }

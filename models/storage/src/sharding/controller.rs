@@ -79,7 +79,7 @@ impl Controller {
     }
 
     fn save(&self, ctx: &mut Context<Self>) {
-        ctx.gauge(MOVING, self.moves.len() as u64);
+        ctx.durable_gauge(MOVING, self.moves.len() as u64);
         ctx.write(STATE, &(&self.config, &self.moves));
         ctx.sync();
     }
@@ -158,6 +158,7 @@ impl Process for Controller {
         if let Some(state) = ctx.read(STATE).expect("it was written with a configuration") {
             (self.config, self.moves) = state;
         }
+        ctx.durable_gauge(MOVING, self.moves.len() as u64);
         self.on_start(ctx);
     }
 }

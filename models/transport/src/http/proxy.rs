@@ -225,7 +225,6 @@ impl Process for Proxy {
     /// All connections are lost. Late responses on them must not be taken for those on new ones.
     fn on_restart(&mut self, ctx: &mut Context<Self>) {
         self.last = ctx.now().as_nanoseconds();
-        ctx.gauge(WAITING, 0);
     }
 
     fn on_kill(&mut self, ctx: &mut Context<Self>) {

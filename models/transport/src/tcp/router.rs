@@ -45,8 +45,4 @@ impl Process for Router {
             ctx.set_timer((), self.segment_time);
         }
     }
-
-    fn on_restart(&mut self, ctx: &mut Context<Self>) {
-        ctx.gauge(BUFFERED, 0);
-    }
 }

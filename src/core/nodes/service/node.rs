@@ -318,7 +318,13 @@ impl<S: Value> Node<S> {
     /// Sets the gauge `name` of this node. See [`Context::gauge`](crate::process::Context::gauge).
     #[track_caller]
     pub fn gauge(self, name: &'static str, value: u64) {
-        observe(&|| Other::Gauge { name, value });
+        observe(&|| Other::Gauge { name, value, is_durable: false });
+    }
+
+    /// Sets a gauge that a crash does not reset. See [`Context::durable_gauge`](crate::process::Context::durable_gauge).
+    #[track_caller]
+    pub fn durable_gauge(self, name: &'static str, value: u64) {
+        observe(&|| Other::Gauge { name, value, is_durable: true });
     }
 
     /// Starts a duration of this node. See [`Context::start_duration`](crate::process::Context::start_duration).

@@ -163,7 +163,8 @@ impl Runtime {
     fn report_queue_length(&mut self) {
         if self.forecast.is_observed {
             let value = self.pools.iter().map(|pool| pool.station.queue_length() as u64).sum();
-            self.actions.push(Action::Other(Box::new(Other::Gauge { name: "queue length", value })));
+            let gauge = Other::Gauge { name: "queue length", value, is_durable: false };
+            self.actions.push(Action::Other(Box::new(gauge)));
         }
     }
 }

@@ -1,4 +1,4 @@
-//! The broker as a node. Its gauges are [`LINE`] and [`HANDED_OUT`]. While it is down they keep their last values.
+//! The broker as a node. Its gauges are [`LINE`] and [`HANDED_OUT`]. They are as durable as its messages.
 
 use crate::queue::protocol::broker as protocol;
 use crate::queue::{BrokerOptions, BrokerTimer, Durability, Guarantee, Message, MessageId, mistake, status};
@@ -81,8 +81,12 @@ impl Broker {
 }
 
 fn report_gauges(broker: &protocol::Broker, ctx: &mut Context<Broker>) {
-    ctx.gauge(LINE, broker.line.len() as u64);
-    ctx.gauge(HANDED_OUT, broker.handed_out.len() as u64);
+    for (name, count) in [(LINE, broker.line.len()), (HANDED_OUT, broker.handed_out.len())] {
+        match broker.options.durability {
+            Durability::Volatile => ctx.gauge(name, count as u64),
+            Durability::Durable => ctx.durable_gauge(name, count as u64),
+        }
+    }
 }
 
 impl protocol::Node for Broker {
