@@ -2,7 +2,7 @@
 
 use netsplit::client::RequestId;
 use netsplit::metrics::{Measures, Metrics};
-use netsplit::plot::sweep::{OverSeeds, Runs};
+use netsplit::plot::sweep::Runs;
 use netsplit::plot::{Measure, Plot};
 use netsplit::prelude::*;
 use netsplit::simulation::Observed;
@@ -126,7 +126,7 @@ fn a_duration_that_has_not_ended_makes_the_result_a_lower_bound() {
     let mut runs = Runs::new(&[], milliseconds(1_010), None);
     runs.add(&stage.metrics(), None);
     let mean = runs.value_of("wait", &Measure::Mean).unwrap();
-    assert_eq!((mean.median, mean.range().1), (500_000_000, OverSeeds::OPEN));
+    assert_eq!((mean.value(), mean.band().unwrap()[1]), (0.5, f64::INFINITY));
 
     let plot: Plot = "kind=cdf,of=wait".parse().unwrap();
     let svg = plot.draw(&stage.metrics(), "", milliseconds(1_010), seconds(1)).unwrap().svg();

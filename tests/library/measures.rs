@@ -4,7 +4,7 @@ use netsplit::client::{Arrivals, Client, ClientOptions, Same};
 use netsplit::distribution::exponential;
 use netsplit::fault::Fault;
 use netsplit::metrics::{Measures, Metrics};
-use netsplit::plot::sweep::{OverSeeds, Warning};
+use netsplit::plot::sweep::Warning;
 use netsplit::plot::{Measure, Sweep};
 use netsplit::prelude::*;
 use netsplit::service::*;
@@ -210,6 +210,20 @@ fn overload_is_reported_even_if_clients_give_up() {
 }
 
 #[test]
+#[should_panic(expected = "a process panicked in the cool-down")]
+fn a_panic_after_the_end_of_a_run_fails_its_sweep() {
+    _ = Sweep::over("work", [2]).run_parallel(0..1, seconds(1), |work, sim: &mut Simulation| {
+        let serve = async move |node: Node| {
+            node.recv::<Call<Work>>().await;
+            node.sleep(seconds(work)).await;
+            panic!("too late");
+        };
+        let server = sim.add("server", Async::new(serve)).id();
+        client(sim, server, Work::Read(0), closed(), seconds(5));
+    });
+}
+
+#[test]
 fn an_empty_start_is_reported_for_the_measures_that_it_moves() {
     let sweep = Sweep::over("load", [(85, 60_000)]).run_parallel(0..300, milliseconds(500), queue);
     assert_eq!(sweep.settings[0].warnings(), [Warning::StartBias]);
@@ -221,8 +235,8 @@ fn an_empty_start_is_reported_for_the_measures_that_it_moves() {
 #[test]
 fn few_samples_leave_p99_open() {
     let sweep = Sweep::over("load", [(85, 60_000)]).run_parallel(0..20, seconds(4), queue);
-    let high = |measure| sweep.settings[0].value(&measure).expect("a latency").range().1;
-    assert!(high(Measure::P50) < OverSeeds::OPEN && high(Measure::P99) == OverSeeds::OPEN);
+    let high = |measure| sweep.settings[0].value(&measure).expect("a latency").band().expect("a band")[1];
+    assert!(high(Measure::P50).is_finite() && high(Measure::P99).is_infinite());
     let figure = sweep.draw(&"y=p99".parse().expect("a plot")).expect("a figure");
     assert!(figure.svg().contains("no upper bound"));
 }
@@ -263,6 +277,6 @@ fn recovery_takes_as_long_as_the_crash_and_is_open_without_a_repair() {
         sim.schedule(seconds(restart), Fault::Restart(server));
     });
     let [repaired, lasting] = [0, 1].map(|it| sweep.settings[it].value(&Measure::Recovery).expect("a fault"));
-    assert_eq!(Duration::from_nanos(repaired.median), milliseconds(2_010));
-    assert_eq!(lasting.range().1, OverSeeds::OPEN);
+    assert_eq!(repaired.value(), 2.01);
+    assert_eq!(lasting.band().expect("a band")[1], f64::INFINITY);
 }

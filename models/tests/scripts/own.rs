@@ -116,7 +116,7 @@ fn a_scenario_and_a_figure_of_the_library_have_the_same_measures() {
         netsplit::plot::Sweep::over("work", [milliseconds(30)])
             .run(0..3, seconds(10), |work, sim| add_service(sim, work));
     for measure in [Measure::Mean, Measure::P99, Measure::Throughput, Measure::Availability] {
-        assert_eq!(sweep.settings[0].value(&measure).unwrap().median as f64 / 1e9, measured.value(measure));
+        assert_eq!(sweep.settings[0].value(&measure).unwrap().value(), measured.value(measure));
     }
 }
 
@@ -133,7 +133,7 @@ fn the_set_up_of_a_figure_may_replace_its_simulation() {
                     sim.run_for(wait);
                 }
             });
-        sweep.settings[0].value(&Measure::Mean).unwrap().median
+        sweep.settings[0].value(&Measure::Mean).unwrap().value()
     };
     assert_eq!(mean(true, None), mean(false, None));
     fails(&["replaces its simulation"], || mean(true, Some(seconds(1))));

@@ -206,9 +206,10 @@ impl Curves<'_> {
         }
     }
 
+    /// Returns a measure in billionths.
     fn value(&self, runs: &Runs, measure: &Measure) -> Option<u64> {
         let value = self.of.map_or_else(|| runs.value(measure), |name| runs.value_of(name, measure));
-        Some(value?.median)
+        Some((value?.value() * 1e9).round() as u64)
     }
 
     /// Returns the values of a run, in a unit of `size` billionths.

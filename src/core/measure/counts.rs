@@ -68,14 +68,13 @@ const MOST_EXACT: usize = 10_000;
 /// The number of significant digits of rounded values.
 const DIGITS: u32 = 4;
 
-/// An estimate from some seeds, with a 95 % confidence interval for the value over all possible seeds, in billionths.
+/// An estimate from some seeds, with a 95 % confidence interval for the value over all possible seeds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct OverSeeds {
-    /// The median; of an even number of values, the lower one of the two in the middle. From
-    /// [`Runs::value`](super::runs::Runs::value), the value of all seeds together.
-    pub median: u64,
-    /// The confidence interval, or `None` for fewer than six seeds. Its upper end can be [`OPEN`](Self::OPEN).
-    pub band: Option<(u64, u64)>,
+    /// Whole numbers keep results equal in whatever order runs are added. For a duration, these are nanoseconds.
+    pub(crate) billionths: u64,
+    /// The interval in billionths. Its upper end can be [`OPEN`](Self::OPEN).
+    pub(crate) band: Option<(u64, u64)>,
 }
 
 /// The smallest number of seeds for which there is a confidence interval.
@@ -83,11 +82,23 @@ pub(super) const BAND_FROM: u64 = 6;
 
 impl OverSeeds {
     /// The upper end of an interval for which the data gives no bound.
-    pub const OPEN: u64 = u64::MAX;
+    pub(crate) const OPEN: u64 = u64::MAX;
 
-    /// Returns the ends of the confidence interval, or the median twice if there is none.
-    pub fn range(self) -> (u64, u64) {
-        self.band.unwrap_or((self.median, self.median))
+    /// Returns the estimate: a fraction from 0 to 1, a rate per second, a count, or a duration in seconds.
+    pub fn value(self) -> f64 {
+        self.billionths as f64 / 1e9
+    }
+
+    /// Returns the ends of the confidence interval in the unit of [`value`](Self::value), or `None` for fewer than six
+    /// seeds. The upper end is infinite if the data gives no bound.
+    pub fn band(self) -> Option<[f64; 2]> {
+        let end = |end: u64| if end == Self::OPEN { f64::INFINITY } else { end as f64 / 1e9 };
+        self.band.map(|(low, high)| [end(low), end(high)])
+    }
+
+    /// Returns the ends of the confidence interval in billionths, or the estimate twice if there is none.
+    pub(crate) fn range(self) -> (u64, u64) {
+        self.band.unwrap_or((self.billionths, self.billionths))
     }
 }
 
@@ -140,7 +151,7 @@ impl Counts {
     /// Returns the median and its confidence interval, if each value is that of one seed. `None` if there are none.
     pub fn over_seeds(&self) -> Option<OverSeeds> {
         let band = median_ranks(self.total()).and_then(|(low, high)| Some((self.nth(low)?, self.nth(high)?)));
-        Some(OverSeeds { median: self.at_rank(0.5)?, band })
+        Some(OverSeeds { billionths: self.at_rank(0.5)?, band })
     }
 
     /// Returns the value at `index` in ascending order.
@@ -255,14 +266,14 @@ pub(super) fn coarse(value: u64) -> u64 {
     value.saturating_add(unit / 2) / unit * unit
 }
 
-/// Formats a median and the ends of its band as three CSV cells, in units of `scale` billionths. Missing values and
+/// Formats an estimate and the ends of its band as three CSV cells, in units of `scale` billionths. Missing values and
 /// open ends are empty.
 #[doc(hidden)]
 pub fn estimate_cells(value: Option<OverSeeds>, scale: f64) -> String {
     let cell = |value: Option<u64>| value.map(|value| (value as f64 / scale).to_string()).unwrap_or_default();
     let band = value.and_then(|value| value.band);
     let cells = [
-        value.map(|value| value.median),
+        value.map(|value| value.billionths),
         band.map(|band| band.0),
         band.map(|band| band.1).filter(|end| *end != OverSeeds::OPEN),
     ];
@@ -316,7 +327,7 @@ mod tests {
         [30, 10, 20, 10, 40, 20, 20].into_iter().for_each(|value| counts.add(value));
         let at = [0.0, 0.2, 0.5, 0.75, 1.0].map(|rank| counts.at_rank(rank));
         assert_eq!(at, [10, 10, 20, 30, 40].map(Some));
-        assert_eq!(counts.over_seeds(), Some(OverSeeds { median: 20, band: Some((10, 40)) }));
+        assert_eq!(counts.over_seeds(), Some(OverSeeds { billionths: 20, band: Some((10, 40)) }));
         assert_eq!(Counts::default().over_seeds(), None);
     }
 

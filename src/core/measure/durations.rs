@@ -159,7 +159,7 @@ impl Durations {
         let steps = &self.steps.0;
         let band = |fraction: &Fraction| fraction.ratio().fraction_band(unseen);
         if band(&fraction).is_none() {
-            return Some(OverSeeds { median: steps[index].0, band: None });
+            return Some(OverSeeds { billionths: steps[index].0, band: None });
         }
 
         let mut lower = fraction;
@@ -176,7 +176,7 @@ impl Durations {
 
         let smallest = if unseen < rank { steps[0].0 } else { 0 };
         let band = (low.map_or(smallest, |step| step.0), high.map_or(OverSeeds::OPEN, |step| step.0));
-        Some(OverSeeds { median: steps[index].0, band: Some(band) })
+        Some(OverSeeds { billionths: steps[index].0, band: Some(band) })
     }
 
     pub fn mean(&self) -> Option<OverSeeds> {

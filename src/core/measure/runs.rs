@@ -18,7 +18,7 @@ use crate::measure::windows::widened;
 use crate::observe::metrics::{Band, Deadlines, Outcomes, Side, Words};
 use crate::tables::csv::csv_cell;
 
-const ZERO: OverSeeds = OverSeeds { median: 0, band: None };
+const ZERO: OverSeeds = OverSeeds { billionths: 0, band: None };
 
 /// A summary of the runs of one setting under many seeds. The order in which runs are added does not matter.
 ///
@@ -208,7 +208,7 @@ impl Runs {
             (&mut self.throughput, Measure::Throughput),
             (&mut self.stale, Measure::StaleReads),
         ] {
-            self.pooled.value(&measure, false).into_iter().for_each(|value| counts.add(value.median));
+            self.pooled.value(&measure, false).into_iter().for_each(|value| counts.add(value.billionths));
         }
         overall.availability().into_iter().for_each(|share| self.availability.add(billionths(share)));
         for (counts, side) in self.sides.iter_mut().zip(sides) {
@@ -311,7 +311,7 @@ impl Runs {
         &self.latencies
     }
 
-    /// Returns the 50th, 90th and 99th percentile of the latencies of a run, in nanoseconds.
+    /// Returns the 50th, 90th and 99th percentile of the latencies of a run.
     pub fn percentiles(&self) -> [Option<OverSeeds>; 3] {
         [0, 1, 2].map(|place| self.percentiles[place].over_seeds())
     }
@@ -326,10 +326,10 @@ impl Runs {
         self.throughput.over_seeds()
     }
 
-    /// Returns the share of the operations of a run that succeeded, within their deadline if they have one.
-    /// Operations that are still open at the end do not count.
-    #[deprecated(note = "misses the outages of closed-loop clients; use `value(&Measure::Availability)`")]
-    pub fn availability(&self) -> Option<OverSeeds> {
+    /// Returns the fraction of the operations of a run that succeeded within their deadline. Open ones do not count.
+    ///
+    /// Unlike [`Measure::Availability`], it misses the outages of closed-loop clients.
+    pub fn ok_in_time_share(&self) -> Option<OverSeeds> {
         self.availability.over_seeds()
     }
 
@@ -369,17 +369,13 @@ impl Runs {
     }
 
     /// Returns a measure of all runs together, as tables and figures show it.
-    ///
-    /// The value is in the field [`median`](OverSeeds::median), although it is not a median. It is in billionths, so an availability
-    /// of 99 % is 990,000,000, and durations are in nanoseconds. A test gets an `f64` or a `Duration` from
-    /// [`scenario(..).measure()`](crate::guide::measures#in-rust).
     pub fn value(&self, measure: &Measure) -> Option<OverSeeds> {
         match measure {
             Measure::Gauge(name) if self.is_unset(name) => Some(ZERO),
             Measure::Gauge(name) => Ratio::mean_of(&self.gauges.get(name)?.mean, self.count).mean(),
             Measure::Count(name) => {
                 let (_, total) = self.counted.iter().find(|(other, _)| other == name)?;
-                Some(OverSeeds { median: total.saturating_mul(1_000_000_000), band: None })
+                Some(OverSeeds { billionths: total.saturating_mul(1_000_000_000), band: None })
             }
             Measure::SmallerSide | Measure::LargerSide if !self.has_same_partition() => None,
             _ if self.is_earlier() => self.earlier_value(measure),

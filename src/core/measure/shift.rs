@@ -38,7 +38,8 @@ impl Pool {
 
         // The band also covers that of the rest, which is wider because it has fewer operations.
         let max = if measure.quantity() == "fraction" { billionths(1.0) } else { OverSeeds::OPEN };
-        let wider = |end: u64| end.abs_diff(value.median).saturating_add(end.abs_diff(value.median) / 3);
+        let wider =
+            |end: u64| end.abs_diff(value.billionths).saturating_add(end.abs_diff(value.billionths) / 3);
         let low = low.min(later.saturating_sub(wider(low)));
         let high = high.max(later.saturating_add(wider(high))).min(max);
         OverSeeds { band: Some((low, high)), ..value }
@@ -63,14 +64,17 @@ impl Pool {
             && measure.quantity() != "rate"
             && let Some(first) = self.start.quarter.value_without(&Sums::default(), measure)
         {
-            longer = (value.median as f64 + EXTRAPOLATION * (later as f64 - first as f64)) as u64;
+            longer = (value.billionths as f64 + EXTRAPOLATION * (later as f64 - first as f64)) as u64;
         }
 
         // A backlog often leaves the upper bound of latency open.
         let (low, high) = value.range();
-        let high =
-            if high == OverSeeds::OPEN { value.median.saturating_add(value.median - low) } else { high };
-        let is_worse = (longer < value.median) == measure.is_good();
+        let high = if high == OverSeeds::OPEN {
+            value.billionths.saturating_add(value.billionths - low)
+        } else {
+            high
+        };
+        let is_worse = (longer < value.billionths) == measure.is_good();
         is_worse && is_far(OverSeeds { band: Some((low, high)), ..value }, longer)
     }
 
@@ -102,5 +106,6 @@ fn is_far(value: OverSeeds, other: u64) -> bool {
     let is_rare = high != OverSeeds::OPEN && (low as f64) < TOLERANCE * high as f64;
     let low = if is_rare { 0 } else { low };
 
-    !(low..=high).contains(&other) && other.abs_diff(value.median) as f64 > TOLERANCE * value.median as f64
+    !(low..=high).contains(&other)
+        && other.abs_diff(value.billionths) as f64 > TOLERANCE * value.billionths as f64
 }

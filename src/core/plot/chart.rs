@@ -25,7 +25,7 @@ pub(super) struct Value {
 impl From<OverSeeds> for Value {
     fn from(value: OverSeeds) -> Value {
         Value {
-            middle: value.median as f64 / 1e9,
+            middle: value.billionths as f64 / 1e9,
             ends: <[u64; 2]>::from(value.range())
                 .map(|end| if end == OverSeeds::OPEN { f64::INFINITY } else { end as f64 / 1e9 }),
         }

@@ -61,6 +61,8 @@ pub(super) fn cdf(mut series: Vec<Series>, csv: String, at_rank: impl Fn(f64) ->
 pub(super) fn time_column(y: &[Measure]) -> (&'static str, f64) {
     match y[0].quantity() {
         "latency" => ("latency_ms", 1e6),
+        "rate" if y == [Measure::Load] => ("invocations_per_s", 1e9),
+        "rate" if y == [Measure::Conflicts] => ("conflicts_per_s", 1e9),
         "rate" => ("operations_per_s", 1e9),
         "gauge" => ("mean", 1e9),
         _ => ("share", 1e9),

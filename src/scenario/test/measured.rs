@@ -83,7 +83,7 @@ impl Measured {
     /// Panics if the runs have no such measure.
     #[track_caller]
     pub fn value(&self, measure: Measure) -> f64 {
-        self.billionths(&measure) as f64 / 1e9
+        self.pooled(&measure)
     }
 
     /// Returns a latency or a downtime: `duration(Measure::P99)`.
@@ -96,13 +96,13 @@ impl Measured {
             matches!(measure.quantity(), "latency" | "downtime"),
             "`{measure}` is no duration; use `value`"
         );
-        Duration::from_nanos(self.billionths(&measure))
+        Duration::from_secs_f64(self.pooled(&measure))
     }
 
     #[track_caller]
-    fn billionths(&self, measure: &Measure) -> u64 {
+    fn pooled(&self, measure: &Measure) -> f64 {
         if let Some(value) = self.runs.value(measure) {
-            return value.median;
+            return value.value();
         }
         let why = match measure {
             Measure::Count(_) => format!("the counts are {:?}", self.counts),

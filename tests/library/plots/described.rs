@@ -174,10 +174,10 @@ fn the_band_of_a_pooled_percentile_covers_the_true_value() {
         }
         let [mut all, others] = halves;
         all.merge(&others);
-        assert_eq!(all.value(&Measure::P99).map(|it| nanoseconds(it.median)), all.latency(0.99));
+        assert_eq!(all.value(&Measure::P99).map(|it| Duration::from_secs_f64(it.value())), all.latency(0.99));
         for (covered, (measure, exact)) in covered.iter_mut().zip(&measures) {
-            let (low, high) = all.value(measure).and_then(|value| value.band).expect("a band");
-            *covered += u32::from((low..=high).contains(&((exact * 1e6) as u64)));
+            let [low, high] = all.value(measure).and_then(|value| value.band()).expect("a band");
+            *covered += u32::from((low..=high).contains(&(exact / 1e3)));
         }
     }
     assert!(covered.iter().all(|covered| (89..100).contains(covered)), "{covered:?} of 100");

@@ -4,7 +4,7 @@ use super::plotted;
 use super::row::{Failure, Row, models};
 use super::state::SweepResults;
 use super::table;
-use super::values::{Stated, latency, ok_per_second, with_band};
+use super::values::{Stated, billionths, latency, ok_per_second, with_band};
 use super::verdicts;
 use crate::commands::run::{NO_MESSAGES, RANKS};
 use crate::results::failure::say_finding;
@@ -27,19 +27,19 @@ fn milliseconds(span: Duration) -> f64 {
     span.as_secs_f64() * 1e3
 }
 
-fn nanoseconds_as_milliseconds(nanoseconds: u64) -> f64 {
-    milliseconds(Duration::from_nanos(nanoseconds))
+/// The billionths in the units of keys and columns.
+const MILLISECOND: f64 = 1e6;
+const ONE: f64 = 1e9;
+
+/// Returns an estimate under the key `name`, with its band. An open end is `null`.
+fn estimate_json(name: &str, estimate: Option<OverSeeds>, unit: f64) -> Json {
+    let Some(estimate) = estimate else { return Json::Null };
+    let number = |value: f64| value.is_finite().then(|| billionths(value) as f64 / unit);
+    json!({name: number(estimate.value()), "band_95": estimate.band().map(|ends| ends.map(number))})
 }
 
-fn billionths_as_share(billionths: u64) -> f64 {
-    billionths as f64 / 1e9
-}
-
-fn over_seeds(value: Option<OverSeeds>, unit: fn(u64) -> f64) -> Json {
-    json!(value.map(|OverSeeds { median, band }| {
-        let band = band.map(|(low, high)| [unit(low), unit(high)]);
-        json!({"median": unit(median), "band_95": band})
-    }))
+fn median_json(median: Option<OverSeeds>, unit: f64) -> Json {
+    estimate_json("median", median, unit)
 }
 
 /// Returns the summary as one JSON object.
@@ -67,8 +67,12 @@ fn row_json(sweep: &SweepResults, row: &Row, stated: &[Stated]) -> Json {
     let Row { tally, measured, .. } = row;
     let runs = &measured.runs;
     let gaps = sweep.verdicts(row).gaps;
-    let inert =
-        gaps.iter().filter_map(|gap| if let Gap::InertFaults { kind } = gap { Some(kind) } else { None });
+    let inert = gaps.iter().filter_map(|gap| match gap {
+        Gap::InertFaults { kind: fault } | Gap::InertFault { fault, .. } | Gap::MissedEvent { fault, .. } => {
+            Some(fault)
+        }
+        _ => None,
+    });
     let latency =
         |(name, rank): (&str, f64)| Some((format!("{name}_ms"), json!(milliseconds(runs.latency(rank)?))));
     let faults = tally.faults.iter().map(|(kind, (occurred, had_effect))| {
@@ -77,15 +81,13 @@ fn row_json(sweep: &SweepResults, row: &Row, stated: &[Stated]) -> Json {
     let [p50, _, p99] = runs.percentiles();
     let values = row.values.iter().map(|(key, value)| (key.clone(), json!(value)));
     let gauges = runs.gauges().map(|(name, [mean, above_zero])| {
-        let mean = over_seeds(mean, billionths_as_share);
-        let above_zero = over_seeds(above_zero, nanoseconds_as_milliseconds);
+        let mean = median_json(mean, ONE);
+        let above_zero = median_json(above_zero, MILLISECOND);
         (name.to_string(), json!({"mean": mean, "above_zero_ms": above_zero}))
     });
     let measures = stated.iter().map(|stated| {
         let (name, unit) = stated.column();
-        let number = |value: u64| (value != OverSeeds::OPEN).then(|| value as f64 / unit);
-        let estimate = |OverSeeds { median, band }| json!({"value": number(median), "band_95": band.map(|(low, high)| [low, high].map(number))});
-        (name, json!(stated.value(runs).map(estimate)))
+        (name, estimate_json("value", stated.value(runs), unit))
     });
     let mut json = json!({
         "settings": values.collect::<Map<String, Json>>(),
@@ -110,14 +112,14 @@ fn row_json(sweep: &SweepResults, row: &Row, stated: &[Stated]) -> Json {
             "latency_label": runs.latency_label(),
             "latency": RANKS.into_iter().filter_map(latency).collect::<Map<String, Json>>(),
             "latency_per_seed": {
-                "p50_ms": over_seeds(p50, nanoseconds_as_milliseconds),
-                "p99_ms": over_seeds(p99, nanoseconds_as_milliseconds),
+                "p50_ms": median_json(p50, MILLISECOND),
+                "p99_ms": median_json(p99, MILLISECOND),
             },
             "deadline_ms": deadline_ms(runs),
-            "availability_per_seed": over_seeds(availability_per_seed(runs), billionths_as_share),
-            "smaller_side_availability_per_seed": over_seeds(runs.sides()[0], billionths_as_share),
-            "larger_side_availability_per_seed": over_seeds(runs.sides()[1], billionths_as_share),
-            "stale_share_per_seed": over_seeds(runs.stale(), billionths_as_share),
+            "ok_in_time_share_per_seed": median_json(runs.ok_in_time_share(), ONE),
+            "smaller_side_ok_in_time_share_per_seed": median_json(runs.sides()[0], ONE),
+            "larger_side_ok_in_time_share_per_seed": median_json(runs.sides()[1], ONE),
+            "stale_share_per_seed": median_json(runs.stale(), ONE),
             "gauges_per_seed": gauges.collect::<Map<String, Json>>(),
             "messages": { "sent": measured.sent, "dropped": measured.dropped, "received": measured.received },
         },
@@ -145,7 +147,7 @@ fn row_json(sweep: &SweepResults, row: &Row, stated: &[Stated]) -> Json {
 fn check_json(sweep: &SweepResults, row: &Row, check: &CheckTally) -> Json {
     let verdict = match check.verdict() {
         Verdict::Unreached if sweep.extent() == Extent::Whole => Some("violated"),
-        Verdict::Inconclusive(_) | Verdict::Unreached => Some("not judged"),
+        Verdict::Inconclusive(_) | Verdict::Unconfirmed(_) | Verdict::Unreached => Some("not judged"),
         Verdict::NotRun => None,
         verdict => Some(verdict.word()),
     };
@@ -176,6 +178,7 @@ fn check_json(sweep: &SweepResults, row: &Row, check: &CheckTally) -> Json {
         }
         json["failure_file"] = json!(failure.file);
         json["nondeterministic"] = json!(finding.nondeterminism.is_some());
+        json["broken_assumptions"] = json!(finding.broken_assumptions());
         let case = finding.shrunk.as_ref().map(|shrunk| shrunk.case.to_string());
         json["shrunk"] = json!(case.as_ref().map(|case| case.lines().collect::<Vec<_>>()));
     }
@@ -196,10 +199,10 @@ pub(crate) fn csv(rows: &[Row]) -> String {
     let columns = "seeds failing_seeds ok failed unknown open ok_per_second p50_ms p90_ms p99_ms max_ms \
                    seed_p50_median_ms seed_p50_low_ms seed_p50_high_ms \
                    seed_p99_median_ms seed_p99_low_ms seed_p99_high_ms \
-                   seed_availability_median seed_availability_low seed_availability_high \
-                   seed_smaller_side_availability_median seed_smaller_side_availability_low \
-                   seed_smaller_side_availability_high seed_larger_side_availability_median \
-                   seed_larger_side_availability_low seed_larger_side_availability_high \
+                   seed_ok_in_time_share_median seed_ok_in_time_share_low seed_ok_in_time_share_high \
+                   seed_smaller_side_ok_in_time_share_median seed_smaller_side_ok_in_time_share_low \
+                   seed_smaller_side_ok_in_time_share_high seed_larger_side_ok_in_time_share_median \
+                   seed_larger_side_ok_in_time_share_low seed_larger_side_ok_in_time_share_high \
                    seed_stale_share_median seed_stale_share_low seed_stale_share_high sent dropped";
     head.extend(columns.split_whitespace().map(String::from));
     let has_unjudged = rows.iter().any(|row| row.tally.unjudged() > 0);
@@ -242,18 +245,17 @@ pub(crate) fn csv(rows: &[Row]) -> String {
             |rank| runs.latency(rank).map(|span| milliseconds(span).to_string()).unwrap_or_default();
         cells.extend(RANKS.map(|(_, rank)| latency(rank)));
         let [p50, _, p99] = runs.percentiles();
-        cells.extend([p50, p99].map(|value| estimate_cells(value, 1e6)));
+        cells.extend([p50, p99].map(|value| estimate_cells(value, MILLISECOND)));
         let [smaller, larger] = runs.sides();
         cells.extend(
-            [availability_per_seed(runs), smaller, larger, runs.stale()]
-                .map(|value| estimate_cells(value, 1e9)),
+            [runs.ok_in_time_share(), smaller, larger, runs.stale()].map(|value| estimate_cells(value, ONE)),
         );
         cells.extend([measured.sent, measured.dropped].map(|count| count.to_string()));
         cells.extend(has_unjudged.then(|| tally.unjudged().to_string()));
         for name in &gauges {
             let in_row = runs.gauges().find(|(other, _)| other == name);
             let [mean, above_zero] = in_row.map_or([None; 2], |(_, values)| values);
-            cells.extend([estimate_cells(mean, 1e9), estimate_cells(above_zero, 1e6)]);
+            cells.extend([estimate_cells(mean, ONE), estimate_cells(above_zero, MILLISECOND)]);
         }
         cells.extend(counted.iter().map(|name| count(row, name).unwrap_or_default()));
         let of_row = |(node, kind): &(&str, &str)| measured.received.as_ref()?.get(node, kind);
@@ -310,6 +312,9 @@ pub(crate) fn print(sweep: &SweepResults, plotted: Option<&Table>, is_verbose: b
     let (from, to) = (sweep.plan.seeds.start, sweep.plan.seeds.end);
     let seeds =
         if sweep.plan.is_endless() { format!("seeds from {from}") } else { format!("seeds {from}..{to}") };
+    let has_verdicts = !sweep.plan.only_measures && rows.iter().all(|row| row.failures.is_empty());
+    let faults = if has_verdicts { gaps::lack_of_faults(rows.iter().map(|row| &row.tally)) } else { "" };
+    let seeds = format!("{seeds}{faults}");
     // The scenario changes fastest, so the first rows have each one once.
     let first_rows = rows.iter().take(sweep.plan.others.len() + 1);
     let mut names = Vec::from_iter(first_rows.map(|row| row.runner.scenario.name.as_str()));
@@ -418,7 +423,7 @@ fn latencies(runs: &Runs) -> Vec<String> {
     };
     let of_processing = |rank: f64| runs.value_of_processing(&Measure::Percentile(100.0 * rank));
 
-    let processing = line(&|rank| Some(Duration::from_nanos(of_processing(rank)?.median)));
+    let processing = line(&|rank| Some(Duration::from_nanos(billionths(of_processing(rank)?.value()))));
     let processing = processing.map(|line| format!("{line}   (publish to processing)"));
     processing.into_iter().chain(line(&|rank| runs.latency(rank))).collect()
 }
@@ -434,7 +439,7 @@ fn estimates(row: &Row, is_verbose: bool) -> Vec<String> {
             Measure::Mean => stated.of.as_ref().is_some_and(|name| name != QUEUED),
             Measure::TimeServed | Measure::OperationsServed => true,
             Measure::LongestOutage | Measure::Refused | Measure::Errors | Measure::Unanswered => {
-                value.median > 0
+                value.value() > 0.0
             }
             _ => false,
         };
@@ -445,9 +450,4 @@ fn estimates(row: &Row, is_verbose: bool) -> Vec<String> {
         Some(format!("{} {text}", stated.label))
     };
     Stated::for_readers(std::slice::from_ref(row)).into_iter().filter_map(line).collect()
-}
-
-#[allow(deprecated, reason = "a released key and a released column have this definition")]
-fn availability_per_seed(runs: &Runs) -> Option<OverSeeds> {
-    runs.availability()
 }

@@ -36,8 +36,8 @@ impl Stated {
 
     /// Gives a rate the unit of time that suits these rows.
     fn per_unit(self, rows: &[Row]) -> Stated {
-        let highest = rows.iter().filter_map(|row| Some(self.value(&row.measured.runs)?.median)).max();
-        let unit = TimeUnit::of_rate(highest.unwrap_or(0) as f64 / 1e9);
+        let rates = rows.iter().filter_map(|row| self.value(&row.measured.runs));
+        let unit = TimeUnit::of_rate(rates.map(OverSeeds::value).fold(0.0, f64::max));
         Stated { label: format!("{} per {}", self.label, unit.name), scale: unit.seconds as u64, ..self }
     }
 
@@ -54,7 +54,7 @@ impl Stated {
             Stated::new(&label, measure, figure)
         };
         let unless_zero = |measure: Measure, figure| {
-            let occurs = |row: &Row| row.measured.runs.value(&measure).is_some_and(|value| value.median > 0);
+            let occurs = |row: &Row| row.measured.runs.value(&measure).is_some_and(|it| it.value() > 0.0);
             let figure = if rows.iter().any(occurs) { figure } else { DETAIL };
             new(measure, figure)
         };
@@ -179,14 +179,19 @@ pub(super) fn text_of(measure: &Measure) -> fn(u64) -> String {
 
 /// Returns a value with its confidence band in brackets.
 pub(super) fn with_band(value: Option<OverSeeds>, text: impl Fn(u64) -> String) -> Option<String> {
-    let OverSeeds { median, band } = value?;
-    let end = |end: u64| if end == OverSeeds::OPEN { "open".to_string() } else { text(end) };
-    let band = band.map(|(low, high)| format!(" [{}, {}]", text(low), end(high)));
-    Some(text(median) + &band.unwrap_or_default())
+    let estimate = value?;
+    let text = |value: f64| if value.is_finite() { text(billionths(value)) } else { "open".to_string() };
+    let band = estimate.band().map(|[low, high]| format!(" [{}, {}]", text(low), text(high)));
+    Some(text(estimate.value()) + &band.unwrap_or_default())
+}
+
+/// Converts a value to the whole numbers from which tables are printed, so that they have no rounding errors.
+pub(super) fn billionths(value: f64) -> u64 {
+    (value * 1e9).round() as u64
 }
 
 pub(super) fn ok_per_second(row: &Row) -> f64 {
-    row.measured.runs.value(&Measure::Throughput).map_or(0, |value| value.median) as f64 / 1e9
+    row.measured.runs.value(&Measure::Throughput).map_or(0.0, OverSeeds::value)
 }
 
 pub(super) fn latency(nanoseconds: u64) -> String {

@@ -26,7 +26,7 @@ pub(super) fn print(sweep: &SweepResults, told: &[&Failure], is_verbose: bool) {
     }
 
     if sweep.plan.only_measures {
-        super::plot::print_limits(sweep);
+        say("  this only measures; `netsplit sweep` also checks the runs, and searches for bugs");
     } else {
         print_common(sweep, is_verbose);
         print_limits(sweep);
@@ -56,7 +56,10 @@ fn of_row(sweep: &SweepResults, row: &Row, told: &[&Failure], is_verbose: bool) 
         }
         if let Some(failure) = row.failure_of(name) {
             if !told.iter().any(|told| std::ptr::eq(*told, failure)) {
-                document.prose(format!("{DETAIL}{}", failure.found.finding.summary()));
+                let finding = &failure.found.finding;
+                for line in [finding.summary()].into_iter().chain(finding.broken_assumptions()) {
+                    document.prose(format!("{DETAIL}{line}"));
+                }
             }
             // One run often violates several checks.
             if let Some(again) = sweep.again(row, failure)
@@ -90,7 +93,7 @@ fn of_row(sweep: &SweepResults, row: &Row, told: &[&Failure], is_verbose: bool) 
     let mut inert = Vec::new();
     for gap in &verdicts.gaps {
         match gap {
-            Gap::Unreached { .. } | Gap::Inconclusive { .. } => {}
+            Gap::Unreached { .. } | Gap::Inconclusive { .. } | Gap::MissedEvent { .. } => {}
             Gap::InertFaults { kind } => inert.push(*kind),
             _ => document.prose(gaps::line(gap)),
         }
@@ -129,7 +132,7 @@ pub(super) fn detail(row: &Row, check: &CheckTally) -> Option<String> {
         Verdict::Holds if check.is_reachable() => {
             Some(format!("reached in {} of {seeds} seeds", check.reached))
         }
-        Verdict::Holds | Verdict::Unreached | Verdict::NotRun => None,
+        Verdict::Holds | Verdict::Unreached | Verdict::NotRun | Verdict::Unconfirmed(_) => None,
     }
 }
 
@@ -172,7 +175,8 @@ fn print_common(sweep: &SweepResults, is_verbose: bool) {
 /// Returns the models that pass although they have stale reads, if there are any.
 pub(super) fn allowing_stale_reads(sweep: &SweepResults) -> Option<String> {
     let allows_stale_reads = |row: &&Row| {
-        let has_stale_reads = row.measured.runs.value(&Measure::StaleReads).is_some_and(|it| it.median > 0);
+        let has_stale_reads =
+            row.measured.runs.value(&Measure::StaleReads).is_some_and(|it| it.value() > 0.0);
         has_stale_reads && row.has_checks() && sweep.verdicts(row).status == Status::Passed
     };
     Some(models(sweep.rows.iter().filter(allows_stale_reads)).join(", ")).filter(|models| !models.is_empty())
@@ -180,6 +184,15 @@ pub(super) fn allowing_stale_reads(sweep: &SweepResults) -> Option<String> {
 
 /// Says what a pass does not mean.
 fn print_limits(sweep: &SweepResults) {
+    let tolerant =
+        sweep.rows.iter().filter(|row| row.tally.has_tolerated_faults() && row.failures.is_empty());
+    for model in models(tolerant) {
+        say_fitted(&format!(
+            "  also searched under the faults that {model} tolerates; `{} list {model}` names them",
+            program()
+        ));
+    }
+
     if let Some(stale) = allowing_stale_reads(sweep) {
         say_fitted(&format!("  the checks of {stale} allow stale reads"));
     }

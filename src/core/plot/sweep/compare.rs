@@ -62,7 +62,7 @@ fn table(
     let mut csv = sweep.csv_header(&Vec::from_iter(head).join(","));
     for runs in settings {
         let first = x.map(|x| {
-            runs.value(x).map(|it| (it.median as f64 / x.column().1).to_string()).unwrap_or_default()
+            runs.value(x).map(|it| (it.billionths as f64 / x.column().1).to_string()).unwrap_or_default()
         });
         let cells =
             first.into_iter().chain(measures.iter().map(|it| estimate_cells(runs.value(it), it.column().1)));
@@ -105,7 +105,7 @@ pub(super) fn lacks_latencies(runs: &Runs) -> bool {
 
 /// Returns the availability of a setting, in billionths.
 fn availability(runs: &Runs) -> Option<u64> {
-    Some(runs.value(&Measure::Availability).or(runs.availability.over_seeds())?.median)
+    Some(runs.value(&Measure::Availability).or(runs.availability.over_seeds())?.billionths)
 }
 
 /// Returns the meaning of the hollow points among those of these settings, if there are any: `only 62 to 97 % available`.
@@ -321,7 +321,7 @@ pub(super) fn points(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotErro
             .value(&Measure::StaleReads)
             .filter(|_| x.quantity() == "latency" && y == Measure::Availability);
         let stale =
-            stale.map(|share| format!(": {} % stale reads", significant(share.median as f64 / 1e7, 2)));
+            stale.map(|share| format!(": {} % stale reads", significant(share.billionths as f64 / 1e7, 2)));
         let (name, colour) = (sweep.label(runs, None), line_colour(index, sweep.settings.len()));
         let Some(point) = runs.value(&x).zip(runs.value(&y)).map(|(x, y)| Point::new(x, y)) else {
             notes.push(Series::note(name + ": no value"));
@@ -413,7 +413,7 @@ pub(super) fn distributions(sweep: &SweepData, it: &Complete) -> Chart {
             true => runs.pooled.all.recoveries.percentile(rank, 0.0).filter(|_| !runs.is_earlier()),
             false => runs.value(&Measure::Percentile(100.0 * rank)),
         };
-        value.map(|value| Duration::from_nanos(value.median))
+        value.map(|value| Duration::from_nanos(value.billionths))
     };
 
     let is_magnified = it.plot.x_range.is_some() || it.plot.y_range.is_some() || it.plot.y_scale.is_some();

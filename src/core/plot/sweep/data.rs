@@ -146,7 +146,7 @@ impl SweepData<'_> {
 
     /// Returns whether a measure is above zero in any setting.
     pub(super) fn has_any(&self, measure: &Measure) -> bool {
-        self.settings.iter().any(|runs| runs.value(measure).is_some_and(|it| it.median > 0))
+        self.settings.iter().any(|runs| runs.value(measure).is_some_and(|it| it.billionths > 0))
     }
 
     /// Returns the words for the key with this name, and for those that share its values because they vary in step with it.
@@ -397,7 +397,7 @@ impl SweepData<'_> {
         }
         let counts_conflicts = |runs: &&Runs| {
             runs.durations().contains(&TIME_UNTIL_VISIBLE)
-                || runs.value(&Measure::Conflicts).is_some_and(|it| it.median > 0)
+                || runs.value(&Measure::Conflicts).is_some_and(|it| it.billionths > 0)
         };
         if quantity == "conflicts" && !self.settings.iter().any(counts_conflicts) {
             let why =

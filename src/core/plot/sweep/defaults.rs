@@ -66,7 +66,7 @@ pub fn suitable_with_load(sweep: &SweepData, varies_load: bool) -> Vec<&'static 
     let has_rate = sweep.settings.iter().all(|runs| !runs.pooled.has_single_operations);
     let has_stale_reads = || {
         let mut steps = sweep.settings.iter().flat_map(|runs| runs.by_window(&Measure::StaleReads));
-        steps.any(|step| step.value.median > 0)
+        steps.any(|step| step.value.billionths > 0)
     };
     let is_useful = |name: &&str| match *name {
         "gauges-over-time" => {

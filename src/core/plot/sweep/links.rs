@@ -17,7 +17,7 @@ impl SweepData<'_> {
 
     /// Ties a point to a measure over whole runs.
     pub(super) fn link(&self, runs: &Runs, measure: &Measure, point: Point) -> Option<Link> {
-        Some((point, self.datum(runs, measure, runs.value(measure)?.median)))
+        Some((point, self.datum(runs, measure, runs.value(measure)?.billionths)))
     }
 
     /// Returns a link for each period of a line over time, at the height of its worst step.
@@ -25,7 +25,7 @@ impl SweepData<'_> {
         let length = period(runs.duration, runs.window.unwrap_or_default());
         let index = |step: &Step| step.from.as_nanoseconds() / length;
         let link = |steps: &[Step]| {
-            let values = steps.iter().map(|step| step.value.median);
+            let values = steps.iter().map(|step| step.value.billionths);
             let value = if measure.is_good() { values.min() } else { values.max() }?;
             let from = Time::from_nanoseconds(index(&steps[0]) * length);
             let to = from.after(length).min(Time::ZERO + runs.length());

@@ -221,7 +221,7 @@ fn cells((group, settings): &Part, measure: &Measure, unit: f64) -> Vec<Option<C
     };
     let cell = |(setting, runs): (usize, &&Runs)| {
         let value = runs.value(measure)?;
-        let mut text = in_unit(value.median);
+        let mut text = in_unit(value.billionths);
         if measure.quantity() == "latency" && lacks_latencies(runs) {
             text = format!("({text})");
         }
@@ -237,7 +237,7 @@ fn cells((group, settings): &Part, measure: &Measure, unit: f64) -> Vec<Option<C
 
         let types = runs.pooled.method.types.clone();
         let datum =
-            Datum { group: group.clone(), types, ..Datum::new(setting, measure.clone(), value.median) };
+            Datum { group: group.clone(), types, ..Datum::new(setting, measure.clone(), value.billionths) };
         Some(Cell { text, with_band, datum })
     };
     settings.iter().enumerate().map(cell).collect()

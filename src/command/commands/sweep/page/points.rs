@@ -4,10 +4,10 @@ use crate::commands::sweep::meanings::meaning;
 use crate::commands::sweep::plan::Plan;
 use crate::commands::sweep::plotted;
 use crate::commands::sweep::row::Row;
-use crate::commands::sweep::values::{Stated, text_of, with_band};
+use crate::commands::sweep::values::{Stated, billionths, text_of, with_band};
 use crate::results::operations::rate;
 use netsplit::page::Explanation;
-use netsplit::plot::sweep::{Cell, Column, Datum, Example, Examples, OverSeeds, Table};
+use netsplit::plot::sweep::{Cell, Column, Datum, Example, Examples, Table};
 use netsplit::plot::{Drawing, Measure};
 use netsplit::time::Time;
 use serde_json::{Value, json};
@@ -203,17 +203,19 @@ impl Points<'_> {
 
     fn cell(&mut self, row: usize, stated: &Stated) -> Option<Value> {
         let measured = &self.rows[row].measured;
-        let value = match &stated.measure {
+        let (value, with_band) = match &stated.measure {
             Measure::Count(name) => {
-                OverSeeds { median: measured.counts.get(name)?.saturating_mul(1_000_000_000), band: None }
+                let count = measured.counts.get(name)?.saturating_mul(1_000_000_000);
+                (count, stated.text(count))
             }
-            _ => stated.value(&measured.runs)?,
+            _ => {
+                let estimate = stated.value(&measured.runs)?;
+                (billionths(estimate.value()), with_band(Some(estimate), |value| stated.text(value))?)
+            }
         };
 
-        let point = self.add_value(&datum(row, stated, value.median));
-        Some(
-            json!({"text": stated.text(value.median), "withBand": with_band(Some(value), |value| stated.text(value)), "point": point}),
-        )
+        let point = self.add_value(&datum(row, stated, value));
+        Some(json!({"text": stated.text(value), "withBand": with_band, "point": point}))
     }
 }
 
