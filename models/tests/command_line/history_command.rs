@@ -34,8 +34,72 @@ fn a_recorded_history_has_its_published_verdict_as_exit_status() {
         let arguments: Vec<&str> = arguments.split(' ').collect();
         let (found, out, error) = check(&histories().join(file), &arguments);
         assert_eq!(found, status, "{file}: {out}");
-        assert!(error.lines().all(|line| line.starts_with("note: if the register held ")), "{file}: {error}");
+        assert!(error.is_empty(), "{file}: {error}");
         assert!(out.starts_with(first), "{file}: {out}");
+    }
+}
+
+/// Writes a history of operations that do not overlap. Each is its name, its value, and any further keys.
+fn in_turn(name: &str, operations: &[&str]) -> PathBuf {
+    let mut text = String::new();
+    for operation in operations {
+        let (f, value) = operation.split_once(' ').expect("a name and a value");
+        for kind in ["invoke", "ok"] {
+            text += &format!("{{:process 0, :type :{kind}, :f :{f}, :value {value}}}\n");
+        }
+    }
+    written(name, &text)
+}
+
+#[test]
+fn a_history_that_only_contradicts_the_default_initial_value_is_undecided() {
+    let transactions = ["txn [[:r :x 9] [:w :x 1]]", "txn [[:r :x 1] [:r :y 9]]"];
+    for (flags, operations, initial, default) in [
+        ("--spec register", &["read 4", "write 5", "read 5"][..], "4", "nil"),
+        ("--spec register --consistency sequential", &["read 4", "write 5"], "4", "nil"),
+        ("--spec cas-register", &["cas [0 1]", "read 1", "write 0"], "0", "nil"),
+        ("--spec kv", &["append \"b\"", "get \"ab\""], "\"a\"", "\"\""),
+        ("--spec counter", &["add 2", "read 12", "add 1", "read 13"], "10", "0"),
+        ("--spec transactions", &transactions, "9", "nil"),
+        ("--spec transactions --consistency snapshot-isolation", &transactions, "9", "nil"),
+    ] {
+        let file = in_turn("assumed.edn", operations);
+        let with =
+            |more: &[&str]| check(&file, &Vec::from_iter(flags.split(' ').chain(more.iter().copied())));
+
+        let (status, out, _) = with(&[]);
+        assert!(
+            status == 3 && out.contains(&format!(" if the initial value is {initial},")),
+            "{flags}: {out}"
+        );
+        let json: serde_json::Value = serde_json::from_str(&with(&["--json"]).1).expect("JSON");
+        assert_eq!([&json["verdict"], &json["initial"]], ["unknown", initial], "{flags}");
+
+        assert_eq!(with(&["--initial", initial]).0, 0, "{flags}");
+        assert_eq!(with(&["--initial", default]).0, 1, "{flags}");
+    }
+
+    let file = in_turn("assumed.edn", &["read 4, :key 1", "read nil, :key 2", "read 7, :key 3"]);
+    let (status, out, _) = check(&file, &["--spec", "register"]);
+    assert!(status == 3 && out.contains("if key 1 begins with 4 and key 3 begins with 7;"), "{out}");
+}
+
+#[test]
+fn no_initial_value_excuses_an_anomaly() {
+    for (specification, operations) in [
+        ("register", &["read 4", "write 5", "read 4"][..]),
+        ("register", &["read 4", "read 7"]),
+        ("register", &["write 5", "read 4"]),
+        ("register", &["read 4", "write 5", "read nil"]),
+        ("register", &["read 4, :key 1", "write 5, :key 2", "read 6, :key 2"]),
+        ("kv", &["get nil", "get \"a\""]),
+        ("kv", &["append \"b\"", "get \"bb\""]),
+        ("counter", &["add 2", "add 2", "read 2"]),
+        ("counter", &["read 10", "add 1", "read 10"]),
+        ("transactions", &["txn [[:r :x 9] [:w :x 1]]", "txn [[:r :x 9]]"]),
+    ] {
+        let (status, out, _) = check(&in_turn("anomaly.edn", operations), &["--spec", specification]);
+        assert_eq!(status, 1, "{operations:?}: {out}");
     }
 }
 

@@ -58,7 +58,7 @@ fn the_initial_balances_of_a_bank_are_found_or_asked_for() {
 }
 
 #[test]
-fn a_violation_that_another_initial_value_explains_has_a_hint() {
+fn only_a_read_of_nil_has_a_hint() {
     let hint = |last: &str| {
         let events = [
             "0 invoke write 3",
@@ -76,8 +76,7 @@ fn a_violation_that_another_initial_value_explains_has_a_hint() {
         checked.hint(&witness)
     };
     assert!(hint("0 ok read nil").is_some_and(|hint| hint.contains("Knossos ignores such reads")));
-    let expected = "if the register held 4 from the beginning, add --initial '4'";
-    assert_eq!(hint("0 ok read 4").as_deref(), Some(expected));
+    assert_eq!(hint("0 ok read 4"), None);
     assert_eq!(hint("0 ok read 3"), None);
 }
 

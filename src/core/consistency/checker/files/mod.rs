@@ -33,6 +33,8 @@ mod balances;
 mod drain;
 #[cfg(feature = "files")]
 mod final_reads;
+#[cfg(feature = "files")]
+mod initial;
 mod meaning;
 #[cfg(feature = "files")]
 mod names;
@@ -44,6 +46,8 @@ mod registers;
 mod transactions;
 
 // Behind a feature because instantiating all checks for all specifications doubles the time to compile this crate.
+#[cfg(feature = "files")]
+pub use initial::Initial;
 #[cfg(feature = "files")]
 #[allow(deprecated, reason = "it is still public")]
 pub use names::NAMES;

@@ -182,18 +182,7 @@ impl CheckedFile<'_> {
                 }
             },
             "bank" => self.check_bank(budget),
-            "transactions"
-                if self.initial.is_some()
-                    && self.consistency == Consistency::Isolation(Isolation::StrictSerializable) =>
-            {
-                let initial = self.initial.clone().unwrap_or(Datum::Nil);
-                let verdict = transactions::registers::check(&read_transactions(self.file)?, initial, budget);
-                verdict.ok_or_else(|| {
-                    CannotCheck::Asked(
-                        "lists are empty at first, and have no other initial value".to_string(),
-                    )
-                })
-            }
+            "transactions" => self.check_transactions(budget),
             name if self.initial.is_some() && SPECIFICATIONS.contains(&name) => Err(CannotCheck::Asked(
                 format!("the initial value of the specification {name} cannot be changed"),
             )),
@@ -212,17 +201,6 @@ impl CheckedFile<'_> {
             "stack" => self.check_object(Stack::default(), budget),
             "mutex" => self.check_object(Mutex, budget),
             "log" => self.check_object(Log::default(), budget),
-            "transactions" => {
-                let Consistency::Isolation(isolation) = self.consistency else {
-                    let names = Isolation::ALL.map(Isolation::name).join(", ");
-                    let name = self.consistency.name();
-                    return Err(CannotCheck::Asked(format!(
-                        "{name} does not apply to transactions: expected one of {names}"
-                    )));
-                };
-                transactions::check_within(&read_transactions(self.file)?, isolation, budget)
-                    .map_err(CannotCheck::Asked)
-            }
             other => {
                 let names = SPECIFICATIONS.join(", ");
                 Err(CannotCheck::Asked(format!("unknown specification `{other}`: expected one of {names}")))
