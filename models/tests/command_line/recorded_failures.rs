@@ -62,10 +62,13 @@ fn dates_share_the_clock_of_the_requests() {
 #[test]
 fn a_failure_file_contains_the_table() {
     let directory = empty_directory("saved");
-    let inert = "[[faults]]\nat = '1.5s'\nfor = '1ms'\npause = 'replica-0'";
+    let loses_data =
+        "[[faults]]\nat = '1.5s'\nfor = '1ms'\ncrash = 'replica-1'\n[parameters]\ndurable = false";
     let printed = run(
         &directory,
-        &format!("unit = 's'\nrecorded_nodes = ['a, \"b\"']\n{inert}"),
+        &format!(
+            "unit = 's'\nmissing = []\nmissing_end = 'never'\nrecorded_nodes = ['a, \"b\"']\n{loses_data}"
+        ),
         "node,start,end\n\"a, \"\"b\"\"\",1s,\n\"a, \"\"b\"\"\",9s,999999999\n",
     );
     let text = printed.assert_code(1).text();

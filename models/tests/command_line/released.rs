@@ -45,8 +45,16 @@ fn parts_merge_to_the_result_of_then() {
 fn assert_parts_merge(folder: &Path) {
     let merged = netsplit_line(folder, "merge part-1 part-2 --no-shrink --search-states 0 --out merged");
     merged.assert_code(1);
-    let [then, now] = ["sweep.csv", "merged/sweep.csv"]
-        .map(|file| fs::read_to_string(folder.join(file)).expect("the result of a sweep"));
+    assert_has_cells(&folder.join("merged/sweep.csv"), &folder.join("sweep.csv"));
+}
+
+/// Asserts that a table has the rows and cells of an earlier one. It may have more columns.
+fn assert_has_cells(now: &Path, then: &Path) {
+    let [then, now] = [then, now].map(|file| fs::read_to_string(file).expect("a table"));
+    // The columns of the median seed were named for availability.
+    let then = then
+        .replace("seed_availability", "seed_ok_in_time_share")
+        .replace("side_availability", "side_ok_in_time_share");
     let (then, now) = (rows(&then), rows(&now));
     assert_eq!(then.len(), now.len());
     for (then, now) in then.iter().zip(&now) {
@@ -198,6 +206,55 @@ fn an_interrupted_sweep_goes_on() {
     let [resumed, whole] = [&resumed, &whole].map(|row| &row["metrics"]["measures"]);
     assert!(resumed["availability"].is_null());
     assert_eq!(resumed["operations_per_s"]["value"], whole["operations_per_s"]["value"]);
+}
+
+/// The scenario is a model with its defaults, which the rest of the runs must have, too.
+#[test]
+fn a_killed_sweep_ends_with_the_numbers_of_then() {
+    let directory = copy("killed").join("a8c397d8");
+    let resume = "sweep 2pc --vary delay=50ms,100ms --seeds 20 --search-states 0 --resume --out killed";
+    netsplit_line(&directory, resume).assert_code(0);
+
+    assert!(!directory.join("killed/part-old.jsonl").exists(), "the sweep has started over");
+    assert_has_cells(&directory.join("killed/latency-against-delay.csv"), &directory.join("resumed.csv"));
+}
+
+#[test]
+fn plots_of_models_with_their_defaults_keep_their_numbers() {
+    let directory = copy("plots").join("a8c397d8/plots");
+    for (model, figure) in [
+        ("2pc", "latency-against-delay.csv"),
+        ("abd", "latency-against-delay.csv"),
+        ("mm1", "latency-against-utilization.csv"),
+        ("multi-paxos", "latency-against-delay.csv"),
+        ("paxos", "latency-against-loss.csv"),
+        ("raft", "latency-against-delay.csv"),
+    ] {
+        let redrawn = format!("{model}-redrawn");
+        netsplit_line(&directory, &format!("merge {model} --out {redrawn}")).assert_code(0);
+        assert_has_cells(&directory.join(redrawn).join(figure), &directory.join(model).join(figure));
+    }
+}
+
+/// The first two drop an acknowledgement and a batch. HotStuff's replicas send to themselves. The last contains a table of
+/// outages, in which another outage follows one without an end.
+#[test]
+fn failures_of_models_with_their_defaults_violate_their_checks() {
+    let directory = copy("defaults").join("a8c397d8");
+    for (file, check) in [
+        ("acknowledgements.json", "no transaction commits at one node and aborts at another"),
+        ("batches.json", "no request is applied twice"),
+        ("to-itself.json", "all committed blocks are on one chain"),
+        ("blank-end.json", "a majority stores every acknowledged write"),
+    ] {
+        for run in ["", "--whole"] {
+            let replayed =
+                netsplit_line(&directory, &format!("replay {file} {run} --json")).assert_code(0).json();
+            let checks = replayed["checks"].as_array().expect("the checks");
+            let is_violated = checks.iter().any(|it| it["name"] == check && it["verdict"] == "violated");
+            assert!(is_violated && replayed["reproduced"] == true, "{file} {run}: {replayed}");
+        }
+    }
 }
 
 #[test]

@@ -90,7 +90,6 @@ fn all_kinds_report_the_same_units_and_placeholders() {
             (" (ms)", "_usec", "as us, from 12.5 us"),
             (" (ms)", "_US", "as us, from 12.5 us"),
             ("(ms)", "(min)", "as min, from 12 min 30 s"),
-            ("250", "9999", "`9999` looks like a placeholder"),
             ("250", "N/A", "is a missing value"),
         ] {
             let table = table.replace(old, new);
@@ -98,9 +97,16 @@ fn all_kinds_report_the_same_units_and_placeholders() {
             assert!(report.contains(expected), "{table}{report}");
         }
 
-        // Only a curve can be negative.
-        let (Ok(message) | Err(message)) = report(&directory, keys, table.replace("250", "-1"));
-        assert!(message.contains("`-1`") && message.contains("a placeholder"), "{message}");
+        // Only a curve is drawn with a placeholder, since its figure shows it.
+        for placeholder in ["9999", "-1"] {
+            let report = report(&directory, keys, table.replace("250", placeholder));
+            assert_eq!(report.is_ok(), keys == CURVE, "{report:?}");
+            let (Ok(message) | Err(message)) = report;
+            assert!(
+                message.contains(&format!("`{placeholder}`")) && message.contains("a placeholder"),
+                "{message}"
+            );
+        }
     }
 }
 
@@ -141,7 +147,6 @@ fn columns_and_units_are_found_as_published() {
         (TOPOLOGY, "", "us-east,A\nA,5\n", "from 5 ms"),
         (TOPOLOGY, "", "Latency (US),A\nA,5\n", "from 5 ms"),
         (TOPOLOGY, "", "from,to,rtt\n,,us\nA,B,5\n", "from 5 us"),
-        (TOPOLOGY, "", "from,to,one_way_ms\nA,B,5\n", "is read as a round trip"),
         (TOPOLOGY, "", "r,A,B\nB,5\nC,6,7\n", "`C` matches no column"),
         (REQUESTS, "", "at\nsoon\n2s\n", "`soon` is taken for the header"),
         (TOPOLOGY, "", "from,to,value,unit\nA,B,0.08,s\n", "from 80 ms"),
@@ -151,24 +156,11 @@ fn columns_and_units_are_found_as_published() {
         (REQUESTS, "", "date,time\n2026-12-24,23:59:59\n2026-12-25,00:00:01\n", "to 2 s"),
         (REQUESTS, "", "time (CET)\n2026-12-24 10:15\n", "names a time zone"),
         (REQUESTS, "", "at,time\n2026-12-24 10:15,12ms\n", "`at` has dates"),
-        (REQUESTS, "", "Date,time\nJan 14,10:00:00\nJan 15,10:00:01\n", "all times are on one day"),
-        (REQUESTS, "", "time,utc_offset\n2026-12-24 10:15,+01:00\n", "`utc_offset` is ignored"),
-        (REQUESTS, "", "interarrival_ms\n100\n90\n", "not since the previous row"),
-        (TOPOLOGY, "", "from,to,loss\nA,B,0.5\n", "`loss` is read as round-trip times"),
-        (OUTAGES, "columns = ['at', 'resolved in']", "at,resolved in\n1s,2s\n", "is read as the end"),
-        (REQUESTS, "", "time,count\n1s,50\n", "`count` is ignored"),
-        (REQUESTS, "", "time,RequestCount\n1s,50\n", "`RequestCount` is ignored"),
-        (REQUESTS, "column = 'date'", "date,time\n2026-12-24,10:15\n", "`time` is ignored, although"),
-        (REQUESTS, "", "date,time,half\n12/24/2026,01:00:01,PM\n", "`half` is ignored, although"),
         (OUTAGES, "unit = 'min'", "start,duration\n1798106400,5\n1798106520,1\n", "from 0 ms to 5 min\n"),
-        (TOPOLOGY, "", "from,to,rtt,rtt_unit\nA,B,0.08,s\n", "`s` mentions a unit"),
-        (TOPOLOGY, "", "from,to,metric,value\nA,B,rtt_seconds,0.08\n", "`rtt_seconds` mentions a unit"),
-        (TOPOLOGY, "", "from,to,rtt\nA,B,800\n# All in microseconds\n", "microseconds` mentions a unit"),
         (CURVE, "", "x,y\n1,800\n2,900\n# All in microseconds\n", "microseconds` mentions a unit"),
         (RATES, "", "Requests per minute\nx,y\n0,3000\n3,4200\n", "mentions a rate"),
         (CURVE, "", "ours,t\n20,1\n30,2\n", "x is `t`"),
         (RATES, "", "time,rpm\n0,3000\n3,4200\n", "the unit of `rpm` is ignored"),
-        (TOPOLOGY, "", "One-way delay\n,A,B\nA,0,4\nB,4,0\n", "is read as a round trip"),
         (TOPOLOGY, "", "ms A B\nA  0 8\nB    2\n", "`B` begins a short row"),
         (
             TOPOLOGY,
@@ -177,20 +169,12 @@ fn columns_and_units_are_found_as_published() {
             "`src_region`, `dst_region`",
         ),
         (TOPOLOGY, "", "r,A,B\nA,0,8\nB,8,0\nGrand Total,4,4\n", "`Grand Total` is taken for a remark"),
-        (TOPOLOGY, "", "r,A,Grand Total\nA,0,8\nGrand Total,8,4\n", "`Grand Total` is read as a region"),
-        (TOPOLOGY, "", "r,All,A,B\nA,8,0,8\nB,8,8,0\n", "`All` is read as a region"),
-        (TOPOLOGY, "", "to \\ from (ms),A,B\nA,0,8\nB,9,0\n", "transpose the table"),
-        (TOPOLOGY, "", "receiver/sender,A,B\nA,0,8\nB,9,0\n", "transpose the table"),
         (TOPOLOGY, "", "receiver,sender,rtt\nA,B,8\nB,A,9\n", "`sender`, `receiver`"),
-        (TOPOLOGY, "", "dst,A,B\nA,0,8\nB,9,0\n", "`dst` suggests that the rows are the destinations"),
-        (TOPOLOGY, "", "from,A,B\nto,,\nA,0,8\nB,9,0\n", "`to` suggests that the rows are the destinations"),
         (TOPOLOGY, "", "to,A,B\nfrom,,\nA,0,8\nB,9,0\n", ": 2 rows;"),
         (TOPOLOGY, "", "1 2 210\n1 3 100\n2 3 150\n", "`1` is taken for the corner of a matrix"),
-        (TOPOLOGY, "", ",,loss,rtt\n,,mean,max\nsrc,dst,,\nA,B,0.5,8\n", "`loss` is read as round-trip"),
         (TOPOLOGY, "", "from,to,rtt,rate\n,,us,Mbps\nA,B,5,94\n", "from 5 us"),
         (CURVE, "", "t,ms\n-2s,20\n12s,30\n", "from -2 s to 12 s"),
         (OUTAGES, "", "node,start,duration\na,1s,2s\n", "from 1 s to 3 s"),
-        (OUTAGES, "columns = ['Beginn', 'Dauer']", "Beginn,Dauer\n1s,2s\n", "`Dauer` is read as the end"),
     ] {
         let report = report(&directory, &format!("{section}{keys}"), table).expect(table);
         assert!(report.contains(expected), "{table}{report}");
@@ -201,7 +185,7 @@ fn columns_and_units_are_found_as_published() {
         (TOPOLOGY, "where.src_tier = 'quick'", list, "expected one of fast, slow"),
         (TOPOLOGY, "", "from,to,min_rtt,max_rtt\nA,B,1,2\n", "set `columns`"),
         (OUTAGES, "unit = 's'", "node,start_ms,end_ms\na,1,2\n", "`start_ms` says ms, but `unit` says s"),
-        (OUTAGES, "", "start,end\n2026-12-24 10:15,5min\n", "needs the name `duration`"),
+        (OUTAGES, "", "start,end\n2026-12-24 10:15,5min\n", "set `last_column = "),
         (OUTAGES, "", "start,duration\n1s,PT5M\n", "expected a length"),
         (TOPOLOGY, "place.replica = ['a', 'b']", "r,A,B\na,0,5\nb,5,0\n", "row `a` matches no column"),
         (
@@ -222,6 +206,171 @@ fn columns_and_units_are_found_as_published() {
         let error = report(&directory, &format!("{section}{keys}"), table).expect_err(table);
         assert!(error.contains(expected), "{table}{error}");
     }
+}
+
+/// Asserts that a table is refused with `error`, which names the key of each answer. With that key, the summary has the text.
+fn assert_settled(directory: &Path, keys: &str, table: &str, error: &str, answers: &[(&str, &str)]) {
+    let found = report(directory, keys, table).expect_err(table);
+    assert!(found.contains(&format!("t.csv:{error}")), "{table}{found}");
+
+    for (answer, expected) in answers {
+        let key = answer.split([' ', '.']).next().expect("a key");
+        assert!(found.contains(&format!("`{key}")), "{key}: {found}");
+        let others = keys.lines().filter(|line| !line.starts_with(&format!("{key} ")));
+        let keys = format!("{}\n{answer}", Vec::from_iter(others).join("\n"));
+
+        let summary = report(directory, &keys, table).expect(&keys);
+        assert!(summary.contains(expected) && summary.ends_with('\n'), "{keys}\n{table}{summary}");
+
+        // A failure file keeps the reading.
+        let scenario = read(directory, &keys, table).expect(&keys);
+        let text = scenario.text_with_requests(str::to_string);
+        let stored = read(directory, &text[HEAD.len()..], table).expect(&text);
+        assert_eq!(stored.text_with_requests(str::to_string), text);
+        assert_eq!(stored.requests, scenario.requests);
+    }
+}
+
+#[test]
+fn doubtful_outages_are_refused_until_a_key_decides() {
+    let directory = empty_directory("doubtful-outages");
+    let settles = |keys: &str, table: &str, error: &str, answers: &[(&str, &str)]| {
+        assert_settled(&directory, &format!("{OUTAGES}{keys}"), table, error, answers);
+    };
+
+    let ends = [("missing_end = 'skip'", "1 row; `start`"), ("missing_end = 'never'", "2 rows; `start`")];
+    settles(
+        "",
+        "start,end\n1s,\n3s,4s\n",
+        "2: the outage has no end, but another one follows on line 3",
+        &ends,
+    );
+    settles("", "node,start,duration\na,3s,1s\na,1s,N/A\n", "3: the outage has no end", &ends);
+
+    let placeholders = [("missing = [9999]", "to 4 s"), ("missing = []", "to 2 h 46 min 39 s")];
+    settles("unit = 's'", "start,end\n1,2\n4,9999\n", "3: `9999` looks like a placeholder", &placeholders);
+    for end in ["9999-12-31", "31.12.9999", "1970-01-01 01:00:00"] {
+        let table = format!("start,end\n2026-12-24 10:00,2026-12-24 10:05\n2026-12-24 10:10,{end}\n");
+        settles("", &table, "3: `", &[(&format!("missing = ['{end}']"), "from 0 ms to 10 min")]);
+    }
+
+    let lengths = [("last_column = 'end'", "to 2 s"), ("last_column = 'duration'", "to 3 s")];
+    settles("columns = ['Beginn', 'Dauer']", "Beginn,Dauer\n1s,2s\n", "1: `Dauer` can be the end", &lengths);
+
+    let halves = "date,start,start_half,end,end_half\n12/24/2026,11:50,am,12:10,p.m.\n";
+    let joined = [("columns = ['start + start_half', 'end + end_half']", "from 0 ms to 20 min")];
+    settles("columns = ['start', 'end']", halves, "1: `start_half` continues the times of `start`", &joined);
+    settles(
+        "columns = ['start + start_half', 'end']",
+        halves,
+        "1: `end_half` continues the times of `end`",
+        &joined,
+    );
+
+    for other in ["api", "API.", "A P I", "ＡＰＩ"] {
+        let table = format!("service,start,end\nAPI,1s,2s\nAPI 2,1s,2s\n{other},3s,4s\n");
+        let both = format!("where.service = ['API', '{other}']");
+        let answers = [(&*both, "2 rows"), ("where.service = ['API']", "1 row")];
+        settles(
+            "where = { service = 'API' }",
+            &table,
+            &format!("4: `{other}` in `service` nearly"),
+            &answers,
+        );
+    }
+}
+
+#[test]
+fn doubtful_requests_are_refused_until_a_key_decides() {
+    let directory = empty_directory("doubtful-requests");
+    let settles = |keys: &str, table: &str, error: &str, answers: &[(&str, &str)]| {
+        assert_settled(&directory, &format!("{REQUESTS}{keys}"), table, error, answers);
+    };
+
+    let offsets = "time,zone\n2026-12-24 10:00,UTC\n2026-12-24 10:30,+01:00\n2026-12-24 10:40,Z\n";
+    let answers = [("column = 'time + zone'", "to 1 h 10 min"), ("ignore = ['zone']", "to 40 min")];
+    settles("", offsets, "1: `zone` continues the times of `time`", &answers);
+    let halves = [("column = 'time + half'", "to 2 s")];
+    settles("", "time,half\n11:59:59,AM\n12:00:01,PM\n", "1: `half` continues", &halves);
+    let times = [("column = 'date + time'", "to 5 min")];
+    settles(
+        "column = 'date'",
+        "date,time\n2026-12-24,10:15\n2026-12-24,10:20\n",
+        "1: `time` continues",
+        &times,
+    );
+
+    for (name, table, problem) in [
+        ("tz", "time,tz\n2026-12-24 10:15,CET\n2026-12-24 10:16,EST\n", "has time zones"),
+        ("zone", "time,zone\n2026-12-24 10:15,UTC\n2026-12-24 10:16,Asia/Tokyo\n", "has time zones"),
+        ("Date", "Date,time\nJan 14,10:00:00\nJan 15,10:00:01\n", "has days"),
+        ("RequestCount", "time,RequestCount\n1s,1\n2s,50\n", "has counts"),
+    ] {
+        settles("", table, &format!("1: `{name}` {problem}"), &[(&format!("ignore = ['{name}']"), "2 rows")]);
+    }
+
+    let gaps = "interarrival_ms,at_ms\n100,100\n90,190\n";
+    settles(
+        "column = 'interarrival_ms'",
+        gaps,
+        "1: `interarrival_ms` seems",
+        &[("column = 'at_ms'", "to 190 ms")],
+    );
+    let both = [("where.status = [200, '200.0']", "2 rows")];
+    settles("where = { status = 200 }", "time,status\n1s,200\n2s,200.0\n3s,20\n", "3: `200.0`", &both);
+}
+
+#[test]
+fn doubtful_round_trips_are_refused_until_a_key_decides() {
+    let directory = empty_directory("doubtful-round-trips");
+    let seconds = [("unit = 's'", "from 80 ms"), ("unit = 'ms'", "from 80 us")];
+    let rows = [("rows = 'destinations'", "2 rows"), ("rows = 'sources'", "2 rows")];
+    let one_way = [("one_way = true", "to 4 ms"), ("one_way = false", "to 4 ms")];
+    for (table, error, answers) in [
+        ("from,to,rtt,rtt_unit\nA,B,0.08,s\n", "2: `s` mentions a unit", &seconds[..]),
+        ("from,to,metric,value\nA,B,rtt_seconds,0.08\n", "2: `rtt_seconds` mentions", &seconds),
+        ("from,to,rtt\nA,B,0.08\n# All in seconds\n", "3: `# All in seconds` mentions", &seconds),
+        (
+            "r,A,B\nA,0,8\nB,0,0\n",
+            "3: `0` looks like",
+            &[("missing = [0]", "from 8 ms"), ("missing = []", "from 0")],
+        ),
+        (
+            "r,A,Total\nA,1,8\nTotal,8,4\n",
+            "1: `Total` looks like a total",
+            &[("ignore = ['Total']", "to 1 ms")],
+        ),
+        ("r,All,A,B\nA,9,0,8\nB,9,8,0\n", "1: `All` looks like a total", &[("ignore = ['All']", "to 8 ms")]),
+        (
+            "from,to,rtt\nA,B,8\nA,Mean,9\n",
+            "3: `Mean` looks like a total",
+            &[("ignore = ['Mean']", "to 8 ms")],
+        ),
+        ("to \\ from (ms),A,B\nA,0,8\nB,9,0\n", "1: `to", &rows),
+        ("receiver/sender,A,B\nA,0,8\nB,9,0\n", "1: `receiver", &rows),
+        ("dst,A,B\nA,0,8\nB,9,0\n", "1: `dst` suggests that the rows are the destinations", &rows),
+        ("from,A,B\nto,,\nA,0,8\nB,9,0\n", "2: `to` suggests", &rows),
+        ("from,to,one_way_ms\nA,B,4\n", "1: `one_way_ms` suggests", &one_way),
+        ("One-way delay\n,A,B\nA,0,4\nB,4,0\n", "1: `One-way delay` suggests", &one_way),
+        ("from,to,loss\nA,B,5\n", "1: `loss` names no", &[("columns = ['from', 'to', 'loss']", "to 5 ms")]),
+        (",,loss,rtt\n,,mean,max\nsrc,dst,,\nA,B,0.5,8\n", "1: `loss` names no", &[]),
+    ] {
+        assert_settled(&directory, TOPOLOGY, table, error, answers);
+    }
+}
+
+#[test]
+fn keys_give_the_times_of_a_matrix_their_direction() {
+    let directory = empty_directory("direction");
+    let digest = |keys: &str, table: &str| {
+        read(&directory, &format!("{TOPOLOGY}place = {{ replica = ['A'], client = ['B'] }}\n{keys}"), table)
+            .expect(keys);
+        netsplit_line(&directory, "run s.toml --duration 100ms --json").json()["digest"].clone()
+    };
+    let plain = digest("", "r,A,B\nA,0,8\nB,20,0\n");
+    assert_eq!(digest("rows = 'destinations'", "dst,A,B\nA,0,20\nB,8,0\n"), plain);
+    assert_ne!(digest("rows = 'sources'", "dst,A,B\nA,0,20\nB,8,0\n"), plain);
+    assert_eq!(digest("one_way = true", "one way,A,B\nA,0,4\nB,10,0\n"), plain);
 }
 
 #[test]
@@ -291,6 +440,15 @@ fn harmless_text_gets_no_warning() {
         (TOPOLOGY, "from,to,rtt,rtt_unit,place\nA,B,8,ms,us-east-1\n"),
         (REQUESTS, "time,request,retry_count,zone\n2026-12-24 10:15,GET,200,UTC\n"),
         (OUTAGES, "node,date,start,end\na,2026-12-24,10:15,10:20\n"),
+        (TOPOLOGY, "dst,A,B\nA,0,8\nB,8,0\n"),
+        (TOPOLOGY, "from,to,rtt,country\nA,B,8,us\nB,C,999.42,de\n"),
+        (REQUESTS, "time,timezone\n2026-12-24T10:15:00Z,Europe/Oslo\n"),
+        (
+            REQUESTS,
+            "time,zone,change,count\n2026-12-24 10:15,us-east-1a,-10,1\n2026-12-24 10:16,b,3,1\n2026-12-24 10:17,b,4,1\n",
+        ),
+        (REQUESTS, "time\n1970-01-01 00:00:00\n1970-01-01 00:00:05\n"),
+        (OUTAGES, "node,start,end\na,1s,2s\na,3s,\nb,4s,5s\n"),
         (RATES, "Requests per second\nx,y\n0,50\n3,70\n"),
     ] {
         let report = report(&directory, keys, table).expect(table);

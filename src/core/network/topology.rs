@@ -5,10 +5,9 @@ use crate::base::distribution::{Distribution, constant};
 use crate::base::time::nanoseconds_of;
 use crate::base::warning::warn_once;
 use crate::tables::matrix::Matrix;
-use crate::tables::{Flaw, Reading};
+use crate::tables::{Flaw, Keys, Reading};
 #[cfg(feature = "graph")]
 use petgraph::{Undirected, algo::dijkstra, graph::Graph};
-use std::collections::BTreeMap;
 use std::fmt;
 use std::panic::Location;
 use std::time::Duration;
@@ -51,11 +50,12 @@ impl Topology {
     ///
     /// # Errors
     /// Returns an error if a region is misspelt or repeated, if the unit is unknown, or if a time is negative, not a
-    /// number or ambiguous. A value that looks like a placeholder gets a warning on stderr.
+    /// number or ambiguous. A [doubtful table](crate::guide::tables#doubtful-tables), such as one with a placeholder, is refused,
+    /// too. The error names a key that only scenario files have, so change the table.
     #[track_caller]
     pub fn from_csv(text: &str) -> Result<Topology, TopologyError> {
         let mut reading = Reading::new("the table");
-        let mut topology = Topology::from_table(text, None, None, &BTreeMap::new(), &mut reading);
+        let mut topology = Topology::from_table(text, None, &Keys::default(), &mut reading);
         if let Some(refusal) = reading.refusals.first() {
             topology = Err(refusal.clone());
         }
@@ -72,12 +72,12 @@ impl Topology {
     pub fn from_table(
         text: &str,
         columns: Option<&[String; 3]>,
-        unit: Option<Duration>,
-        conditions: &BTreeMap<String, String>,
+        keys: &Keys,
         reading: &mut Reading,
     ) -> Result<Topology, Flaw> {
-        let Matrix { regions, times } = Matrix::parse(text, columns, unit, conditions, reading)?;
+        let Matrix { regions, times } = Matrix::parse(text, columns, keys, reading)?;
         let one_way = |from: usize, to: usize| match times[from][to].or(times[to][from]) {
+            Some(delay) if keys.is_one_way == Some(true) => Some(delay),
             Some(round_trip) => Some(round_trip / 2),
             None => (from == to).then_some(Duration::ZERO),
         };

@@ -7,7 +7,7 @@ use crate::base::sort::ColdSort;
 use crate::tables::cells::{self, Placeholders, is_date, is_text, is_value, normalize};
 use crate::tables::names::{self, stem, symbol, unit_of_name, words};
 use crate::tables::times::{Clock, Times};
-use crate::tables::{Flaw, Range, Reading, Table, Values, doubts};
+use crate::tables::{Flaw, Keys, Range, Reading, Table, Values, doubts};
 use std::time::Duration;
 
 #[derive(Clone, Debug, PartialEq)]
@@ -112,7 +112,7 @@ impl Wanted {
 impl ReferenceTable {
     /// Parses the text of a file. It must have two columns of numbers.
     pub(super) fn parse(file: &str, text: &str, clock: Clock) -> Result<ReferenceTable, String> {
-        let mut reading = Reading::new(file);
+        let mut reading = Reading { is_curve: true, ..Reading::new(file) };
         let is_header = |row: &[String]| ["x", "y"].iter().all(|name| names::find(row, name).is_some());
         let table = Table::parse(text, &is_header, &mut reading).map_err(|flaw| reading.locate(&flaw))?;
 
@@ -171,7 +171,7 @@ impl ReferenceTable {
             placeholders.add(row.line, cell, number);
             numbers.push(number);
         }
-        placeholders.report(&mut self.reading);
+        placeholders.report(&Keys::default(), &mut self.reading);
         Ok(numbers)
     }
 
@@ -219,7 +219,7 @@ impl ReferenceTable {
 
         // Numbers and durations follow the rules of curves, so the attempt must leave no trace.
         let mut copy = self.clone();
-        let times = match Times::parse(&mut copy.table, &[column], None, &mut copy.reading) {
+        let times = match Times::parse(&mut copy.table, &[column], &Keys::default(), &mut copy.reading) {
             Ok(times) if times.needs_clock() => times,
             Err(flaw) if is_date(self.table.rows[0].cell(column)) => return Err(flaw),
             _ => return Ok(None),

@@ -1,6 +1,7 @@
 //! The values of single cells: numbers, durations, missing values and placeholders.
 
-use super::calendar::{self, Order};
+use super::calendar::{self, DAY, Order};
+use super::keys::{Keys, as_list};
 use super::names::time_unit;
 use super::reading::Reading;
 use crate::base::time::parse_span;
@@ -119,7 +120,7 @@ pub(crate) fn duration(cell: &str) -> Option<i128> {
 pub(crate) fn not_a_time(cell: &str, expected: &str) -> String {
     if cell.starts_with('-') {
         return format!(
-            "`{cell}` is negative; if it is a placeholder for a missing time, leave the cell empty"
+            "`{cell}` is negative; if it is a placeholder, leave the cell empty, or set `missing = [{cell:?}]`"
         );
     }
     format!("`{cell}` is not a time: expected {expected}")
@@ -127,11 +128,17 @@ pub(crate) fn not_a_time(cell: &str, expected: &str) -> String {
 
 /// Returns whether programs write this value when they have none.
 fn is_placeholder(cell: &str, value: f64) -> bool {
-    if ["0001-01-01", "1899-12-30", "1900-01-01", "1970-01-01"].iter().any(|date| cell.starts_with(date)) {
-        return value <= 0.0;
+    // Time zero is on another hour in each zone.
+    let is_zero = value <= 0.0 || (value < DAY as f64 && cell.contains("1970"));
+    if (is_zero || cell.contains("9999")) && is_date(cell) {
+        return true;
     }
     let (sign, digits, _) = parts(cell);
-    let whole = digits.split(['.', ',']).next().unwrap_or_default();
+    let (whole, fraction) = digits.split_once(['.', ',']).unwrap_or((digits, ""));
+    // `999.42` was measured.
+    if !fraction.trim_start_matches('9').trim_start_matches('0').is_empty() {
+        return false;
+    }
     let is_nines = whole.len() >= 3 && whole.bytes().all(|digit| digit == b'9');
     is_nines || (sign == "-" && whole == "1") || ["65535", "2147483647", "4294967295"].contains(&whole)
 }
@@ -159,12 +166,39 @@ impl<'t> Placeholders<'t> {
         self.suspects.push((line, cell, value));
     }
 
-    pub(crate) fn report(&self, reading: &mut Reading) {
-        let far =
-            self.suspects.iter().filter(|(.., value)| *value <= 2.0 * self.min || *value > 2.0 * self.max);
-        reading.warn_of(
-            &Vec::from_iter(far.map(|(line, cell, _)| (*line, *cell))),
-            "looks like a placeholder, but is read as a value; if the value is missing, leave the cell empty",
+    fn is_far(&self, cell: &str, value: f64) -> bool {
+        // A log can count from the first day of 1970.
+        if value.abs() < DAY as f64 && is_date(cell) {
+            return self.max > (365 * DAY) as f64;
+        }
+        value <= 2.0 * self.min || value > 2.0 * self.max
+    }
+
+    pub(crate) fn report(&self, keys: &Keys, reading: &mut Reading) {
+        if keys.missing.is_some() {
+            return;
+        }
+        let far = self.suspects.iter().filter(|(_, cell, value)| self.is_far(cell, *value));
+        let cells = Vec::from_iter(far.map(|(line, cell, _)| (*line, *cell)));
+        let list = as_list(cells.iter().map(|(_, cell)| *cell));
+        reading.doubt(
+            &cells,
+            "looks like a placeholder",
+            &format!("set `missing = {list}` if it stands for no value, or `missing = []` if it is a value"),
         );
+    }
+}
+
+/// Returns a cell that continues a time, such as `p.m.` or `Z`, in the form that dates have.
+pub(super) fn as_suffix(cell: &str) -> &str {
+    let is_any = |forms: &[&str]| forms.iter().any(|form| cell.eq_ignore_ascii_case(form));
+    if is_any(&["am", "a.m."]) {
+        "AM"
+    } else if is_any(&["pm", "p.m."]) {
+        "PM"
+    } else if is_any(&["utc", "gmt", "z", "etc/utc", "+00:00", "+0000", "+00", "0"]) {
+        "UTC"
+    } else {
+        cell
     }
 }

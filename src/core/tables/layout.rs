@@ -1,12 +1,15 @@
 //! Divides the rows of a file into titles, header, units, data and remarks.
 
 use super::cells::{
-    duration, has_decimal_comma, is_address, is_date, is_grouped, is_missing, is_text, is_value,
+    as_suffix, duration, has_decimal_comma, is_address, is_date, is_grouped, is_missing, is_text, is_value,
 };
-use super::names::{self, Unit, is_total, is_unit, stem, symbol, unit_of_name, unit_of_title, unit_of_word};
+use super::keys::{Condition, Keys, as_list};
+use super::names::{
+    self, JOIN, Unit, is_total, is_unit, stem, symbol, unit_of_name, unit_of_title, unit_of_word,
+};
 use super::reading::{Flaw, Reading};
 use super::split::{Row, SAMPLE, rows_and_separator};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 /// The max number of values that an error lists.
 const MAX_LISTED: usize = 12;
@@ -198,22 +201,83 @@ impl Table {
         self.titles.last().map(|title| (title.line, title.cell(column)))
     }
 
-    /// Keeps the rows that have these texts in the columns of these names.
-    pub fn select(&mut self, conditions: &BTreeMap<String, String>) -> Result<(), Flaw> {
-        for (name, text) in conditions {
-            let column = self.column(name)?;
-            let known = BTreeSet::from_iter(self.cells(column));
-            if !known.contains(text.as_str()) {
-                let more = if known.len() > MAX_LISTED { ", ..." } else { "" };
-                let listed = Vec::from_iter(known.into_iter().take(MAX_LISTED)).join(", ");
-                return Err((
-                    self.header.line,
-                    format!("no row where {name} is \"{text}\": expected one of {listed}{more}"),
-                ));
-            }
-            self.rows.retain(|row| row.cell(column) == text);
+    /// Keeps the rows that meet the conditions of the key `where`.
+    pub fn select(&mut self, keys: &Keys, reading: &mut Reading) -> Result<(), Flaw> {
+        let mut conditions = Vec::new();
+        for (name, condition) in &keys.conditions {
+            conditions.push((self.column(name)?, condition));
+        }
+        for (name, &(column, _)) in keys.conditions.keys().zip(&conditions) {
+            self.report_near_misses(name, column, &conditions, reading);
+        }
+
+        for (name, &(column, condition)) in keys.conditions.keys().zip(&conditions) {
+            self.check_any_matches(name, column, condition)?;
+            self.rows.retain(|row| condition.matches(row.cell(column)));
         }
         Ok(())
+    }
+
+    fn check_any_matches(&self, name: &str, column: usize, condition: &Condition) -> Result<(), Flaw> {
+        if self.cells(column).any(|cell| condition.matches(cell)) {
+            return Ok(());
+        }
+        let known = BTreeSet::from_iter(self.cells(column));
+        let more = if known.len() > MAX_LISTED { ", ..." } else { "" };
+        let listed = Vec::from_iter(known.into_iter().take(MAX_LISTED)).join(", ");
+        let text = condition.texts().join("\" or \"");
+        Err((self.header.line, format!("no row where {name} is \"{text}\": expected one of {listed}{more}")))
+    }
+
+    /// Refuses rows that only another spelling in this column keeps from being selected.
+    fn report_near_misses(
+        &self,
+        name: &str,
+        column: usize,
+        all: &[(usize, &Condition)],
+        reading: &mut Reading,
+    ) {
+        let Some((_, condition)) = all.iter().find(|(other, _)| *other == column) else { return };
+        let is_near = |row: &&Row| {
+            all.iter().all(|(at, it)| it.matches(row.cell(*at)) || it.nearly_matches(row.cell(*at)))
+        };
+        let missed = self.rows.iter().filter(|row| !condition.matches(row.cell(column))).filter(is_near);
+        let cells = Vec::from_iter(missed.map(|row| (row.line, row.cell(column))));
+
+        let wanted = condition.texts().iter().map(String::as_str);
+        let exact = as_list(wanted.clone());
+        let both = as_list(wanted.chain(cells.iter().map(|(_, cell)| *cell)));
+        reading.doubt(
+            &cells,
+            &format!("in {} nearly matches `where`", self.label(column)),
+            &format!("there, set {name} to {both} to read such rows, or to {exact} to leave them out"),
+        );
+    }
+
+    /// Returns the column that has a name. For a name such as `date + time`, it adds a column that joins these.
+    pub fn joined_column(&mut self, name: &str) -> Result<usize, Flaw> {
+        if names::find(&self.header.cells, name).is_some() {
+            return self.column(name);
+        }
+        let parts: Vec<usize> = name.split(JOIN).map(|part| self.column(part)).collect::<Result<_, _>>()?;
+
+        let width = self.width();
+        for row in &mut self.rows {
+            let mut cells = vec![row.cell(parts[0])];
+            cells.extend(parts[1..].iter().map(|part| as_suffix(row.cell(*part))));
+            let joined =
+                if cells.iter().any(|cell| is_missing(cell)) { String::new() } else { cells.join(" ") };
+            row.cells.resize(width, String::new());
+            row.cells.push(joined);
+        }
+        self.header.cells.push(name.to_string());
+        Ok(width)
+    }
+
+    /// Empties the cells of a column that pass a test.
+    pub(super) fn clear(&mut self, column: usize, test: impl Fn(&str) -> bool) {
+        let cells = self.rows.iter_mut().filter_map(|row| row.cells.get_mut(column));
+        cells.filter(|cell| test(cell)).for_each(String::clear);
     }
 
     /// Leaves out the rows that have no value in a column, with a warning.

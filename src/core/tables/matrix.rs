@@ -1,11 +1,11 @@
 //! Tables of round-trip times: a matrix, or a list of pairs.
 
+use super::keys::as_list;
 use super::pairs::{self, DESTINATIONS, NO_ROUND_TRIPS, SOURCES, names_destinations, names_sources};
 use crate::base::time::nanoseconds_of;
 use crate::tables::cells::{self, Placeholders, is_missing, is_text, is_value, normalize, not_a_time};
 use crate::tables::names::{self, Unit, has_word, symbol, unit_of_corner};
-use crate::tables::{Flaw, Range, Reading, Row, Table, Values, doubts};
-use std::collections::BTreeMap;
+use crate::tables::{Flaw, Keys, Range, Reading, Row, Table, Values, doubts};
 use std::time::Duration;
 
 /// The longest time that is accepted, in nanoseconds: about eleven days.
@@ -17,7 +17,7 @@ const UNIQUE: &str = "expected a name that is not empty and not repeated";
 const AS_LIST: &str =
     "a list of pairs needs a header such as from,to,ms; the key `columns` chooses among other names";
 
-/// The round-trip times between regions.
+/// The times between regions, as the table has them.
 #[derive(Debug)]
 pub(crate) struct Matrix {
     pub(crate) regions: Vec<String>,
@@ -44,12 +44,11 @@ struct Cell<'t> {
 }
 
 impl Matrix {
-    /// Parses a table. `columns`, `unit` and `conditions` are keys of the scenario.
+    /// Parses a table. `columns` is a key of the scenario, too.
     pub(crate) fn parse(
         text: &str,
         columns: Option<&[String; 3]>,
-        unit: Option<Duration>,
-        conditions: &BTreeMap<String, String>,
+        keys: &Keys,
         reading: &mut Reading,
     ) -> Result<Matrix, Flaw> {
         let is_header = |row: &[String]| match columns {
@@ -57,7 +56,7 @@ impl Matrix {
             None => row.len() > 2 && pairs::named_ends(row).is_some(),
         };
         let mut table = Table::parse(text, &is_header, reading)?;
-        table.select(conditions)?;
+        table.select(keys, reading)?;
 
         let list = match columns {
             Some([from, to, time]) => Some([table.column(from)?, table.column(to)?, table.column(time)?]),
@@ -71,25 +70,44 @@ impl Matrix {
         reading.rows = table.rows.len();
 
         let name = table.header.cell(list.map_or(0, |[.., time]| time));
-        let mut one_way = table.title_texts();
-        one_way.push((table.header.line, name));
-        one_way.retain(|(_, text)| names::words(text).concat().contains("oneway"));
-        reading.warn_of(&one_way, "is read as a round trip, so each direction takes half");
+        if keys.is_one_way.is_none() {
+            let mut one_way = table.title_texts();
+            one_way.push((table.header.line, name));
+            one_way.retain(|(_, text)| names::words(text).concat().contains("oneway"));
+            reading.doubt(
+                &one_way,
+                "suggests delays in one direction",
+                "set `one_way` to true, or to false for round trips",
+            );
+        }
 
         if let (Some([.., time]), None) = (list, columns) {
             // pandas writes the measure above its statistic.
             let mut others = vec![(table.header.line, name)];
             others.extend(table.cell_above(time));
             others.retain(|(_, text)| has_word(text, &NO_ROUND_TRIPS));
-            reading.warn_of(&others, "is read as round-trip times; to choose another column, set `columns`");
+            reading.doubt(
+                &others,
+                "names no round-trip times",
+                "set `columns` to those of both regions and the time",
+            );
         }
 
         let mut shape = match list {
-            Some(columns) => Shape::of_list(&table, columns)?,
-            None => Shape::of_matrix(&table, reading)?,
+            Some(columns) => Shape::of_list(&table, columns, keys)?,
+            None => Shape::of_matrix(&table, keys, reading)?,
         };
+        shape.report_totals(&table, reading);
         shape.units.extend(table.common_units());
-        let times = shape.times(&table, unit, reading)?;
+        let times = shape.times(&table, keys, reading)?;
+
+        // The direction does not matter if no two directions differ.
+        let differs = |cell: &Cell| {
+            times[cell.from][cell.to].zip(times[cell.to][cell.from]).is_some_and(|(a, b)| a != b)
+        };
+        if list.is_none() && keys.is_transposed.is_none() && shape.cells.iter().any(differs) {
+            report_transposed(&table, reading);
+        }
         Ok(Matrix { regions: shape.regions, times })
     }
 }
@@ -103,9 +121,16 @@ impl<'t> Shape<'t> {
         })
     }
 
-    fn of_list(table: &'t Table, columns @ [from, to, time]: [usize; 3]) -> Result<Shape<'t>, Flaw> {
+    fn of_list(
+        table: &'t Table,
+        columns @ [from, to, time]: [usize; 3],
+        keys: &Keys,
+    ) -> Result<Shape<'t>, Flaw> {
         let mut shape = Shape { columns: columns.to_vec(), units: table.units_of(time), ..Shape::default() };
         for row in &table.rows {
+            if keys.ignores(row.cell(from)) || keys.ignores(row.cell(to)) {
+                continue;
+            }
             if row.cell(from).is_empty() || row.cell(to).is_empty() {
                 return Err((row.line, "expected the names of two regions".to_string()));
             }
@@ -117,13 +142,9 @@ impl<'t> Shape<'t> {
     }
 
     /// The rows can be in any order, and a region can have only a row or only a column.
-    fn of_matrix(table: &'t Table, reading: &mut Reading) -> Result<Shape<'t>, Flaw> {
+    fn of_matrix(table: &'t Table, keys: &Keys, reading: &mut Reading) -> Result<Shape<'t>, Flaw> {
         let header = &table.header;
-        let names_regions = |column: &usize| {
-            table.cells(*column).any(|cell| is_text(cell) && header.cells.contains(&cell.to_string()))
-        };
-        let corner = (0..table.width()).find(names_regions).unwrap_or(0);
-        report_transposed(table, corner, reading);
+        let corner = corner_of(table);
         if header.cell(corner).parse::<f64>().is_ok() {
             let problem = format!("is taken for the corner of a matrix; {AS_LIST}");
             reading.warn_of(&[(header.line, header.cell(corner))], &problem);
@@ -133,7 +154,9 @@ impl<'t> Shape<'t> {
         shape
             .units
             .extend(unit_of_corner(header.cell(corner)).map(|unit| (header.cell(corner).to_string(), unit)));
-        for column in table.columns(2).filter(|column| *column != corner) {
+        for column in
+            table.columns(2).filter(|column| *column != corner && !keys.ignores(header.cell(*column)))
+        {
             let name = header.cell(column);
             let has_remarks = table.cells(column).any(is_text) && !table.cells(column).any(is_value);
             if has_remarks && !table.cells(corner).any(|row| row == name) {
@@ -141,10 +164,6 @@ impl<'t> Shape<'t> {
             }
             if name.is_empty() || shape.region(name) < shape.columns.len() {
                 return Err((header.line, format!("region `{name}`: {UNIQUE}")));
-            }
-            // pandas names its margins `All`.
-            if names::is_total(name) || name == "All" {
-                reading.warn_of(&[(header.line, name)], "is read as a region: remove totals from the table");
             }
             shape.columns.push(column);
             shape.units.extend(table.unit_below(column));
@@ -154,7 +173,7 @@ impl<'t> Shape<'t> {
         for row @ Row { line, cells } in &table.rows {
             let name = row.cell(corner);
             let is_subheading = cells.len() == 1 && !header.cells.contains(&cells[0]);
-            if is_subheading {
+            if is_subheading || keys.ignores(name) {
                 continue;
             }
             if name.is_empty() || rows.iter().any(|(_, earlier)| *earlier == name) {
@@ -164,6 +183,7 @@ impl<'t> Shape<'t> {
 
             let from = shape.region(name);
             for (to, column) in shape.columns.iter().enumerate() {
+                let (from, to) = if keys.is_transposed == Some(true) { (to, from) } else { (from, to) };
                 shape.cells.push(Cell { line: *line, from, to, text: row.cell(*column) });
             }
         }
@@ -177,16 +197,39 @@ impl<'t> Shape<'t> {
         Ok(shape)
     }
 
+    fn report_totals(&self, table: &Table, reading: &mut Reading) {
+        let mut totals = Vec::new();
+        for (region, name) in self.regions.iter().enumerate() {
+            // pandas names its margins `All`.
+            if !names::is_total(name) && !["All", "Avg", "Median", "Totals"].contains(&name.as_str()) {
+                continue;
+            }
+            let first = self.cells.iter().find(|cell| cell.from == region || cell.to == region);
+            let line = match first {
+                Some(cell) if !table.header.cells.contains(name) => cell.line,
+                _ => table.header.line,
+            };
+            totals.push((line, name.as_str()));
+        }
+
+        let list = as_list(totals.iter().map(|(_, name)| *name));
+        reading.doubt(
+            &totals,
+            "looks like a total",
+            &format!("set `ignore = {list}`, or rename it if it is a region"),
+        );
+    }
+
     fn times(
         &self,
         table: &Table,
-        key: Option<Duration>,
+        keys: &Keys,
         reading: &mut Reading,
     ) -> Result<Vec<Vec<Option<Duration>>>, Flaw> {
         let decimal_mark = table.decimal_mark(&self.columns);
         let has_bare = self.cells.iter().any(|cell| cells::is_bare(cell.text, decimal_mark));
         let stated = if has_bare { &self.units[..] } else { &[] };
-        let agreed = table.agreed_unit(stated, key.map(nanoseconds_of), reading);
+        let agreed = table.agreed_unit(stated, keys.unit.map(nanoseconds_of), reading);
         if has_bare && agreed.is_none() {
             doubts::report_stray_units(table, &self.columns, DEFAULT_UNIT, reading);
         }
@@ -196,6 +239,9 @@ impl<'t> Shape<'t> {
         let mut placeholders = Placeholders::default();
         let mut missing = Vec::new();
         for &Cell { line, from, to, text } in &self.cells {
+            if keys.is_missing(text) {
+                continue;
+            }
             if is_missing(text) {
                 if from != to && !text.is_empty() {
                     missing.push((line, text));
@@ -216,7 +262,7 @@ impl<'t> Shape<'t> {
             }
         }
 
-        placeholders.report(reading);
+        placeholders.report(keys, reading);
         reading.warn_of(&missing, "is a missing value, so the time of the other direction applies");
         reading.values.push(Values {
             columns: self.columns.iter().map(|column| table.label(*column)).collect(),
@@ -227,20 +273,28 @@ impl<'t> Shape<'t> {
     }
 }
 
-/// Warns if the label of the rows is like `dst` or `to \ from`.
-fn report_transposed(table: &Table, corner: usize, reading: &mut Reading) {
+/// Returns the column of a matrix that names its rows.
+fn corner_of(table: &Table) -> usize {
+    let names_regions = |column: &usize| {
+        table.cells(*column).any(|cell| is_text(cell) && table.header.cells.contains(&cell.to_string()))
+    };
+    (0..table.width()).find(names_regions).unwrap_or(0)
+}
+
+/// Refuses a matrix if the label of its rows is like `dst` or `to \ from`.
+fn report_transposed(table: &Table, reading: &mut Reading) {
     // pandas can put that label in a row of its own, and the label of the columns in the corner.
     let is_label =
         |row: &&Row| matches!(&row.cells[..], [name] if names_sources(name) || names_destinations(name));
     let row = table.rows.first().filter(is_label).unwrap_or(&table.header);
-    let label = row.cell(corner);
+    let label = row.cell(corner_of(table));
 
     let words = names::words(label);
     let mut from_destination = words.iter().skip_while(|word| !DESTINATIONS.contains(&word.as_str()));
     let has_source_second = from_destination.any(|word| SOURCES.contains(&word.as_str()));
     if has_source_second || names_destinations(label) {
-        let problem = "suggests that the rows are the destinations, but they are read as the sources: transpose the table, or change this label";
-        reading.warn_of(&[(row.line, label)], problem);
+        let keys = "set `rows` to \"destinations\" or \"sources\"";
+        reading.doubt(&[(row.line, label)], "suggests that the rows are the destinations", keys);
     }
 }
 

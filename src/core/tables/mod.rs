@@ -10,6 +10,7 @@ mod calendar;
 pub(crate) mod cells;
 pub(crate) mod csv;
 pub(crate) mod doubts;
+mod keys;
 mod layout;
 pub(crate) mod matrix;
 pub mod names;
@@ -19,6 +20,7 @@ mod split;
 #[cfg(any(feature = "data", feature = "plot"))]
 pub mod times;
 
+pub use keys::{Condition, Keys};
 pub use layout::Table;
 pub use reading::{Flaw, Reading};
 pub(crate) use reading::{Range, Values};

@@ -11,6 +11,9 @@ const QUALIFIERS: [&str; 8] = ["max", "measured", "utc", "gmt", "local", "unix",
 /// Unsupported units that are recognized even without brackets.
 const FOREIGN: &str = "km miles hops bytes kb mb kbps mbps gbps rpm ticks cycles jiffies ps cs centiseconds tenths hundredths weeks";
 
+/// Joins the names of columns that together have a time: `date + time`.
+pub(super) const JOIN: &str = " + ";
+
 /// The unit in a name.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Unit {
@@ -57,6 +60,11 @@ pub fn find(header: &[String], name: &str) -> Option<usize> {
         .or_else(|| header.iter().position(|cell| !wanted.is_empty() && stem(cell) == wanted))
 }
 
+/// Returns whether a row has the name of a column, or all the names that it joins.
+pub fn has_column(row: &[String], name: &str) -> bool {
+    find(row, name).is_some() || name.split(JOIN).all(|part| find(row, part).is_some())
+}
+
 /// Returns whether a column has the lengths of intervals, and not their ends.
 pub fn is_duration(name: &str) -> bool {
     let stem = stem(name).concat();
@@ -71,8 +79,7 @@ pub(crate) fn is_total(name: &str) -> bool {
 
 /// Returns whether a column is clearly named for the ends of intervals.
 pub(super) fn is_end(name: &str) -> bool {
-    const ENDS: &str =
-        "end ends ended endtime stop stopped finish finished to until up resolved recovered restored";
+    const ENDS: &str = "end ends ended endtime stop stopped finish finished to until up resolved recovered restored repaired fixed closed";
     let mut words = stem(name);
     words.retain(|word| !["time", "timestamp", "t", "outage", "incident"].contains(&word.as_str()));
     match &words[..] {

@@ -19,6 +19,8 @@ pub struct Reading {
     /// Errors that releases accepted. The reader goes on, because their failure files must still open.
     pub refusals: Vec<Flaw>,
     pub(crate) warnings: Vec<Flaw>,
+    /// A curve has no keys, and its figure shows how it was read. So its doubts are only warnings.
+    pub(crate) is_curve: bool,
     pub(crate) rows: usize,
     pub(crate) values: Vec<Values>,
 }
@@ -65,11 +67,25 @@ impl Reading {
 
     /// Adds one warning for all these cells, which come with their lines.
     pub(crate) fn warn_of(&mut self, cells: &[(usize, &str)], problem: &str) {
-        let Some((line, cell)) = cells.first() else { return };
-        let cell = if cell.is_empty() { "an empty cell".to_string() } else { format!("`{cell}`") };
-        let more = if cells.len() > 1 { format!(" (first of {})", cells.len()) } else { String::new() };
-        self.warnings.push((*line, format!("{cell} {problem}{more}")));
+        self.warnings.extend(flaw_of(cells, problem));
     }
+
+    /// Refuses the table because of these cells. `keys` says how the scenario settles the doubt.
+    pub(crate) fn doubt(&mut self, cells: &[(usize, &str)], problem: &str, keys: &str) {
+        let Some((line, problem)) = flaw_of(cells, problem) else { return };
+        if self.is_curve {
+            self.warnings.push((line, problem));
+        } else {
+            self.refusals.push((line, format!("{problem}; {keys}")));
+        }
+    }
+}
+
+fn flaw_of(cells: &[(usize, &str)], problem: &str) -> Option<Flaw> {
+    let (line, cell) = cells.first()?;
+    let cell = if cell.is_empty() { "an empty cell".to_string() } else { format!("`{cell}`") };
+    let more = if cells.len() > 1 { format!(" (first of {})", cells.len()) } else { String::new() };
+    Some((*line, format!("{cell} {problem}{more}")))
 }
 
 impl fmt::Display for Reading {

@@ -5,8 +5,9 @@
 use super::calendar::{self, DAY, Order, Origin, SECOND};
 use super::cells::{self, Placeholders, is_date, is_missing, normalize, not_a_time};
 use super::doubts;
+use super::keys::Keys;
 use super::layout::Table;
-use super::names::{is_duration, symbol};
+use super::names::{self, is_duration, symbol};
 use super::reading::{Flaw, Range, Reading, Values};
 use crate::base::time::{Duration, LONGEST, format_span, nanoseconds_of};
 use std::borrow::Cow;
@@ -33,35 +34,51 @@ pub struct Times {
 }
 
 impl Times {
-    /// Parses one or two columns, and removes the rows without a value in the first. `unit` is the scenario's key.
+    /// Parses one or two columns, and removes the rows without a value in the first.
     pub fn parse(
         table: &mut Table,
         columns: &[usize],
-        unit: Option<Duration>,
+        keys: &Keys,
         reading: &mut Reading,
     ) -> Result<Times, Flaw> {
+        // A table in a failure file no longer has the ignored columns.
+        for name in &keys.ignore {
+            if let Some(column) = names::find(&table.header.cells, name) {
+                table.clear(column, |_| true);
+            }
+        }
         table.require(columns[0], reading)?;
-        reading.rows = table.rows.len();
 
         let decimal_mark = table.decimal_mark(columns);
         let mut formats = Vec::new();
         for &column in columns {
+            let is_duration = !formats.is_empty()
+                && keys.has_durations.unwrap_or_else(|| is_duration(table.header.cell(column)));
+            if !is_duration {
+                add_dates(table, column);
+            }
+            table.clear(column, |cell| keys.is_missing(cell));
+
             // A unit only applies to bare numbers, so `Start (CET)` above dates is no error.
             let mut stated = Vec::new();
             if table.cells(column).any(|cell| cells::is_bare(cell, decimal_mark)) {
                 stated.extend(table.units_of(column).into_iter().chain(table.common_units()));
             }
-            let unit = table.agreed_unit(&stated, unit.map(nanoseconds_of), reading);
-            let is_duration = !formats.is_empty() && is_duration(table.header.cell(column));
-            if !is_duration {
-                add_dates(table, column);
-            }
+            let unit = table.agreed_unit(&stated, keys.unit.map(nanoseconds_of), reading);
             formats.push(Format { column, unit, decimal_mark, is_duration });
         }
 
+        // The rows that the keys leave out need no warning.
+        table.require(columns[0], &mut Reading::default())?;
+        if let ([_, end], Some(true)) = (columns, keys.skips_open) {
+            table.require(*end, &mut Reading::default())?;
+        }
+        reading.rows = table.rows.len();
+
         let times = Times::in_either_order(table, &formats)?;
-        times.report_placeholders(table, columns, reading);
-        doubts::report(table, columns, times.origin, reading);
+        times.report_placeholders(table, columns, keys, reading);
+        times.report_gaps(table, columns, reading);
+        doubts::report(table, columns, times.origin, keys, reading);
         Ok(times)
     }
 
@@ -123,7 +140,8 @@ impl Times {
         }
         if (self.origin == Origin::Epoch) != (origin == Origin::Epoch) {
             let is_end = self.nanoseconds.len() % self.labels.len() == 1;
-            let advice = if is_end { "; a column of lengths needs the name `duration`" } else { "" };
+            let advice =
+                if is_end { "; for a column of lengths, set `last_column = \"duration\"`" } else { "" };
             return Err(format!(
                 "some times have a date and others do not: `{cell}` differs from those before it{advice}"
             ));
@@ -132,7 +150,7 @@ impl Times {
         Ok(())
     }
 
-    fn report_placeholders(&self, table: &Table, columns: &[usize], reading: &mut Reading) {
+    fn report_placeholders(&self, table: &Table, columns: &[usize], keys: &Keys, reading: &mut Reading) {
         let mut placeholders = Placeholders::default();
         let mut missing = Vec::new();
         let cells =
@@ -140,12 +158,26 @@ impl Times {
         for ((line, cell), time) in cells.zip(&self.nanoseconds) {
             match time {
                 Some(time) => placeholders.add(line, cell, *time as f64),
-                None if cell.is_empty() => {}
+                None if cell.is_empty() || keys.skips_open.is_some() => {}
                 None => missing.push((line, cell)),
             }
         }
-        placeholders.report(reading);
+        placeholders.report(keys, reading);
         reading.warn_of(&missing, "is a missing value, so the outage lasts to the end of the run");
+    }
+
+    /// Refuses the times between requests. Times since the start would rise from row to row.
+    fn report_gaps(&self, table: &Table, columns: &[usize], reading: &mut Reading) {
+        let [column] = *columns else { return };
+        let name = table.header.cell(column);
+        if self.origin == Origin::Start && doubts::names_gaps(name) && self.differences().any(|gap| gap <= 0)
+        {
+            reading.doubt(
+                &[(table.header.line, name)],
+                "seems to count from the previous row, but times count from the start of the run",
+                "add a column of such times, and name it in `column`",
+            );
+        }
     }
 
     fn known(&self) -> impl Iterator<Item = i128> {

@@ -7,13 +7,14 @@ use super::entries::{
 use super::failures::FailuresEntry;
 use super::figures::FiguresEntry;
 use super::grade::GradeEntry;
+use super::keys::Scalar;
 use super::keys::{Key, section, some_span, span_or_none};
 use super::nodes::{FileEntry, NodeEntry, PROGRAMS};
 use super::readiness::ReadyEntry;
 use super::requests::RequestsEntry;
 use super::slider::SliderEntry;
 use super::steps::StepEntry;
-use super::tables::{Conditions, Unit};
+use super::tables::{Conditions, RowsAre, Unit};
 use super::tasks::TaskEntry;
 use netsplit::check::tally::Allowed;
 use netsplit::distribution::Distribution;
@@ -97,7 +98,7 @@ section! {
         /// `true` also measures the calls of nodes that are not clients.
         #[serde(default)]
         pub server_calls: bool,
-        /// `true` ignores `faults`, `failures` and `nemesis`.
+        /// `true` ignores `faults`, `failures` and `nemesis`, and keeps a sweep from searching under the faults that the model tolerates.
         #[serde(default)]
         pub no_faults: bool,
         /// `true` says that the runs are meant to show an overload: there is no warning, and liveness is checked only if `checks` names it.
@@ -191,6 +192,15 @@ section! {
         /// Reads only the rows that have these texts in these columns: `{ tier = "premium" }`.
         #[serde(default)]
         pub(super) r#where: Conditions,
+        /// The cells that stand for no value, as in `[requests]`.
+        pub(super) missing: Option<Vec<Scalar>>,
+        /// The rows and columns that are no regions: `["Total"]`.
+        #[serde(default)]
+        pub(super) ignore: Vec<String>,
+        /// The meaning of the rows of a matrix: `"sources"` or `"destinations"`. Default: `"sources"`.
+        pub(super) rows: Option<RowsAre>,
+        /// Whether the times are delays in one direction. Default: they are round trips.
+        pub(super) one_way: Option<bool>,
         /// A distribution of delays that is added to messages that leave a region.
         pub(super) jitter: Option<Distribution>,
         /// The same for single regions: `{ Oregon = "1ms" }`.

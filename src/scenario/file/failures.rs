@@ -3,8 +3,9 @@
 use super::Scenario;
 use super::entries::{Inert, Names, two_sides};
 use super::faults::is_rest;
+use super::keys::Scalar;
 use super::keys::section;
-use super::tables::{Conditions, Unit};
+use super::tables::{Conditions, LastColumn, MissingEnd, Unit};
 use anyhow::Result;
 use netsplit::fault::{Failures, Fault, FaultPlan};
 use netsplit::network::Probability;
@@ -44,9 +45,18 @@ section! {
         /// Reads only the rows that have these texts in these columns: `{ service = "API" }`.
         #[serde(default)]
         pub(super) r#where: Conditions,
+        /// The cells that stand for no value, as in `[requests]`.
+        pub(super) missing: Option<Vec<Scalar>>,
+        /// The columns that do not matter, as in `[requests]`.
+        #[serde(default)]
+        pub(super) ignore: Vec<String>,
+        /// The meaning of the last of `columns`: `"end"` or `"duration"`. Default: its name decides.
+        pub(super) last_column: Option<LastColumn>,
+        /// For an outage without an end: `"skip"` leaves it out, and with `"never"` it lasts. Default: only a node's last one may last.
+        pub(super) missing_end: Option<MissingEnd>,
         /// The machines in it that the nodes stand for, in order. Default: it has the names of the nodes.
         pub(super) recorded_nodes: Option<Spanned<Vec<String>>>,
-        /// `"allowed"` accepts that the failures have no effect under any seed, which otherwise fails a sweep.
+        /// `"allowed"` accepts that the failures have no effect under any seed, which otherwise leaves a sweep undecided.
         inert: Option<Inert>,
     }
 }
@@ -100,11 +110,8 @@ impl Scenario {
 
     fn failures_of(&self, entry: &Spanned<FailuresEntry>, world: &World) -> Result<Failures> {
         let FailuresEntry { crash, kill, pause, links, mttf, down_probability, mttr, .. } = entry.get_ref();
-        let FailuresEntry { columns, unit, r#where, recorded_nodes, .. } = entry.get_ref();
-        if columns.is_some() || unit.is_some() || !r#where.is_empty() || recorded_nodes.is_some() {
-            return Err(
-                self.error(entry.span(), "`columns`, `unit`, `where` and `recorded_nodes` need `times`")
-            );
+        if let Some(key) = entry.get_ref().key_of_table() {
+            return Err(self.error(entry.span(), format!("`{key}` needs `times`")));
         }
         let mttr =
             mttr.as_ref().ok_or_else(|| self.error(entry.span(), "missing key \"mttr\" or \"times\""))?;

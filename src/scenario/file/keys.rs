@@ -64,22 +64,29 @@ pub(super) fn one_or_more<'de, D: Deserializer<'de>>(deserializer: D) -> Result<
     })
 }
 
-/// Deserializes texts by their names, such as environment variables. Fractions need quotes, since `1.10` would become `1.1`.
+/// A text, which needs no quotes if it is a whole number, `true` or `false`. Fractions need them, since `1.10` would become `1.1`.
+#[derive(Deserialize)]
+#[serde(untagged, expecting = "expected text in quotes, a whole number, true or false")]
+pub(super) enum Scalar {
+    Text(String),
+    Number(i64),
+    Truth(bool),
+}
+
+impl Scalar {
+    pub(super) fn text(&self) -> String {
+        match self {
+            Scalar::Text(text) => text.clone(),
+            Scalar::Number(number) => number.to_string(),
+            Scalar::Truth(truth) => truth.to_string(),
+        }
+    }
+}
+
+/// Deserializes texts by their names, such as environment variables.
 pub(super) fn variables<'de, D: Deserializer<'de>>(
     deserializer: D,
 ) -> Result<BTreeMap<String, String>, D::Error> {
-    #[derive(Deserialize)]
-    #[serde(untagged, expecting = "expected text in quotes, a whole number, true or false")]
-    enum Value {
-        Text(String),
-        Number(i64),
-        Truth(bool),
-    }
-    let text = |value| match value {
-        Value::Text(text) => text,
-        Value::Number(number) => number.to_string(),
-        Value::Truth(truth) => truth.to_string(),
-    };
-    let variables = BTreeMap::<String, Value>::deserialize(deserializer)?;
-    Ok(variables.into_iter().map(|(name, value)| (name, text(value))).collect())
+    let variables = BTreeMap::<String, Scalar>::deserialize(deserializer)?;
+    Ok(variables.into_iter().map(|(name, value)| (name, value.text())).collect())
 }

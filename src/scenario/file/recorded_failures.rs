@@ -1,17 +1,17 @@
 //! The table of an entry of `[[failures]]`: which node was down from when to when.
 
 use super::failures::FailuresEntry;
-use super::tables::{Unit, in_quotes, line_end, located};
+use super::tables::{LastColumn, MissingEnd, common_keys, in_quotes, line_end, located};
 use super::{Matrix, ReadTable, Scenario, format_long};
 use crate::did_you_mean::unknown;
 use anyhow::Result;
 use netsplit::fault::{Fault, FaultPlan};
 use netsplit::node::NodeId;
 use netsplit::table::times::{Clock, Times};
-use netsplit::table::{Flaw, Reading, Table, names};
+use netsplit::table::{Flaw, Keys, Reading, Table, names};
 use netsplit::time::{Duration, Time, format_span};
 use netsplit::world::World;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 const COLUMNS: [&str; 3] = ["node", "start", "end"];
@@ -30,6 +30,7 @@ type Rows = Vec<(usize, Option<String>)>;
 
 /// A row of the table.
 pub(super) struct Outage {
+    line: usize,
     /// `None` if the outage hits all nodes of the entry.
     node: Option<String>,
     start: Duration,
@@ -43,7 +44,63 @@ impl Outage {
     }
 }
 
+/// Returns the first outage in the run that has no end, although its node fails again.
+fn unclosed(outages: &[Outage], duration: Duration) -> Option<Flaw> {
+    // Outages before the run all start at zero.
+    let order = |outage: &Outage| (outage.start, outage.end.is_some(), outage.line);
+    let mut last: BTreeMap<&Option<String>, &Outage> = BTreeMap::new();
+    for outage in outages {
+        let latest = last.entry(&outage.node).or_insert(outage);
+        *latest = std::cmp::max_by_key(*latest, outage, |it| order(it));
+    }
+
+    let mut open = outages.iter().filter(|outage| outage.end.is_none() && outage.is_within(duration));
+    let first = open.find(|outage| last[&outage.node].line != outage.line)?;
+    let later = last[&first.node].line;
+    let keys = "set `missing_end` to \"skip\" to leave such rows out, or to \"never\" if they last to the end of the run";
+    Some((first.line, format!("the outage has no end, but another one follows on line {later}; {keys}")))
+}
+
 impl FailuresEntry {
+    /// Returns one of the keys that are set and describe a table.
+    pub(super) fn key_of_table(&self) -> Option<&'static str> {
+        let keys = [
+            ("columns", self.columns.is_some()),
+            ("unit", self.unit.is_some()),
+            ("where", !self.r#where.is_empty()),
+            ("missing", self.missing.is_some()),
+            ("ignore", !self.ignore.is_empty()),
+            ("last_column", self.last_column.is_some()),
+            ("missing_end", self.missing_end.is_some()),
+            ("recorded_nodes", self.recorded_nodes.is_some()),
+        ];
+        keys.into_iter().find(|(_, is_set)| *is_set).map(|(key, _)| key)
+    }
+
+    fn keys(&self) -> Keys {
+        Keys {
+            has_durations: self.last_column.map(|last| last == LastColumn::Duration),
+            skips_open: self.missing_end.map(|end| end == MissingEnd::Skip),
+            ..common_keys(&self.r#where, self.unit, self.missing.as_deref(), &self.ignore)
+        }
+    }
+
+    /// Returns a table of these outages that can stand in the scenario, in place of the name of a file.
+    fn inline_table(&self, outages: &[Outage]) -> Option<String> {
+        let columns = self.column_names(outages.first()?.node.is_some());
+        let has_durations = self.keys().has_durations.unwrap_or(names::is_duration(columns.last()?));
+
+        let mut table = Vec::from_iter(columns.into_iter().map(in_quotes)).join(",");
+        table += &line_end(self.r#where.keys());
+        for Outage { node, start, end, .. } in outages {
+            let node = node.as_ref().map(|node| in_quotes(node) + ",").unwrap_or_default();
+            let end = end.map(|end| format_span(if has_durations { end - *start } else { end }));
+            table += &format!("{node}{},{}", format_span(*start), end.unwrap_or_default());
+            table += &line_end(self.r#where.example());
+        }
+        Some(table)
+    }
+
     fn column_names(&self, has_node: bool) -> Vec<&str> {
         match &self.columns {
             Some(names) => names.get_ref().iter().map(String::as_str).collect(),
@@ -53,14 +110,14 @@ impl FailuresEntry {
     }
 
     /// Returns the column of the node, and those of the start and the end.
-    fn find_columns(&self, table: &Table) -> Result<(Option<usize>, [usize; 2]), Flaw> {
+    fn find_columns(&self, table: &mut Table) -> Result<(Option<usize>, [usize; 2]), Flaw> {
         // Any further column can have the names of machines, which must not fail together by mistake.
         let has_node = table.column("node").is_ok() || table.columns(2).len() > 2 + self.r#where.len();
         let advice = "set `columns` to those of the node, the start and the end, or to the last two if all nodes fail together";
 
         let mut columns = Vec::new();
         for name in self.column_names(has_node) {
-            let mut column = table.column(name);
+            let mut column = table.joined_column(name);
             if name == "end" && self.columns.is_none() {
                 column = column.or_else(|flaw| table.column("duration").or(Err(flaw)));
             }
@@ -75,13 +132,14 @@ impl FailuresEntry {
 
     fn parse(&self, text: &str, reading: &mut Reading) -> Result<(Rows, Times), Flaw> {
         let expected = self.column_names(false);
-        let is_header = |row: &[String]| expected.iter().all(|name| names::find(row, name).is_some());
+        let is_header = |row: &[String]| expected.iter().all(|name| names::has_column(row, name));
         let mut table = Table::parse(text, &is_header, reading)?;
         table.check_width()?;
-        table.select(&self.r#where)?;
+        let keys = self.keys();
+        table.select(&keys, reading)?;
 
-        let (node, interval) = self.find_columns(&table)?;
-        let times = Times::parse(&mut table, &interval, self.unit.map(Unit::length), reading)?;
+        let (node, interval) = self.find_columns(&mut table)?;
+        let times = Times::parse(&mut table, &interval, &keys, reading)?;
 
         let mut rows = Vec::new();
         for row in &table.rows {
@@ -104,7 +162,7 @@ impl Parsed {
             if end.is_some_and(|end| end < start) {
                 return Err((line, "the failure ends before it starts".to_string()));
             }
-            outages.push(Outage { node, start, end });
+            outages.push(Outage { line, node, start, end });
         }
         Ok(outages)
     }
@@ -130,7 +188,8 @@ impl Scenario {
         let first_line = table.rows[0].0;
         let mut outages = located(table.outages(clock), &table.reading)?;
 
-        if let Some(chosen) = &self.content.failures[table.index].get_ref().recorded_nodes {
+        let entry = self.content.failures[table.index].get_ref();
+        if let Some(chosen) = &entry.recorded_nodes {
             let known = Vec::from_iter(BTreeSet::from_iter(outages.iter().flat_map(|outage| &outage.node)));
             if let Some(name) = chosen.get_ref().iter().find(|name| !known.contains(name)) {
                 return Err(self.error(chosen.span(), unknown("recorded node", name, &known)));
@@ -138,6 +197,15 @@ impl Scenario {
             let all = outages.len();
             outages.retain(|outage| outage.node.as_ref().is_some_and(|node| chosen.get_ref().contains(node)));
             self.failures_of_others += all - outages.len();
+        }
+        if entry.missing_end.is_none() {
+            table.reading.refusals.extend(unclosed(&outages, self.content.duration));
+        }
+
+        // A table that netsplit has written, as in a link, has lost what made it clear, such as its dates.
+        let written = entry.times.as_ref().map(toml::Spanned::get_ref);
+        if !table.reading.refusals.is_empty() && entry.inline_table(&outages).as_ref() == written {
+            table.reading.refusals.clear();
         }
         if !outages.iter().any(|outage| outage.is_within(self.content.duration)) {
             let end = format_long(self.content.duration);
@@ -215,18 +283,7 @@ impl Scenario {
     pub(super) fn tables_of_failures(&self) -> impl Iterator<Item = (Range<usize>, String)> {
         self.recorded_failures.iter().filter_map(|(index, outages)| {
             let entry = self.content.failures[*index].get_ref();
-            let columns = entry.column_names(outages.first()?.node.is_some());
-            let has_durations = names::is_duration(columns.last()?);
-
-            let mut table = Vec::from_iter(columns.into_iter().map(in_quotes)).join(",");
-            table += &line_end(entry.r#where.keys());
-            for Outage { node, start, end } in outages {
-                let node = node.as_ref().map(|node| in_quotes(node) + ",").unwrap_or_default();
-                let end = end.map(|end| format_span(if has_durations { end - *start } else { end }));
-                table += &format!("{node}{},{}", format_span(*start), end.unwrap_or_default());
-                table += &line_end(entry.r#where.values());
-            }
-            Some((entry.times.as_ref()?.span(), table))
+            Some((entry.times.as_ref()?.span(), entry.inline_table(outages)?))
         })
     }
 }

@@ -1,7 +1,7 @@
 //! The section `requests` of a scenario: recorded times at which clients send requests.
 
-use super::keys::section;
-use super::tables::{Conditions, Unit, in_quotes, line_end, located};
+use super::keys::{Scalar, section};
+use super::tables::{Conditions, Unit, common_keys, in_quotes, line_end, located};
 use super::{Matrix, ReadTable, Scenario};
 use anyhow::{Result, bail};
 use netsplit::fingerprint::fingerprint;
@@ -17,13 +17,18 @@ section! {
     pub struct RequestsEntry {
         /// A CSV file relative to the scenario, or the lines of such a file. Required.
         pub times: Spanned<String>,
-        /// The name of the column with the times, if there are several. Default: `"time"`.
+        /// The name of the column with the times, if there are several. `"time + zone"` joins two. Default: `"time"`.
         column: Option<String>,
         /// The unit of times that are numbers: `"d"`, `"h"`, `"min"`, `"s"`, `"ms"`, `"us"` or `"ns"`.
         unit: Option<Unit>,
-        /// Reads only the rows that have these texts in these columns: `{ method = "GET" }`.
+        /// Reads only the rows that have these texts in these columns: `{ method = "GET" }`, or `{ method = ["GET", "HEAD"] }`.
         #[serde(default)]
         r#where: Conditions,
+        /// The cells that stand for no value: `[9999]`. With `[]`, none is taken for a placeholder.
+        missing: Option<Vec<Scalar>>,
+        /// The columns that do not matter, although they seem to change the times: `["timezone"]`.
+        #[serde(default)]
+        ignore: Vec<String>,
         /// The role that sends the requests. Default: the clients of the model.
         pub clients: Option<Spanned<String>>,
     }
@@ -51,18 +56,19 @@ impl RequestsEntry {
 
     /// Parses the times of a table.
     fn parse(&self, text: &str, reading: &mut Reading) -> Result<Times, Flaw> {
-        let mut table = Table::parse(text, &|row| names::find(row, self.column_name()).is_some(), reading)?;
+        let mut table = Table::parse(text, &|row| names::has_column(row, self.column_name()), reading)?;
         table.join_single_column();
         table.check_width()?;
-        table.select(&self.r#where)?;
+        let keys = common_keys(&self.r#where, self.unit, self.missing.as_deref(), &self.ignore);
+        table.select(&keys, reading)?;
 
-        let column = self.column(&table)?;
-        Times::parse(&mut table, &[column], self.unit.map(Unit::length), reading)
+        let column = self.column(&mut table)?;
+        Times::parse(&mut table, &[column], &keys, reading)
     }
 
     /// Returns the column with the times.
-    fn column(&self, table: &Table) -> Result<usize, Flaw> {
-        let named = table.column(self.column_name());
+    fn column(&self, table: &mut Table) -> Result<usize, Flaw> {
+        let named = table.joined_column(self.column_name());
         if named.is_ok() || self.column.is_some() {
             return named;
         }
@@ -120,7 +126,7 @@ impl Scenario {
         let mut tables = Vec::from_iter(self.tables_of_failures());
         if let Some(entry) = self.content.requests.as_ref().filter(|entry| !entry.has_lines()) {
             let header = in_quotes(entry.column_name()) + &line_end(entry.r#where.keys());
-            let row = placeholder.clone() + &line_end(entry.r#where.values());
+            let row = placeholder.clone() + &line_end(entry.r#where.example());
             tables.push((entry.times.span(), format!("{header}{row}{row}")));
         }
 

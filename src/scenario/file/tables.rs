@@ -1,24 +1,99 @@
 //! The keys, the clock and the errors that all tables of a scenario share.
 
+use super::content::TopologyEntry;
+use super::keys::Scalar;
 use super::{Matrix, ReadTable, Scenario};
 use anyhow::{Context, Result, anyhow, bail};
 use netsplit::table::times::Clock;
-use netsplit::table::{Flaw, Reading};
+use netsplit::table::{Condition, Flaw, Keys, Reading};
 use netsplit::time::{Duration, seconds};
 use std::collections::BTreeMap;
 use toml::Spanned;
 
-/// The key `where`: the text that a row must have in each of some columns.
+/// The key `where`: the texts that a row may have in each of some columns.
 #[derive(Default, serde::Deserialize)]
-#[serde(transparent)]
-pub(super) struct Conditions(#[serde(deserialize_with = "super::keys::variables")] BTreeMap<String, String>);
+#[serde(try_from = "BTreeMap<String, Texts>")]
+pub(super) struct Conditions(BTreeMap<String, Condition>);
+
+#[derive(serde::Deserialize)]
+#[serde(untagged, expecting = "expected text in quotes, a whole number, true or false, or a list of these")]
+enum Texts {
+    One(Scalar),
+    AnyOf(Vec<Scalar>),
+}
+
+impl TryFrom<BTreeMap<String, Texts>> for Conditions {
+    type Error = String;
+
+    fn try_from(all: BTreeMap<String, Texts>) -> Result<Self, String> {
+        let mut conditions = BTreeMap::new();
+        for (name, texts) in all {
+            let condition = match texts {
+                Texts::One(text) => Condition::Text(text.text()),
+                Texts::AnyOf(texts) if texts.is_empty() => {
+                    return Err(format!("{name}: expected at least one text"));
+                }
+                Texts::AnyOf(texts) => Condition::AnyOf(texts.iter().map(Scalar::text).collect()),
+            };
+            conditions.insert(name, condition);
+        }
+        Ok(Conditions(conditions))
+    }
+}
+
+impl Conditions {
+    /// Returns the cells of a row that meets all conditions.
+    pub(super) fn example(&self) -> impl Iterator<Item = &String> {
+        self.0.values().map(|condition| &condition.texts()[0])
+    }
+}
 
 impl std::ops::Deref for Conditions {
-    type Target = BTreeMap<String, String>;
+    type Target = BTreeMap<String, Condition>;
 
     fn deref(&self) -> &Self::Target {
         &self.0
     }
+}
+
+/// Returns the keys that all kinds of table have.
+pub(super) fn common_keys(
+    conditions: &Conditions,
+    unit: Option<Unit>,
+    missing: Option<&[Scalar]>,
+    ignore: &[String],
+) -> Keys {
+    Keys {
+        conditions: conditions.0.clone(),
+        unit: unit.map(Unit::length),
+        missing: missing.map(|cells| cells.iter().map(Scalar::text).collect()),
+        ignore: ignore.to_vec(),
+        ..Keys::default()
+    }
+}
+
+/// The key `rows`.
+#[derive(Clone, Copy, PartialEq, serde::Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(super) enum RowsAre {
+    Sources,
+    Destinations,
+}
+
+/// The key `last_column`.
+#[derive(Clone, Copy, PartialEq, serde::Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(super) enum LastColumn {
+    End,
+    Duration,
+}
+
+/// The key `missing_end`.
+#[derive(Clone, Copy, PartialEq, serde::Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(super) enum MissingEnd {
+    Skip,
+    Never,
 }
 
 /// The key `unit`.
@@ -35,7 +110,7 @@ pub(super) enum Unit {
 }
 
 impl Unit {
-    pub(super) fn length(self) -> Duration {
+    fn length(self) -> Duration {
         match self {
             Unit::D => seconds(86_400),
             Unit::H => seconds(3_600),
@@ -44,6 +119,16 @@ impl Unit {
             Unit::Ms => Duration::from_millis(1),
             Unit::Us => Duration::from_micros(1),
             Unit::Ns => Duration::from_nanos(1),
+        }
+    }
+}
+
+impl TopologyEntry {
+    pub(super) fn keys(&self) -> Keys {
+        Keys {
+            is_transposed: self.rows.map(|rows| rows == RowsAre::Destinations),
+            is_one_way: self.one_way,
+            ..common_keys(&self.r#where, self.unit, self.missing.as_deref(), &self.ignore)
         }
     }
 }

@@ -81,7 +81,7 @@ impl Scenario {
     }
 
     /// Adds a fault, like `--fault`: `"crash acceptor-0 at 1s for 2s"`. It counts as an entry of the scenario's `[[faults]]`, so the test
-    /// fails if no fault of its kind has [an effect](netsplit::guide::faults#faults-and-keys-without-an-effect).
+    /// fails if it has no [effect](netsplit::guide::faults#faults-and-keys-without-an-effect).
     pub fn fault(self, fault: &str) -> Self {
         self.with_setting(&format!("{ADD_FAULT}{fault}"))
     }
@@ -135,7 +135,7 @@ impl Scenario {
         Scenario { expected: Some(check.to_string()), ..self }
     }
 
-    /// Sweeps the scenario, as `netsplit sweep` does.
+    /// Sweeps the scenario, as `netsplit sweep` does. If it has no faults, the search injects those that its model tolerates.
     ///
     /// # Panics
     /// Panics if the scenario is invalid, and like [`Sweep::run`].
@@ -181,8 +181,8 @@ impl Scenario {
 
     fn try_runner(&self, properties: Vec<Property<'static>>) -> Result<Runner> {
         let scenario = self.subject.read(&self.settings, self.case.is_some())?;
-        // A test that was printed from a failure has no files, and must run even if a table is refused today.
-        if !scenario.inputs.is_empty() {
+        // A test that was printed from a failure has a case and no files, and must run even if a table is refused today.
+        if self.case.is_none() || !scenario.inputs.is_empty() {
             scenario.check_tables()?;
         }
         for warning in scenario.tables.iter().flat_map(|table| table.warnings()) {

@@ -6,9 +6,7 @@ use netsplit::topology::Topology;
 
 fuzz_target!(|input: &str| {
     // `from_csv` would print the warnings.
-    if let Ok(topology) =
-        Topology::from_table(input, None, None, &Default::default(), &mut Default::default())
-    {
+    if let Ok(topology) = Topology::from_table(input, None, &Default::default(), &mut Default::default()) {
         for region in topology.regions() {
             assert!(topology.find(region).is_some());
         }
