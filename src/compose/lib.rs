@@ -1,6 +1,7 @@
 //! Container images and compose files, for the command `netsplit`. This crate is internal: its API may change in any release.
 
 mod defaults;
+mod env_files;
 mod harness;
 mod health;
 pub mod image;
@@ -18,4 +19,3 @@ mod warnings;
 mod without;
 
 pub use scenario::read;
-pub use warnings::shared_in_failures;

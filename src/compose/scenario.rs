@@ -1,9 +1,10 @@
 //! Makes an ordinary scenario of a compose file, or of a scenario that names one.
 
+use crate::env_files::env_files;
 use crate::mounts::{absolute, locate_files};
 use crate::project::nodes;
 use crate::resolve::{is_json, is_resolved, override_of, resolve};
-use crate::secrets::Environment;
+use crate::secrets::{Environment, of_environment};
 use crate::warnings::blind_spots;
 use crate::without;
 use crate::{defaults, image};
@@ -61,9 +62,11 @@ pub fn read(path: &Path, settings: &[Setting], warnings: &mut Vec<String>) -> Re
     let stem = found.file_stem().unwrap_or_default().display().to_string();
     let name = project["name"].as_str().filter(|_| is_bare).map_or(stem, str::to_string);
     let mut scenario = Scenario::of_text(found, name, text)?;
-    let in_configs = environment.in_configs(&project, &files, &variables, directory, warnings);
-    scenario.read_secrets(&Vec::from_iter(in_configs.keys().cloned()));
-    scenario.secrets.extend(in_configs);
+    let mut values = of_environment(&project);
+    values.extend(environment.in_configs(&project, &files, &variables, directory)?);
+    scenario.read_secrets(&Vec::from_iter(values.keys().cloned()));
+    scenario.secrets.extend(values);
+    scenario.env_files = env_files(&files, &|name| environment.value(name, &variables));
     scenario.inputs.extend(files);
     scenario.is_from_compose = true;
     warnings.extend(blind_spots(&scenario));

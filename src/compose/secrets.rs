@@ -1,8 +1,9 @@
-//! Finds the variables behind the `secrets` and `configs` of a project.
+//! Finds the variables of a project that are secrets: those behind `secrets` and `configs`, and the credentials of the environment.
 
-use crate::resolve::{call_compose, is_json, value_of};
+use crate::resolve::{call_compose, is_resolved, value_of};
+use anyhow::{Context, Result};
 use netsplit_scenario::file::secrets::{Secret, Values};
-use netsplit_scenario::file::{dotenv, read_text};
+use netsplit_scenario::file::{credentials, dotenv};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -33,6 +34,13 @@ impl Environment {
         is_in_file.then(|| Secret::Dotenv { file: self.file.clone(), variable: name.into() })
     }
 
+    /// Returns the value of a variable, if `parameters`, the environment or `.env` has it.
+    pub(crate) fn value(&self, name: &str, parameters: &[(String, String)]) -> Option<String> {
+        let set = parameters.iter().find(|(parameter, _)| parameter == name).map(|(_, value)| value.clone());
+        let inherited = || Secret::Variable(name.into()).value(Path::new("")).ok();
+        set.or_else(inherited).or_else(|| dotenv::variables(&self.text).remove(name)?)
+    }
+
     /// Makes the secrets of a node refer to `.env` if their variables are there.
     pub(crate) fn locate(&self, node: &mut toml::Table) {
         let secrets = node.get_mut("secrets").and_then(toml::Value::as_table_mut);
@@ -50,27 +58,21 @@ impl Environment {
         files: &[PathBuf],
         parameters: &[(String, String)],
         directory: &Path,
-        warnings: &mut Vec<String>,
-    ) -> Values {
+    ) -> Result<Values> {
         if contents(project).next().is_none() {
-            return Values::new();
+            return Ok(Values::new());
         }
-        let is_resolved = matches!(files, [file] if is_json(file, &read_text(file, "").unwrap_or_default()));
-        let raw =
-            (!is_resolved).then(|| call_compose(files, &[], &["--no-interpolate"], "", &mut Vec::new()));
-        let Some(Ok(raw)) = raw else {
-            warnings.push(
-                "configs: failure files contain each `content`, since its variables are unknown; \
-                           if one is private, use `file`"
-                    .into(),
-            );
-            return Values::new();
+        let raw = match is_resolved(files) {
+            true => None,
+            false => call_compose(files, &[], &["--no-interpolate"], "", &mut Vec::new()).ok(),
         };
+        // The names are gone. A value is still found if it comes from a secret file, or is a credential of the environment.
+        let Some(raw) = raw else { return Ok(Values::new()) };
 
         let mut values = Values::new();
         for name in contents(&raw).flat_map(names).collect::<BTreeSet<_>>() {
+            // A replay could not read it again.
             if parameters.iter().any(|(parameter, _)| parameter == name) {
-                warnings.push(is_contained(name));
                 continue;
             }
 
@@ -78,18 +80,32 @@ impl Environment {
             // Only Compose can compute the others, so a replay needs them in its environment.
             let computed =
                 || value_of(name, files, parameters).map(|value| (value, Secret::Variable(name.into())));
-            match known.map_or_else(computed, Ok) {
-                Ok((value, _)) if value.trim().is_empty() => {}
-                Ok((value, source)) => _ = values.insert(source, value.trim().to_string()),
-                Err(_) => warnings.push(is_contained(name)),
+            let (value, source) = known.map_or_else(computed, Ok).with_context(|| {
+                format!(
+                    "configs: cannot keep the value of {name} out of failure files; set it in the environment"
+                )
+            })?;
+            if !value.trim().is_empty() {
+                values.insert(source, value.trim().to_string());
             }
         }
-        values
+        Ok(values)
     }
 }
 
-fn is_contained(name: &str) -> String {
-    format!("configs: failure files contain the value of {name}; if it is private, set it in the environment")
+/// Returns the credentials of netsplit's own environment that have reached a project.
+pub(crate) fn of_environment(project: &Value) -> Values {
+    let text = project.to_string();
+    let mut values = Values::new();
+    for (name, value) in std::env::vars_os() {
+        let Some((name, value)) = name.to_str().zip(value.to_str()) else { continue };
+        let escaped = Value::from(value.trim()).to_string();
+        let is_used = text.contains(&escaped[1..escaped.len() - 1]);
+        if is_used && name != "PWD" && name != "OLDPWD" && credentials::is_named(name, value.trim()) {
+            values.insert(Secret::Variable(name.into()), value.trim().into());
+        }
+    }
+    values
 }
 
 fn contents(project: &Value) -> impl Iterator<Item = &str> {

@@ -1,6 +1,6 @@
 //! Compose's JSON as scenarios. These tests need neither Compose nor images.
 
-use crate::{project, read, shared_in_failures};
+use crate::{project, read};
 use netsplit_scenario::file::Scenario;
 use netsplit_scenario::file::overrides::Setting;
 use serde_json::{Value, json};
@@ -61,7 +61,7 @@ fn a_bare_file_gets_the_defaults_and_needs_no_compose_afterwards() {
         [&web["image"], &db["client"], &web["recovers"]],
         [&json!("shop-web"), &json!(true), &json!(true)]
     );
-    assert!(shared_in_failures(&bare).expect("it runs images").ends_with("the images, ./key.txt"));
+    assert_eq!(db["secrets"], json!({ "/run/secrets/key": { "file": "./key.txt" } }));
 }
 
 #[test]

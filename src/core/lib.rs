@@ -103,8 +103,8 @@ mod tables;
 mod testing;
 mod viewer;
 
-// `simulation` shows its items. Rustdoc's JSON would lose those, so `.ci/compatibility` needs the module visible.
-#[cfg_attr(not(api_listing), doc(hidden))]
+// `simulation` shows its items.
+#[doc(hidden)]
 pub mod world;
 
 // The rest of this file has the public paths that differ from the directories. The crate itself imports from the directories.
@@ -134,7 +134,7 @@ pub use sweep::timed;
 pub use testing::strategies;
 #[doc(hidden)]
 pub use {
-    base::{clock, fingerprint, node, random, sorted, time, units},
+    base::{clock, fingerprint, mask, node, random, sorted, time, units},
     check::shrink,
     network::{links, topology},
     nodes::{driver, foreign, storage},
@@ -174,7 +174,7 @@ pub mod page {
     //!
     #![doc = include_str!("viewer/format.md")]
     // `simulation` shows its items, as it does those of `world`.
-    #![cfg_attr(not(api_listing), doc(hidden))]
+    #![doc(hidden)]
 
     pub use crate::viewer::*;
 }

@@ -13,6 +13,7 @@ mod output;
 mod recovery;
 mod repeats;
 mod reports;
+mod secrets;
 mod services;
 mod threads;
 mod trust;
@@ -154,12 +155,11 @@ fn never_prints_sees_the_first_line_after_a_restart() {
 fn a_disk_fault_that_touches_nothing_is_reported() {
     let Some(place) = Place::new("disk") else { return };
     let full = fault("disk = { node = \"node\", full = true }").replace("inert = \"allowed\"\n", "");
-    expect(place.run(&shell("sleep 100", &full)), 1, "disk node at 2s had no effect");
-    expect(place.netsplit(&format!("replay {}", place.failure("s.toml"))), 0, "\nreproduced");
+    expect(place.run(&shell("sleep 100", &full)), 3, "disk node at 2s has no effect");
     let nemesis = |kind| shell("sleep 100", &format!("[nemesis]\nkinds = [\"{kind}\"]\nuntil = \"5s\""));
     expect(place.run(&nemesis("sync_error")), 2, "did you mean \"sync_errors\"");
     place.write("s.toml", &nemesis("sync_errors"));
-    expect(place.netsplit("sweep s.toml --seeds 0..3"), 1, "sync_errors had no effect under any seed");
+    expect(place.netsplit("sweep s.toml --seeds 0..3"), 3, "sync_errors had no effect under any seed");
     let of_model = fault("disk = { node = \"replica\", full = true }");
     expect(
         place.run(&format!("model = \"abd\"\nduration = \"9s\"\n{of_model}")),

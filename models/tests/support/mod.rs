@@ -28,14 +28,15 @@ pub fn empty_directory(name: &str) -> PathBuf {
 /// Returns the command that starts the binary in `directory`.
 pub fn command(directory: &Path, arguments: &[&str]) -> Command {
     let mut command = Command::new(BINARY);
-    command.current_dir(directory).args(arguments);
+    // Git ignores `target`, which would make all files of the tests secrets.
+    command.current_dir(directory).args(arguments).env("GIT_CEILING_DIRECTORIES", TEMPORARY);
     command
 }
 
 /// Returns the command that runs a script in which `$0` is the binary.
 pub fn shell(directory: &Path, script: &str) -> Command {
     let mut shell = Command::new("sh");
-    shell.current_dir(directory).args(["-c", script, BINARY]);
+    shell.current_dir(directory).args(["-c", script, BINARY]).env("GIT_CEILING_DIRECTORIES", TEMPORARY);
     shell
 }
 

@@ -1,10 +1,13 @@
-//! Asks the user before a failure file reads files or variables from outside the project.
+//! Asks the user before a failure file reads a secret, or files and variables from outside the project.
 
 mod project;
+mod signature;
+
+pub(crate) use signature::sign;
 
 use crate::system::terminal::say_aside;
-use anyhow::{Result, bail, ensure};
-use netsplit_scenario::failure::file::Saved;
+use anyhow::{Context, Result, bail, ensure};
+use netsplit_scenario::failure::file::{FailureFile, Saved};
 use netsplit_scenario::models::Models;
 use netsplit_scenario::trust::Resource;
 use std::io::{IsTerminal, stderr, stdin};
@@ -14,7 +17,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 /// The flag of the commands that run a failure file.
 #[derive(Clone, Default, clap::Args)]
 pub(crate) struct Consent {
-    /// Let a failure file read files and variables outside the project without asking; see `netsplit guide security`
+    /// Let a failure file read secrets, and files and variables outside the project, without asking; see `netsplit guide security`
     #[arg(long)]
     trust: bool,
     /// The requests that the user has allowed. A sweep opens its file for each row.
@@ -25,14 +28,31 @@ pub(crate) struct Consent {
 impl Consent {
     /// Opens a failure file.
     pub(crate) fn open(&self, models: &Models, file: &Path) -> Result<Saved> {
-        Saved::read(models, file, &|directory, needed| {
+        Saved::read(models, file, &|file, needed| {
             let mut allowed = self.allowed.lock().unwrap_or_else(PoisonError::into_inner);
-            if let Some(request) = request(models, directory, needed).filter(|it| !allowed.contains(it)) {
+            if let Some(request) = request(models, file, needed).filter(|it| !allowed.contains(it)) {
                 self.ask(&request)?;
                 allowed.push(request);
             }
             Ok(())
         })
+    }
+
+    /// Returns the scenario of a failure file. A scenario runs without a question, so this is the time to ask.
+    pub(crate) fn scenario_text(&self, models: &Models, path: &Path) -> Result<String> {
+        let file = FailureFile::read(path)?;
+        let request = match file.reads_as_scenario(models) {
+            _ if signature::is_own(&file) => None,
+            Some(mut reads) => {
+                reads.retain(|read| !matches!(read, Resource::Installed(_)));
+                request(models, &file, &Vec::from_iter(reads))
+            }
+            None => Some("its scenario does not run here, so it is unknown what it would read".to_string()),
+        };
+        if let Some(request) = request {
+            self.ask(&request).with_context(|| path.display().to_string())?;
+        }
+        file.scenario_text()
     }
 
     fn ask(&self, request: &str) -> Result<()> {
@@ -51,17 +71,29 @@ impl Consent {
 }
 
 /// Refuses all that needs consent, where nobody can be asked.
-pub(crate) fn refuse(models: &Models, directory: &Path, needed: &[Resource]) -> Result<()> {
-    match request(models, directory, needed) {
+pub(crate) fn refuse(models: &Models, file: &FailureFile, needed: &[Resource]) -> Result<()> {
+    match request(models, file, needed) {
         Some(request) => bail!("{request}\nTo allow this, run `netsplit replay --trust`."),
         None => Ok(()),
     }
 }
 
 /// Lists what needs consent, if anything does.
-fn request(models: &Models, directory: &Path, needed: &[Resource]) -> Option<String> {
-    let outside = project::outside(models, directory, needed);
-    let list: String = outside.iter().map(|resource| format!("  {resource}\n")).collect();
-    let risk = "Its programs can copy these into their output, and into the files of --out.";
-    (!list.is_empty()).then(|| format!("the failure file reads from outside this project:\n{list}{risk}"))
+fn request(models: &Models, file: &FailureFile, needed: &[Resource]) -> Option<String> {
+    let project::Missing { outside, secrets } = project::missing(models, file, needed);
+    let mut request = String::new();
+    for (heading, resources) in [
+        ("the failure file reads from outside this project", outside),
+        (
+            "the failure file was not saved here, and reads secrets, which Git ignores or only their owner may read",
+            secrets,
+        ),
+    ] {
+        if !resources.is_empty() {
+            request += &format!("{heading}:\n");
+            request.extend(resources.iter().map(|resource| format!("  {resource}\n")));
+        }
+    }
+    (!request.is_empty())
+        .then(|| request + "Its programs can copy these into their output, and into the files of --out.")
 }

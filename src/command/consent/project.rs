@@ -1,7 +1,10 @@
 //! The user's project, and what its scenarios grant.
 
+use super::signature::is_own;
 use crate::inspection::is_exported;
-use anyhow::Result;
+use anyhow::{Result, ensure};
+use netsplit_scenario::failure::file::{FailureFile, sources_of};
+use netsplit_scenario::file::private::secrets_in;
 use netsplit_scenario::file::{LARGEST_SCENARIO, read_text_up_to};
 use netsplit_scenario::models::Models;
 use netsplit_scenario::trust::Resource;
@@ -12,40 +15,70 @@ use std::{env, fs};
 /// The max number of directories that are searched for scenarios. One that is missed costs only a question.
 const MAX_DIRECTORIES: usize = 2_000;
 
-/// Returns those of `needed` that are neither in the project nor granted by one of its scenarios.
-///
-/// The failure file says that its scenario was in `directory`. That only guides the search.
-pub(super) fn outside(models: &Models, directory: &Path, needed: &[Resource]) -> Vec<Resource> {
-    let mut outside = needed.to_vec();
-    let Ok(current) = fs::canonicalize(".") else { return outside };
+/// The files and variables that need the user's consent.
+pub(super) struct Missing {
+    /// They are neither in the project nor read by one of its scenarios.
+    pub(super) outside: Vec<Resource>,
+    /// A foreign failure file gives them to other programs than the project's scenarios do.
+    pub(super) secrets: Vec<Resource>,
+}
+
+/// Returns what the project does not grant of all that a failure file needs.
+pub(super) fn missing(models: &Models, failure: &FailureFile, needed: &[Resource]) -> Missing {
+    let mut missing = Missing { outside: needed.to_vec(), secrets: Vec::new() };
+    let Ok(current) = fs::canonicalize(".") else { return missing };
     let root = root(&current);
     if let Some(root) = root {
-        outside.retain(|resource| !Resource::File(root.into()).contains(resource));
-    }
-    if outside.is_empty() {
-        return outside;
+        missing.outside.retain(|resource| !Resource::File(root.into()).contains(resource));
     }
 
+    // The directory that the failure file names only guides the search.
+    let grants =
+        || scenarios(root, &current, failure.directory()).flat_map(|file| Grant::of(models, failure, &file));
+    let mut unread = grants();
+    while !missing.outside.is_empty()
+        && let Some(grant) = unread.next()
+    {
+        missing.outside.retain(|resource| !grant.covers(resource));
+    }
+
+    if !is_own(failure) {
+        let granted = needed.iter().filter(|resource| !missing.outside.contains(resource));
+        missing.secrets = Vec::from_iter(BTreeSet::from_iter(granted.flat_map(secrets_of)));
+    }
+    let is_enough =
+        |grant: Grant| grant.has_same_programs && missing.secrets.iter().all(|it| grant.covers(it));
+    if !missing.secrets.is_empty() && grants().any(is_enough) {
+        missing.secrets.clear();
+    }
+    missing
+}
+
+fn secrets_of(resource: &Resource) -> Vec<Resource> {
+    let Resource::File(path) = resource else { return Vec::new() };
+    secrets_in(path).into_iter().map(Resource::File).collect()
+}
+
+/// Returns the files that may be scenarios of the user, those in `directory` and in the current one first.
+fn scenarios<'p>(
+    root: Option<&'p Path>,
+    current: &'p Path,
+    directory: &Path,
+) -> impl Iterator<Item = PathBuf> + use<'p> {
     // The programs of an earlier failure file can write scenarios below a directory of results.
-    let top = root.unwrap_or(&current);
-    let is_users = |file: &PathBuf| file.starts_with(top) && !is_exported(file);
+    let top = root.unwrap_or(current);
+    let is_users = move |file: &PathBuf| file.starts_with(top) && !is_exported(file);
 
     // Compose files take a process each, so only the likely ones are read.
-    let near = BTreeSet::from([directory.canonicalize().unwrap_or(current.clone()), current.clone()]);
-    let likely = near.iter().flat_map(|directory| files(directory, &["toml", "yaml", "yml", "json"]));
-    let far = root.into_iter().flat_map(directories).filter(|directory| !near.contains(directory));
-    for file in likely.chain(far.flat_map(|directory| files(&directory, &["toml"]))).filter(is_users) {
-        let granted = grants(models, &file).unwrap_or_default();
-        outside.retain(|resource| !granted.iter().any(|granted| granted.contains(resource)));
-        if outside.is_empty() {
-            break;
-        }
-    }
-    outside
+    let near = BTreeSet::from([directory.canonicalize().unwrap_or(current.into()), current.into()]);
+    let likely =
+        near.clone().into_iter().flat_map(|directory| files(&directory, &["toml", "yaml", "yml", "json"]));
+    let far = root.into_iter().flat_map(directories).filter(move |directory| !near.contains(directory));
+    likely.chain(far.flat_map(|directory| files(&directory, &["toml"]))).filter(is_users)
 }
 
 /// Returns the repository around the current directory, or else that directory. One with unrelated files is no project.
-fn root(current: &Path) -> Option<&Path> {
+pub(super) fn root(current: &Path) -> Option<&Path> {
     // A browser has only the files that it was given.
     if cfg!(target_family = "wasm") {
         return Some(current);
@@ -56,21 +89,34 @@ fn root(current: &Path) -> Option<&Path> {
     candidates.clone().find(|path| path.join(".git").exists()).or(candidates.next())
 }
 
-/// Returns all that a scenario reads when the user runs it. A file that is no valid scenario is an error.
-fn grants(models: &Models, file: &Path) -> Result<BTreeSet<Resource>> {
-    let text = read_text_up_to(LARGEST_SCENARIO, file, "the scenario")?;
-    if !["command", "image", "compose", "services", "include"].iter().any(|key| text.contains(key)) {
-        return Ok(BTreeSet::new());
+/// All that a scenario reads when the user runs it.
+struct Grant {
+    reads: BTreeSet<Resource>,
+    /// Whether the failure file does with it what the scenario does.
+    has_same_programs: bool,
+}
+
+impl Grant {
+    /// A file that is no valid scenario is an error.
+    fn of(models: &Models, failure: &FailureFile, file: &Path) -> Result<Grant> {
+        let text = read_text_up_to(LARGEST_SCENARIO, file, "the scenario")?;
+        let keys = ["command", "image", "compose", "services", "include", "times"];
+        ensure!(keys.iter().any(|key| text.contains(key)), "it reads no files");
+
+        #[cfg(not(target_family = "wasm"))]
+        let scenario = netsplit_compose::read(file, &[], &mut Vec::new())?;
+        #[cfg(target_family = "wasm")]
+        let scenario = netsplit_scenario::file::Scenario::read(file, &[])?;
+
+        let mut reads = models.of(&scenario)?.reads(&scenario)?;
+        let has_same_programs = failure.runs_programs_of(&scenario, &reads);
+        reads.extend(sources_of(&scenario, &reads)?);
+        Ok(Grant { reads, has_same_programs })
     }
 
-    #[cfg(not(target_family = "wasm"))]
-    let scenario = netsplit_compose::read(file, &[], &mut Vec::new())?;
-    #[cfg(target_family = "wasm")]
-    let scenario = netsplit_scenario::file::Scenario::read(file, &[])?;
-
-    let mut granted = models.of(&scenario)?.reads(&scenario)?;
-    granted.extend(scenario.secrets.keys().filter_map(|secret| secret.source(&scenario.directory)));
-    Ok(granted)
+    fn covers(&self, resource: &Resource) -> bool {
+        self.reads.iter().any(|read| read.contains(resource))
+    }
 }
 
 /// Returns the directories of a project, outer ones first, without those of tools and dependencies.

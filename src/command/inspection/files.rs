@@ -3,8 +3,10 @@
 use crate::system::terminal::say_aside;
 use anyhow::{Context, Result};
 use netsplit::fingerprint::fingerprint;
+use netsplit::mask::masked_bytes;
 use netsplit_host::inspection::Machine;
 use netsplit_scenario::file::inputs;
+use std::borrow::Cow;
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -69,8 +71,26 @@ pub(super) fn replace(directory: &Path, machines: &[(String, Machine)]) -> Resul
     if fs::remove_dir(directory).is_ok() {
         return Ok(false);
     }
+    mask(directory).with_context(cannot)?;
     seal_of(directory).and_then(|seal| fs::write(directory.join(SEAL), seal)).with_context(cannot)?;
     Ok(true)
+}
+
+/// Masks the secrets in the files at or below a path.
+fn mask(path: &Path) -> io::Result<()> {
+    let metadata = path.symlink_metadata()?;
+    if metadata.is_dir() {
+        return fs::read_dir(path)?.try_for_each(|entry| mask(&entry?.path()));
+    }
+    if metadata.is_file()
+        && let Cow::Owned(masked) = masked_bytes(&fs::read(path)?)
+    {
+        // The file may be read-only.
+        fs::remove_file(path)?;
+        fs::write(path, masked)?;
+        fs::set_permissions(path, metadata.permissions())?;
+    }
+    Ok(())
 }
 
 /// Returns a fingerprint of the names, sizes and times of all files below a directory.

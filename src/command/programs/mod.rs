@@ -36,6 +36,10 @@ pub(crate) fn with_programs(models: &Models) -> Models {
     missing.fold(models.clone().topic("Real programs"), Models::with_any)
 }
 
+/// An idle system survives most faults, so its runs are no evidence.
+const IDLE: &str = "no service is a client, so the system is idle under the faults; \
+                    add --set nodes.SERVICE.load=COMMAND, or nodes.SERVICE.client=true for one that sends requests";
+
 struct Programs;
 
 impl AnyModel for Programs {
@@ -253,8 +257,10 @@ fn simulation(scenario: &Scenario) -> Result<MakeSimulation> {
 
 fn properties(scenario: &Scenario) -> Vec<Property<'static>> {
     let (nodes, mut no_program_fails) = (scenario.nodes(), checks::no_program_fails());
-    // Elsewhere, short programs may be the test itself.
-    if scenario.is_from_compose && nodes.iter().all(|(_, node)| !node.client) {
+    if scenario.is_from_compose && scenario.is_idle_under_faults() {
+        no_program_fails = no_program_fails.exercised_if(|_| Err(IDLE.to_string()));
+    } else if scenario.is_from_compose && nodes.iter().all(|(_, node)| !node.client) {
+        // Elsewhere, short programs may be the test itself.
         no_program_fails = no_program_fails.exercised_if(checks::some_program_runs);
     }
 

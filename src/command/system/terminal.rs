@@ -5,6 +5,7 @@ use anyhow::anyhow;
 #[cfg(not(target_family = "wasm"))]
 use indicatif::{HumanDuration, ProgressBar, ProgressDrawTarget, ProgressState, ProgressStyle};
 use netsplit::check::report::{Document, terminal};
+use netsplit::mask::masked;
 use netsplit::simulation::Caveats;
 use netsplit_scenario::file::time_scale::describe_factors;
 use netsplit_scenario::file::{Scenario, format_long};
@@ -119,12 +120,13 @@ pub(crate) fn has_lost_output() -> bool {
     LOST.load(Ordering::SeqCst)
 }
 
-/// Escapes control characters, which scenarios, histories and file names may contain. The result is also valid in a string
-/// of JSON.
+/// Masks secrets, and escapes control characters, which scenarios, histories and file names may contain. The result is also valid
+/// in a string of JSON.
 pub(crate) fn printable(text: &str) -> Cow<'_, str> {
+    let text = masked(text);
     let is_plain = |c: char| !c.is_control() || c == '\n' || c == '\t';
     if text.chars().all(is_plain) {
-        return Cow::Borrowed(text);
+        return text;
     }
     let escape = |c: char| if is_plain(c) { c.to_string() } else { format!("\\u{:04x}", u32::from(c)) };
     Cow::Owned(text.replace("\r\n", "\n").chars().map(escape).collect())

@@ -9,6 +9,7 @@ pub mod fingerprint;
 #[cfg(feature = "formulas")]
 pub(crate) mod formula;
 pub(crate) mod index;
+pub mod mask;
 pub(crate) mod names;
 pub mod node;
 pub(crate) mod number;

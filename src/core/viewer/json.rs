@@ -1,5 +1,6 @@
 //! Writes JSON that can be embedded in a page.
 
+use crate::base::mask::masked;
 use crate::base::number::push_digits;
 use std::fmt::{Display, Write};
 
@@ -14,7 +15,7 @@ impl Json {
     /// Writes an object with these fields.
     pub(crate) fn object(&mut self, fields: &[Field<'_>]) {
         self.sequence('{', '}', fields, |json, (name, write)| {
-            json.text(name);
+            json.string(name);
             json.0.push(':');
             write(json);
         });
@@ -68,8 +69,13 @@ impl Json {
         push_digits(&mut self.0, number);
     }
 
-    /// Writes a string. `<` is escaped, so that no text can end the element that the document stands in.
+    /// Writes a string, with its secrets masked.
     pub(crate) fn text(&mut self, text: &str) {
+        self.string(&masked(text));
+    }
+
+    /// `<` is escaped, so that no text can end the element that the document stands in.
+    fn string(&mut self, text: &str) {
         self.0.push('"');
         let mut begin = 0;
         for (place, byte) in text.bytes().enumerate() {

@@ -1,6 +1,7 @@
 //! The page of a sweep, which opens its runs in an embedded trace viewer. `web/sweep/data.js` describes its JSON.
 
 use super::{Page, Run, script};
+use crate::base::mask::masked;
 use base64::prelude::{BASE64_STANDARD_NO_PAD, Engine};
 use miniz_oxide::deflate::compress_to_vec_zlib;
 use std::sync::LazyLock;
@@ -22,7 +23,7 @@ pub fn sweep_page(data: &str) -> String {
         .replace("/* style */", concat!(include_str!("web/base.css"), include_str!("web/sweep/style.css")))
         .replace("/* script */", &script(&MODULES))
         .replace("/* viewer */", &VIEWER)
-        .replace("/* data */", &data.replace('<', "\\u003c"))
+        .replace("/* data */", &masked(data).replace('<', "\\u003c"))
 }
 
 impl Run {

@@ -403,7 +403,7 @@ impl Debug for Host {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut shown = f.debug_struct("Host");
         if let Some(line) = self.seen.lines.last() {
-            shown.field("printed", &readable(line.text.as_bytes()));
+            shown.field("printed", &readable(netsplit::mask::masked(&line.text).as_bytes()));
         }
         if let Some(status) = self.exit_status() {
             shown.field("exit_status", &status);

@@ -18,7 +18,11 @@ pub fn real_files(program: &Program) -> io::Result<RealFiles> {
     if let Some(image) = &program.image {
         let copied = copies::targets(program);
         for volume in &image.volumes {
-            let Source::Copy(real, _) = &volume.source else { continue };
+            let Source::Copy(real, own) = &volume.source else { continue };
+            // A file of the node's own replaces the real one.
+            if real.is_file() && own.iter().any(|(below, ..)| below.as_os_str().is_empty()) {
+                continue;
+            }
             if copied.contains(&volume.target) {
                 add_copied(real, &mut files.others);
             } else {
@@ -31,8 +35,11 @@ pub fn real_files(program: &Program) -> io::Result<RealFiles> {
 
     let container = Container::new(program, Hosts::alone())?;
     let mut all: BTreeSet<PathBuf> = container.shown.keys().filter_map(|path| mounted(path)).collect();
-    for (real, _) in &container.copied {
-        add_copied(real, &mut all);
+    for (real, target) in &container.copied {
+        let is_replaced = real.is_file() && container.files.iter().any(|(own, _)| own == target);
+        if !is_replaced {
+            add_copied(real, &mut all);
+        }
     }
 
     let installed = installed(&container);

@@ -2,14 +2,17 @@
 //!
 //! A file contains the scenario after `--set`, the matrix of round-trip times, the seed, and the faults as they were
 //! drawn. It stays reproducible when the scenario file changes, or the way in which a nemesis draws faults. Of executables,
-//! it contains only hashes, and of secrets only their sources.
+//! it contains only hashes, and of secrets only their sources and hashes.
 
 use super::redaction::{Redaction, Restoration};
+use super::secret_files::SecretFiles;
 use super::{NO_DIGEST, engine_7};
 use crate::executables::Executables;
+use crate::file::nodes::{attachable, toml_string};
 use crate::file::overrides::Setting;
-use crate::file::secrets::{Secret, Values};
-use crate::file::{Matrix, Scenario, read_text};
+use crate::file::secrets::{PLACEHOLDER, Secret};
+use crate::file::withheld::Withheld;
+use crate::file::{Matrix, Scenario, read_text, shipped};
 use crate::models::Models;
 use crate::page::{of_case, whole};
 use crate::runner::{Finished, OF_FAULTS, Observe, Runner, check_plan, reason};
@@ -23,6 +26,7 @@ use netsplit::page::Run;
 use netsplit::time::Time;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
+use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::Read;
@@ -48,6 +52,11 @@ pub struct FailureFile {
     /// The source of each placeholder.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     secrets: Vec<Secret>,
+    #[serde(default, skip_serializing_if = "SecretFiles::is_empty")]
+    secret_files: SecretFiles,
+    /// Shows the project in which it was saved that [it has not changed](Self::signed_part).
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub signature: Option<String>,
     pub seed: u64,
     pub plan: FaultPlan,
     pub digest: String,
@@ -91,15 +100,21 @@ impl FailureFile {
     /// Describes a run, without its violations.
     fn new(runner: &Runner, seed: u64, plan: FaultPlan, digest: &str) -> FailureFile {
         let scenario = &runner.scenario;
+        let (text, matrix) = match scenario.has_secret_table() {
+            true => (scenario.text.text.clone(), None),
+            false => (scenario.text_with_requests(str::to_string), scenario.matrix.clone()),
+        };
         FailureFile {
             format: FORMAT.to_string(),
             version: VERSION,
             engine: netsplit::ENGINE,
             scenario: scenario.name.clone(),
-            text: scenario.text_with_requests(str::to_string),
-            matrix: scenario.matrix.clone(),
+            text,
+            matrix,
             programs: runner.model.executables(scenario),
             secrets: Vec::new(),
+            secret_files: SecretFiles::default(),
+            signature: None,
             seed,
             plan,
             digest: digest.to_string(),
@@ -139,24 +154,31 @@ impl FailureFile {
             Some(SavedCase { case, digest: digest.to_string(), violation: SavedViolation::of(violated) });
     }
 
-    /// Takes the values of secrets out.
-    pub(super) fn without(mut self, secrets: &Values) -> Result<FailureFile> {
-        if secrets.is_empty() {
-            return Ok(self);
+    /// Takes the values of secrets out, and names their files.
+    pub(super) fn without_secrets(
+        mut self,
+        Runner { scenario, withheld, .. }: &Runner,
+    ) -> Result<FailureFile> {
+        let mut redaction = Redaction::new(withheld);
+        if !withheld.is_empty() {
+            self.text = redaction.scenario(&self.text)?;
+            self.change_lines(|line| redaction.line(line));
+            self.programs.iter_mut().for_each(|programs| programs.rename(|name| redaction.name(name)));
+            // A reason quotes output, which can have a secret in any encoding.
+            self.all_violations().for_each(|violation| violation.reason = REASON_WITH_SECRETS.to_string());
         }
 
-        let mut redaction = Redaction::new(secrets);
-        self.text = redaction.scenario(&self.text)?;
-        self.change_lines(|line| redaction.line(line));
-        self.programs.iter_mut().for_each(|programs| programs.rename(|name| redaction.name(name)));
-        // A reason quotes output, which can have a secret in any encoding.
-        self.all_violations().for_each(|violation| violation.reason = REASON_WITH_SECRETS.to_string());
-        Ok(FailureFile { secrets: redaction.used, ..self })
+        let mut names = withheld.files.clone();
+        names.extend(redaction.used.iter().filter_map(Secret::file).map(str::to_string));
+        if scenario.has_secret_table() {
+            names.extend(scenario.table_files.iter().map(|file| scenario.name_of(file)));
+        }
+        let secret_files = SecretFiles::of(&scenario.directory, names.into_iter());
+        Ok(FailureFile { secrets: redaction.used, secret_files, ..self })
     }
 
     /// Puts the values of secrets back.
-    fn restore(&mut self) -> Result<()> {
-        let restoration = Restoration::read(&self.secrets, self.directory())?;
+    fn restore(&mut self, restoration: &Restoration) -> Result<()> {
         self.text = restoration.scenario(&self.text)?;
         self.change_lines(|line| restoration.line(line));
         self.programs.iter_mut().for_each(|programs| programs.rename(|name| restoration.line(name)));
@@ -174,20 +196,85 @@ impl FailureFile {
     }
 
     /// Returns the directory of the scenario. Where it does not exist, paths are relative to the current one.
-    fn directory(&self) -> &Path {
-        let directory = self.programs.as_ref().map(|programs| Path::new(&programs.directory));
-        directory.filter(|directory| directory.is_dir()).unwrap_or(Path::new(""))
+    pub fn directory(&self) -> &Path {
+        let directory =
+            self.programs.as_ref().map_or(&self.secret_files.directory, |programs| &programs.directory);
+        Some(Path::new(directory)).filter(|directory| directory.is_dir()).unwrap_or(Path::new(""))
+    }
+
+    /// Returns whether a replay may read anything from the machine.
+    pub fn reads_files(&self) -> bool {
+        self.programs.is_some() || !self.secret_files.is_empty()
+    }
+
+    /// Returns all that decides what a replay reads, and what its programs do with that.
+    pub fn signed_part(&self) -> String {
+        json!([self.text, self.secrets, self.secret_files, self.programs]).to_string()
+    }
+
+    /// Returns whether it runs the same programs in the same way as a scenario whose nodes get `reads`.
+    pub fn runs_programs_of(&self, scenario: &Scenario, reads: &BTreeSet<Resource>) -> bool {
+        let programs = |text: &str| {
+            let table: toml::Table = text.parse().ok()?;
+            let command = table.get("parameters").and_then(|parameters| parameters.get("command"));
+            Some([table.get("nodes"), table.get("files"), command].map(Option::<&toml::Value>::cloned))
+        };
+        let redacted = Redaction::new(&Withheld::of(scenario, reads)).scenario(&scenario.text.text).ok();
+        // Earlier releases have embedded more.
+        redacted.iter().chain([&scenario.text.text]).any(|text| programs(text) == programs(&self.text))
+    }
+
+    /// Returns the files and variables that have its secrets.
+    fn sources(&self, directory: &Path) -> BTreeSet<Resource> {
+        let files = self.secret_files.paths(directory).into_iter().map(Resource::File);
+        self.secrets.iter().filter_map(|secret| secret.source(directory)).chain(files).collect()
+    }
+
+    /// Reads a table that it names, because the table is a secret.
+    fn table(&self, directory: &Path, named: &str, what: &str) -> Result<Matrix> {
+        let path = shipped::table(directory, named);
+        // Consent covers only the files that it lists.
+        let is_listed = match path.canonicalize() {
+            Ok(real) => real.is_file() && self.secret_files.paths(directory).contains(&real),
+            Err(_) => shipped::text(&path).is_some(),
+        };
+        if !is_listed {
+            bail!(
+                "cannot read {named}, which the failure file does not contain; a replay needs it in the same place"
+            );
+        }
+        Ok(Matrix { file: path.display().to_string(), text: read_text(&path, what)? })
     }
 
     /// Parses the scenario, and lists what its nodes would read.
     fn scenario(&self, models: &Models, settings: &[Setting]) -> Result<(Scenario, BTreeSet<Resource>)> {
-        let matrix = |named: &str| {
-            let saved = self.matrix.clone();
-            saved.with_context(|| format!("the failure file does not contain {named}"))
+        self.scenario_in(self.directory(), models, settings)
+    }
+
+    fn scenario_in(
+        &self,
+        directory: &Path,
+        models: &Models,
+        settings: &[Setting],
+    ) -> Result<(Scenario, BTreeSet<Resource>)> {
+        let table_files = RefCell::new(Vec::new());
+        let table = |named: &str, what: &str| {
+            table_files.borrow_mut().push(shipped::table(directory, named));
+            self.table(directory, named, what)
         };
-        let mut scenario =
-            Scenario::parse("text".to_string(), self.scenario.clone(), self.text.clone(), settings, matrix)?;
-        scenario.directory = self.directory().into();
+        let matrix =
+            |named: &str| self.matrix.clone().map_or_else(|| table(named, "the round-trip times"), Ok);
+        let text = Scenario::text_with("text", self.text.clone(), settings)?;
+        let mut scenario = Scenario::parse_with_tables(
+            "text".into(),
+            self.scenario.clone(),
+            text,
+            Box::new(matrix),
+            &table,
+            None,
+        )?;
+        scenario.table_files = table_files.take();
+        scenario.directory = directory.into();
         scenario.saved_images =
             self.programs.as_ref().map(|programs| programs.images.clone()).unwrap_or_default();
 
@@ -209,7 +296,7 @@ impl FailureFile {
 
     /// Returns whether `text` is the file of the same run, shrunk or not. Other files are not replaced.
     fn is_same_run(&self, text: &str) -> bool {
-        let run = |file: &FailureFile| json!(FailureFile { shrunk: None, ..file.clone() });
+        let run = |file: &FailureFile| json!(FailureFile { shrunk: None, signature: None, ..file.clone() });
         // A finding of a search has its violation only in `shrunk`.
         let is_of_same_check = |saved: &FailureFile| match (&saved.shrunk, &self.shrunk) {
             // Without a digest, only the case tells runs apart.
@@ -229,7 +316,33 @@ impl FailureFile {
     pub fn scenario_text(&self) -> Result<String> {
         let seed = Setting::all(&[format!("seed={}", self.seed)]);
         let text = Scenario::text_with(&self.scenario, self.text.clone(), &seed)?.text;
-        Ok(format!("times_follow = {{}}\n{text}"))
+
+        // A scenario attaches its secret files again.
+        const HEADER: &str = "\n[[files]]\n";
+        let is_secret = |section: &&str| {
+            let mut names = self.secrets.iter().filter_map(Secret::file).map(toml_string);
+            let has_placeholder = section.lines().nth(1).is_some_and(|line| line.contains(PLACEHOLDER));
+            has_placeholder && names.any(|name| section.starts_with(&format!("name = {name}\n")))
+        };
+        let sections = Vec::from_iter(text.split(HEADER).filter(|section| !is_secret(section)));
+        Ok(format!("times_follow = {{}}\n{}", sections.join(HEADER)))
+    }
+
+    /// Lists what [its text](Self::scenario_text) would read as a scenario, in its old directory or in the current one. That is more
+    /// than a replay reads. Returns `None` if it runs in neither, as without its programs.
+    pub fn reads_as_scenario(&self, models: &Models) -> Option<BTreeSet<Resource>> {
+        let reads_in = |directory: &Path| {
+            let (mut scenario, mut reads) = self.scenario_in(directory, models, &[]).ok()?;
+            let mut names = attachable(&scenario.content.nodes, &scenario.content.files, directory);
+            names.extend(scenario.matrix_name().map(str::to_string));
+            names.extend(scenario.plots.named_files()?);
+
+            let files = names.iter().flat_map(|name| directory.join(name).canonicalize());
+            reads.extend(files.filter(|file| file.is_file()).map(Resource::File));
+            reads.extend(self.sources(directory));
+            Some(reads)
+        };
+        [self.directory(), Path::new("")].into_iter().filter_map(reads_in).reduce(|all, more| &all | &more)
     }
 
     /// Returns the violation that a replay shows.
@@ -264,6 +377,17 @@ impl FailureFile {
     }
 }
 
+/// Returns the files and variables that a failure file of a scenario may name in place of their content. Its nodes get `reads`.
+pub fn sources_of(scenario: &Scenario, reads: &BTreeSet<Resource>) -> Result<BTreeSet<Resource>> {
+    let withheld = Withheld::of(scenario, reads);
+    let mut redaction = Redaction::new(&withheld);
+    redaction.scenario(&scenario.text.text)?;
+
+    let secrets = scenario.secrets.keys().chain(&redaction.used);
+    let tables = scenario.table_files.iter().flat_map(|file| file.canonicalize()).map(Resource::File);
+    Ok(secrets.filter_map(|secret| secret.source(&scenario.directory)).chain(tables).collect())
+}
+
 /// Returns whether a file begins like a failure file. Pipes do not count, because they can be read only once.
 pub fn is_failure(path: &Path) -> bool {
     let mut start = Vec::new();
@@ -273,8 +397,8 @@ pub fn is_failure(path: &Path) -> bool {
     is_read && start.trim_start().starts_with('{') && start.contains(&format!("\"{FORMAT}\""))
 }
 
-/// Fails unless the user lets a failure file read these files and variables. The path is the directory of its scenario.
-pub type Consent<'a> = &'a dyn Fn(&Path, &[Resource]) -> Result<()>;
+/// Fails unless the user lets a failure file read these files and variables.
+pub type Consent<'a> = &'a dyn Fn(&FailureFile, &[Resource]) -> Result<()>;
 
 /// A failure file with its parsed scenario, ready to run.
 pub struct Saved {
@@ -298,25 +422,28 @@ impl Saved {
             origin.as_ref().map_or(format!("{name}, in its scenario"), |origin| format!("{name} {origin}"))
         };
 
-        let (mut boundary, directory) = (Boundary::default(), file.directory().to_path_buf());
+        let (mut boundary, stored) = (Boundary::default(), file.clone());
         let mut admit = |reads: BTreeSet<Resource>| -> Result<()> {
             if let Err(Refusal::Outside(outside)) = boundary.check(&reads) {
-                consent(&directory, &outside).with_context(|| name.clone())?;
+                consent(&stored, &outside).with_context(|| name.clone())?;
                 boundary.granted.extend(outside);
             }
             Ok(())
         };
-        if !file.secrets.is_empty() {
+        let mut restoration = Restoration::default();
+        if !file.secrets.is_empty() || !file.secret_files.is_empty() {
             // The user gets one list, unless the values change what the nodes read.
-            let mut reads = file.scenario(models, &[]).map(|(_, reads)| reads).unwrap_or_default();
-            reads.extend(file.secrets.iter().filter_map(|secret| secret.source(&directory)));
-            admit(reads)?;
-            file.restore().with_context(inner)?;
+            let reads = file.scenario(models, &[]).map(|(_, reads)| reads).unwrap_or_default();
+            admit(&reads | &file.sources(file.directory()))?;
+            restoration = Restoration::read(&file.secrets, file.directory()).with_context(inner)?;
+            file.restore(&restoration).with_context(inner)?;
         }
         let (mut scenario, reads) = file.scenario(models, &[]).with_context(inner)?;
         admit(reads)?;
         scenario.boundary = Some(boundary);
-        scenario.read_secrets(&file.secrets);
+        scenario.read_secrets(&[]);
+        scenario.secrets.extend(restoration.values_anywhere(&stored.text));
+        scenario.restored = restoration.values();
 
         let lines = file.shrunk.as_ref().map(|shrunk| shrunk.case.join("\n"));
         let runner = Runner::new(models, scenario).with_context(inner)?;
@@ -347,6 +474,7 @@ impl Saved {
         scenario.file = format!("{}, in its scenario", self.name);
         scenario.boundary.clone_from(&self.runner.scenario.boundary);
         scenario.secrets.clone_from(&self.runner.scenario.secrets);
+        scenario.restored.clone_from(&self.runner.scenario.restored);
         // Figures can name files, which consent does not cover.
         if scenario.plots.remove_readers_of_files() {
             warn(
@@ -400,7 +528,10 @@ impl Saved {
             finished.with_context(|| format!("{}, in its scenario", self.name))
         };
         let mut finished = run(self.case.as_ref())?;
-        let Some(case) = &self.case else { return Ok(finished.with_inert_faults()) };
+        if self.file.violation().is_some_and(|violation| violation.when == OF_FAULTS) {
+            return Ok(finished.with_inert_faults());
+        }
+        let Some(case) = &self.case else { return Ok(finished) };
         let moved = finished.heard.follow(case, &finished.stale);
         if let Some(moved) = moved.filter(|_| self.violated(&finished).is_none()) {
             let again = run(Some(&moved))?;
@@ -441,6 +572,9 @@ impl Saved {
         if let Some(now) = self.runner.model.executables(&self.runner.scenario) {
             let differences = self.file.programs.clone().unwrap_or_default().differences(&now);
             differences.iter().for_each(|difference| say(&format!("  differs  {difference}")));
+        }
+        for difference in self.file.secret_files.differences(self.file.directory()) {
+            say(&format!("  differs  {difference}"));
         }
         for edit in &finished.stale {
             say(&format!("  stale    {edit}: the message does not exist any more, or is lost anyway"));

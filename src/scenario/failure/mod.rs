@@ -3,6 +3,7 @@
 mod engine_7;
 pub mod file;
 mod redaction;
+mod secret_files;
 
 use crate::page::of_case;
 use crate::runner::{Finished, OF_FAULTS, Observe, Runner};
@@ -121,7 +122,7 @@ impl Counterexample {
 
     /// Returns the file, without the values of secrets.
     pub fn file(&self, runner: &Runner) -> Result<Option<FailureFile>> {
-        self.file.clone().map(|file| file.without(&runner.scenario.secrets_so_far())).transpose()
+        self.file.clone().map(|file| file.without_secrets(runner)).transpose()
     }
 
     /// Returns the smallest run for a page, unless that is the whole run of a seed. This can take long and can fail, so save the

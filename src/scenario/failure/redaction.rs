@@ -2,8 +2,10 @@
 //!
 //! It searches for the values, so it does not matter how one got there: as a mounted file, a copy, a variable or a name.
 
+use crate::file::credentials::{LONGEST_WORD, is_common, is_ordinary, is_telling};
 use crate::file::nodes::toml_string;
-use crate::file::secrets::{SHORTEST, Secret, Values};
+use crate::file::secrets::{PLACEHOLDER, SHORTEST, Secret, Values};
+use crate::file::withheld::Withheld;
 use anyhow::{Context, Result};
 use std::cmp::Reverse;
 use std::ops::Range;
@@ -15,40 +17,72 @@ use toml::de::{DeTable, DeValue};
 const KEYS: [&str; 8] =
     ["command", "entrypoint", "environment", "text", "prints", "never_prints", "recovers", "description"];
 
-/// The max length of a value that can be an ordinary word.
-const LONGEST_WORD: usize = 13;
-
 fn placeholder(index: usize) -> String {
-    format!("<netsplit secret {index}>")
+    format!("{PLACEHOLDER}{index}>")
 }
 
 /// Replaces values by placeholders.
 pub(super) struct Redaction<'a> {
     /// The longest first, since it may contain others.
     values: Vec<(&'a Secret, &'a str)>,
+    wholes: &'a Values,
     /// The source of each placeholder so far.
     pub(super) used: Vec<Secret>,
 }
 
 impl<'a> Redaction<'a> {
-    pub(super) fn new(values: &'a Values) -> Redaction<'a> {
+    pub(super) fn new(Withheld { values, wholes, .. }: &'a Withheld) -> Redaction<'a> {
         let mut values: Vec<_> = values.iter().map(|(source, value)| (source, value.as_str())).collect();
         values.sort_by_key(|(_, value)| Reverse(value.len()));
-        Redaction { values, used: Vec::new() }
+        Redaction { values, wholes, used: Vec::new() }
     }
 
     /// Returns the text of a scenario with placeholders.
     pub(super) fn scenario(&mut self, text: &str) -> Result<String> {
-        let text = rewrite(text, |string, keys| match keys.iter().any(|key| KEYS.contains(key)) {
-            // Compose has put variables of any length into the content of `configs`.
-            true if keys.contains(&"secrets") => self.replace(string, |_| true),
-            true => self.line(string),
-            false => self.name(string),
-        })?;
+        let text = rewrite(text, |string, keys| self.string(string, keys))?;
         let text = rename_keys(text, &mut |key| self.name(key))?;
 
         let values = self.values.iter().filter(|(_, value)| value.len() >= SHORTEST);
         Ok(values.fold(text, |text, (_, value)| mask_in_comments(text, value)))
+    }
+
+    /// Returns the string at `keys` of a scenario, with placeholders.
+    fn string(&mut self, string: &str, keys: &[&str]) -> String {
+        if let Some(source) = self.source_of_whole(string.trim(), keys) {
+            return string.replacen(string.trim(), &self.placeholder_of(source), 1);
+        }
+        match keys.iter().any(|key| KEYS.contains(key)) {
+            // Compose has put variables of any length into the content of `configs`.
+            true if keys.contains(&"secrets") => self.replace(string, |_| true),
+            true => self.line(string),
+            false => self.name(string),
+        }
+    }
+
+    /// Returns the secret that an embedded file or a variable at `keys` is a copy of.
+    fn source_of_whole(&self, value: &str, keys: &[&str]) -> Option<&'a Secret> {
+        let mut equal = self.wholes.iter().filter(|(_, own)| *own == value).map(|(source, _)| source);
+        let name = match keys {
+            ["files", "text"] => return equal.find(|source| matches!(source, Secret::File(_))),
+            [.., "environment", name] => *name,
+            _ => return None,
+        };
+
+        let mut variables = equal.filter_map(|source| match source {
+            Secret::Dotenv { variable, .. } => Some((variable, source)),
+            _ => None,
+        });
+        let of_same_name = variables.clone().find(|(variable, _)| *variable == name);
+        let is_copy = |variable: &str| !is_common(value) || is_telling(variable) && is_telling(name);
+        of_same_name.or_else(|| variables.find(|(variable, _)| is_copy(variable))).map(|(_, source)| source)
+    }
+
+    fn placeholder_of(&mut self, source: &Secret) -> String {
+        let index = self.used.iter().position(|used| used == source).unwrap_or(self.used.len());
+        if index == self.used.len() {
+            self.used.push(source.clone());
+        }
+        placeholder(index)
     }
 
     /// Returns a line that a replay needs, with placeholders.
@@ -75,11 +109,7 @@ impl<'a> Redaction<'a> {
                 rest = &rest[next.len_utf8()..];
                 continue;
             };
-            let index = self.used.iter().position(|used| used == *source).unwrap_or(self.used.len());
-            if index == self.used.len() {
-                self.used.push((*source).clone());
-            }
-            result += &placeholder(index);
+            result += &self.placeholder_of(source);
             rest = &rest[value.len()..];
         }
         result
@@ -100,13 +130,32 @@ fn mask_in_comments(mut text: String, value: &str) -> String {
 }
 
 /// Replaces placeholders by values.
-pub(super) struct Restoration(Vec<String>);
+#[derive(Default)]
+pub(super) struct Restoration(Vec<(Secret, String)>);
 
 impl Restoration {
     /// Reads the sources of the placeholders.
     pub(super) fn read(sources: &[Secret], directory: &Path) -> Result<Restoration> {
-        let values = sources.iter().map(|source| source.value(directory));
-        values.collect::<Result<_>>().map(Restoration).context("secrets")
+        let values = sources.iter().map(|source| Ok((source.clone(), source.value(directory)?)));
+        values.collect::<Result<_>>().map(Restoration).context("a replay needs the original's secrets")
+    }
+
+    /// Returns all values.
+    pub(super) fn values(&self) -> Values {
+        self.0.iter().filter(|(_, value)| !value.is_empty()).cloned().collect()
+    }
+
+    /// Returns the values that `text` lacks wherever they occur, and not only as a whole variable or file.
+    pub(super) fn values_anywhere(&self, text: &str) -> Values {
+        let mut values = self.values();
+        for (index, (source, value)) in self.0.iter().enumerate() {
+            let is_whole =
+                ["\"", "\\n\""].iter().any(|end| text.contains(&format!("\"{}{end}", placeholder(index))));
+            if is_whole && is_ordinary(value) {
+                values.remove(source);
+            }
+        }
+        values
     }
 
     pub(super) fn scenario(&self, text: &str) -> Result<String> {
@@ -116,7 +165,7 @@ impl Restoration {
 
     pub(super) fn line(&self, line: &str) -> String {
         let values = self.0.iter().enumerate();
-        values.fold(line.to_string(), |line, (index, value)| line.replace(&placeholder(index), value))
+        values.fold(line.to_string(), |line, (index, (_, value))| line.replace(&placeholder(index), value))
     }
 }
 

@@ -147,12 +147,18 @@ const MAX_NODES: usize = 1_000;
 /// The largest file that becomes a part of the scenario.
 const LARGEST: u64 = 200_000;
 
-/// Returns the sections that add the text files which commands name, so that a saved failure contains them.
-pub(super) fn attached(
+/// Returns the text of a file, unless it is binary or large.
+pub(super) fn small_text(path: &Path) -> Option<String> {
+    let is_small = fs::metadata(path).is_ok_and(|file| file.is_file() && file.len() <= LARGEST);
+    is_small.then(|| fs::read_to_string(path).ok())?
+}
+
+/// Returns the words of the nodes that a scenario attaches if they name small text files.
+pub(crate) fn attachable(
     nodes: &BTreeMap<Spanned<String>, NodeEntry>,
     files: &[FileEntry],
     directory: &Path,
-) -> String {
+) -> Vec<String> {
     let copied: Vec<String> = nodes.values().flat_map(|node| copied(&node.volumes, directory)).collect();
     // An attached file would no longer be executable.
     let is_data = |name: &String| permissions(&directory.join(name)).is_none_or(|mode| mode & 0o100 == 0);
@@ -164,13 +170,18 @@ pub(super) fn attached(
     names.sort();
     names.dedup();
     names.retain(|name| !Path::new(name).is_absolute() && !files.iter().any(|file| file.name == **name));
-    let text = |name: &str| {
-        let path = directory.join(name);
-        let is_small = fs::metadata(&path).is_ok_and(|file| file.is_file() && file.len() <= LARGEST);
-        fs::read_to_string(path).ok().filter(|_| is_small)
-    };
+    names.into_iter().cloned().collect()
+}
+
+/// Returns the sections that add the text files which commands name, so that a saved failure contains them.
+pub(super) fn attached(
+    nodes: &BTreeMap<Spanned<String>, NodeEntry>,
+    files: &[FileEntry],
+    directory: &Path,
+) -> String {
     let section = |name: &String| {
-        let text = toml_string(&text(name)?);
+        let text = toml_string(&small_text(&directory.join(name))?);
+        super::inputs::record(&directory.join(name));
         let has_image = nodes.values().any(|node| node.image.is_some());
         let permissions = permissions(&directory.join(name))
             .filter(|_| has_image)
@@ -181,7 +192,7 @@ pub(super) fn attached(
             serde_json::Value::from(name.as_str())
         ))
     };
-    names.into_iter().filter_map(section).collect()
+    attachable(nodes, files, directory).iter().filter_map(section).collect()
 }
 
 /// Quotes a text on one line. The escapes of JSON are valid in TOML, which also needs one for DEL.

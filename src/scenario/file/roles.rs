@@ -25,6 +25,21 @@ impl Scenario {
         !(is_client || is_job || node.ready.is_some() || node.recovers.is_some())
     }
 
+    /// Returns whether it has faults, but nothing that puts its nodes to work, and no check of the user's own.
+    pub fn is_idle_under_faults(&self) -> bool {
+        let works = |node: &NodeEntry| {
+            node.client && !node.is_idle() || node.load.is_some() || node.test_commands.is_some()
+        };
+        let has_check = |node: &NodeEntry| {
+            node.prints.is_some()
+                || node.never_prints.is_some()
+                || node.exit_status.is_some()
+                || node.history.is_some()
+        };
+        let is_tested = self.content.nodes.values().any(|node| works(node) || has_check(node));
+        self.has_faults() && !is_tested
+    }
+
     /// Returns whether a role is the client that runs the `load` of a server.
     pub fn is_load_copy(&self, role: &str) -> bool {
         role.strip_suffix("-load").is_some_and(|_| self.text.find(&["nodes", role]).is_none())

@@ -1,6 +1,6 @@
 //! The key `secrets` of a node: files that a scenario refers to, so that failure files do not contain them.
 
-use super::dotenv;
+use super::{credentials, dotenv};
 use crate::trust::Resource;
 use anyhow::{Context, Result};
 use std::collections::BTreeMap;
@@ -10,6 +10,9 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 /// A value with fewer bytes occurs in other texts by chance.
 pub(crate) const SHORTEST: usize = 4;
+
+/// The beginning of the text that a failure file has in place of a value.
+pub(crate) const PLACEHOLDER: &str = "<netsplit secret ";
 
 /// The source of a file of a node.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize)]
@@ -23,6 +26,8 @@ pub enum Secret {
     Dotenv { file: String, variable: String },
     /// A line of another secret, from 1. Failure files refer to these.
     Line { of: Box<Secret>, number: usize },
+    /// The same for a word of a line.
+    Word { of: Box<Secret>, number: usize },
     /// The content itself, for files that are not private.
     Text(String),
 }
@@ -42,10 +47,12 @@ impl Secret {
             }
             Secret::Dotenv { file, variable } => {
                 let text = Secret::File(file.clone()).value(directory)?;
-                let value = dotenv::variables(&text).get(&**variable).copied();
+                let value = dotenv::variables(&text).remove(&**variable);
                 let value = value.with_context(|| format!("{file} does not set {variable}"))?;
                 value.map(Vec::from).with_context(|| {
-                    format!("{file}: {variable} has `$`, escapes or several lines; set it in the environment instead")
+                    format!(
+                        "{file}: {variable} needs Compose to compute it; set it in the environment instead"
+                    )
                 })
             }
             Secret::Line { of, number } => {
@@ -54,6 +61,13 @@ impl Secret {
                 line.map(Vec::from).with_context(|| {
                     format!("{} has no line {number}", of.outside().unwrap_or("the text".into()))
                 })
+            }
+            Secret::Word { of, number } => {
+                let line = of.value(directory)?;
+                let word =
+                    number.checked_sub(1).and_then(|index| credentials::words(&line).get(index).copied());
+                word.map(Vec::from)
+                    .with_context(|| format!("{} has changed", of.file().unwrap_or("the text")))
             }
             Secret::Text(text) => Ok(text.clone().into_bytes()),
         }
@@ -74,7 +88,7 @@ impl Secret {
                 path.canonicalize().ok().or_else(pipe).map(Resource::File)
             }
             Secret::Variable(name) => Some(Resource::Variable(name.clone())),
-            Secret::Line { of, .. } => of.source(directory),
+            Secret::Line { of, .. } | Secret::Word { of, .. } => of.source(directory),
             Secret::Text(_) => None,
         }
     }
@@ -86,17 +100,26 @@ impl Secret {
                 let path = directory.join(file);
                 !path.is_file() && !pipes().contains_key(&path)
             }
-            Secret::Line { of, .. } => of.may_block(directory),
+            Secret::Line { of, .. } | Secret::Word { of, .. } => of.may_block(directory),
             Secret::Variable(_) | Secret::Text(_) => false,
         }
     }
 
+    /// Returns the file that it is, or is a part of.
+    pub(crate) fn file(&self) -> Option<&str> {
+        match self {
+            Secret::File(file) | Secret::Dotenv { file, .. } => Some(file),
+            Secret::Line { of, .. } | Secret::Word { of, .. } => of.file(),
+            Secret::Variable(_) | Secret::Text(_) => None,
+        }
+    }
+
     /// Names the source if it is outside the scenario.
-    pub fn outside(&self) -> Option<String> {
+    fn outside(&self) -> Option<String> {
         match self {
             Secret::File(file) | Secret::Dotenv { file, .. } => Some(file.clone()),
             Secret::Variable(name) => Some(format!("${name}")),
-            Secret::Line { of, .. } => of.outside(),
+            Secret::Line { of, .. } | Secret::Word { of, .. } => of.outside(),
             Secret::Text(_) => None,
         }
     }

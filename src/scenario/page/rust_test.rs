@@ -10,7 +10,7 @@ const LONGEST_SCENARIO: usize = 20_000;
 pub fn test(runner: &Runner, case: &Case, failure: &Failure) -> Option<String> {
     let (model, scenario) = (runner.model.path()?, &runner.scenario);
     let text = scenario.text_with_requests(str::to_string);
-    if scenario.matrix.is_some() || text.len() > LONGEST_SCENARIO {
+    if scenario.matrix.is_some() || scenario.has_secret_table() || text.len() > LONGEST_SCENARIO {
         return None;
     }
     let Failure { property, how, .. } = failure;

@@ -265,6 +265,25 @@ fn a_file_outside_the_lesson_is_refused_before_it_is_read() {
 }
 
 #[test]
+#[cfg(unix)]
+fn a_secret_is_not_published() {
+    use std::os::unix::fs::PermissionsExt;
+
+    let desk = Desk::new("secret", "[Settings](my.env)\n");
+    for (file, text) in
+        [("course/my.env", "TOKEN=dummy-value"), ("course/times.csv", "from,to,ms\nA,Hidden,1\n")]
+    {
+        desk.write(file, text);
+        fs::set_permissions(desk.0.join(file), fs::Permissions::from_mode(0o600)).expect(file);
+    }
+    assert!(desk.export(2, &["course/my.md"]).contains("my.md:1: my.env seems to have a password"));
+
+    desk.write("course/ballot.toml", format!("{BALLOT}topology.round_trip_times = 'times.csv'"));
+    assert!(desk.export(0, &["course/ballot.toml"]).contains("its table is a secret"));
+    assert!(!desk.read("site/index.html").contains("A,Hidden"));
+}
+
+#[test]
 fn formulas_are_typeset_and_keep_their_source() {
     let formulas = [r"3*p^2*(1-p)", r"\{a, b\}", "R<N", r"\frac{\rho}{1-\rho}", "x_1 * x_2", r"\sum_i a_i"];
     let [one, two, three, four, five, six] = formulas;

@@ -4,7 +4,7 @@ use super::{Place, expect, images, scenario, shell};
 use crate::support::{self, Capture};
 use serde_json::json;
 use std::fs;
-use std::os::unix::fs::symlink;
+use std::os::unix::fs::{PermissionsExt, symlink};
 use std::process::Command;
 
 /// The value of [`VARIABLE`], and the content of private files.
@@ -202,9 +202,10 @@ secrets:
 
     let file = place.failure("below/compose.yaml --images images --set no_faults=true");
     assert!(!text(&place, &file).contains("fish"), "{}", text(&place, &file));
-    expect(place.netsplit(&format!("replay {file} --images images --logs")), 0, "4711 catfish dogfish");
+    expect(place.netsplit(&format!("replay {file} --images images --logs")), 0, "* ******* *******\n");
+    expect(place.netsplit(&format!("replay {file} --images images")), 0, "same     digest");
 
-    place.write("below/.env", "KIND=cat\nTEST_TOKEN=${KIND}fish\nTEST_WORD=dogfish");
+    place.write("below/.env", "KIND=cat\nTEST_TOKEN=${KIND:+cat}fish\nTEST_WORD=dogfish");
     let file = place.failure("below/compose.yaml --images images --set no_faults=true");
     assert!(!text(&place, &file).contains("fish"), "{}", text(&place, &file));
     expect(
@@ -212,6 +213,19 @@ secrets:
         2,
         "the variable TEST_TOKEN is not set",
     );
+
+    // A file of variables can be anywhere, and an included project has its own `.env`.
+    let included =
+        "services:\n  a: {image: tiny, command: ['exit 1', $WORD], env_file: ['../${STAGE:-a}.list']}";
+    place.write("below/compose.yaml", included);
+    place.write("compose.yaml", "include: [below/compose.yaml]");
+    for (name, text) in [("below/.env", "WORD=dummy-dogfish"), ("a.list", "NAME=fish")] {
+        place.write(name, text);
+        fs::set_permissions(place.0.join(name), fs::Permissions::from_mode(0o600)).expect("a file");
+    }
+    let file = place.failure("compose.yaml --images images --set no_faults=true");
+    assert!(!text(&place, &file).contains("fish"), "{}", text(&place, &file));
+    expect(place.netsplit(&format!("replay {file} --images images")), 0, "same     digest");
 }
 
 #[test]

@@ -10,6 +10,7 @@ use crate::system::terminal::warn_once;
 use anyhow::{Context, Result, bail, ensure};
 use netsplit::fingerprint::fingerprint;
 use netsplit_scenario::file::inputs::{self, check_inside};
+use netsplit_scenario::file::withheld::has_credentials;
 use netsplit_scenario::file::{LARGEST_SCENARIO, read_text_up_to, shipped};
 use std::collections::VecDeque;
 use std::fmt::Display;
@@ -111,6 +112,12 @@ impl Reader<'_> {
     /// Adds a lesson or another file, and returns its path on the site.
     fn add_file(&mut self, file: &str) -> Result<String> {
         let (path, input) = (path_of(file), self.directory.join(file));
+        // Git often ignores figures and pages, because commands write them.
+        let is_page = input.extension().is_some_and(|it| it == "svg" || it == "html") || is_markdown(&input);
+        ensure!(
+            is_page || !has_credentials(&input),
+            "{file} seems to have a password or a key, and Git ignores it or only its owner may read it; link to a public copy"
+        );
         if self.add(&path, Item::File(File::Copy(input.clone())))? {
             self.unread.extend(is_markdown(&input).then(|| file.to_string()));
             inputs::record(&input);

@@ -27,6 +27,9 @@ pub(super) fn why_not_in_browser(runner: &Runner) -> Option<&'static str> {
     if runner.model.runs_programs() {
         return Some("browsers cannot run programs");
     }
+    if runner.scenario.has_secret_table() {
+        return Some("its table is a secret, which Git ignores or only its owner may read");
+    }
     let is_built_in = runner.model.path().is_some_and(|path| path.starts_with("netsplit_models_"));
     (!is_built_in).then_some("the simulator for browsers has only the built-in models")
 }

@@ -220,7 +220,8 @@ impl Progress {
                 say_earlier(&TOLD, path, why);
             }
 
-            let tally = Tally::deserialize(&tally).map_err(|error| invalid(path, &error))?;
+            let mut tally = Tally::deserialize(&tally).map_err(|error| invalid(path, &error))?;
+            unmask_names(&mut tally, &row.tally);
             row.has_other_engine |= self.sweep.engine != netsplit::ENGINE;
             let measured: Measured = parse(path, &line)?;
             if measured.runs.has_earlier_availability() {
@@ -315,6 +316,15 @@ fn lines(path: &Path) -> Result<Option<Lines<BufReader<File>>>> {
         Ok(file) => Ok(Some(BufReader::new(file).lines())),
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
         Err(error) => Err(error).with_context(|| path.display().to_string()),
+    }
+}
+
+/// Gives saved checks their names back, in which a secret may be masked.
+fn unmask_names(saved: &mut Tally, own: &Tally) {
+    for check in &mut saved.checks {
+        if let Some(own) = own.checks.iter().find(|own| netsplit::mask::masked(&own.name) == check.name) {
+            check.name.clone_from(&own.name);
+        }
     }
 }
 

@@ -1,12 +1,12 @@
 //! `netsplit template`: prints a scenario to start from.
 
 use crate::Exit;
+use crate::consent::Consent;
 use crate::resolve::{Named, resolve};
 use crate::results::lessons::Lesson;
-use crate::system::terminal::{say, say_aside};
+use crate::system::terminal::say;
 use anyhow::{Context, Result};
 use netsplit::page::Parameter;
-use netsplit_scenario::failure::file::FailureFile;
 use netsplit_scenario::file::{TEMPLATE, read_text, shipped};
 use netsplit_scenario::models::{AnyModel, Models};
 use netsplit_scenario::short_forms;
@@ -17,21 +17,16 @@ const MAX_PARAMETERS: usize = 9;
 /// The width of a setting before its comment. Parameters that need more are left out.
 const WIDTH: usize = 36;
 
-pub(crate) fn template(models: &Models, name: Option<&Path>) -> Result<Exit> {
-    let text = name.map(|name| text_of(models, name)).transpose()?;
+pub(crate) fn template(models: &Models, name: Option<&Path>, consent: &Consent) -> Result<Exit> {
+    let text = name.map(|name| text_of(models, name, consent)).transpose()?;
     say(text.as_deref().unwrap_or(TEMPLATE).trim_end());
     Ok(Exit::Success)
 }
 
-fn text_of(models: &Models, name: &Path) -> Result<String> {
+fn text_of(models: &Models, name: &Path, consent: &Consent) -> Result<String> {
     let text = match resolve(models, name)? {
         Named::Model(model) => return of_model(&**models.find(model).expect("the name is that of a model")),
-        Named::Failure(file) => {
-            say_aside(
-                "note: unlike a failure file, a scenario reads files and variables without asking; read it before you run it",
-            );
-            FailureFile::read(&file)?.scenario_text()?
-        }
+        Named::Failure(file) => consent.scenario_text(models, &file)?,
         Named::Scenario(file) => read_text(&file, "the scenario")?,
     };
     if !text.is_empty() {

@@ -2,6 +2,7 @@
 
 use crate::system::output::PartialFile;
 use anyhow::Result;
+use netsplit::mask::masked;
 use netsplit::node::Names;
 use netsplit::record::{Observer, Record, What, kind_of, text_up_to};
 use serde_json::json;
@@ -47,7 +48,7 @@ impl Observer for Lines {
         let mut inner = self.0.borrow_mut();
         let line = line(record, inner.names.as_ref());
         if inner.failed.is_none()
-            && let Err(error) = writeln!(inner.file.writer, "{line}")
+            && let Err(error) = writeln!(inner.file.writer, "{}", masked(&line))
         {
             inner.failed = Some(error);
         }

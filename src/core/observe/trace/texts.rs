@@ -3,6 +3,7 @@
 use super::{Detail, Kind, Trace};
 use crate::base::fingerprint::fingerprint;
 use crate::base::index::Index;
+use crate::base::mask::masked;
 use crate::base::node::NodeId;
 use crate::nodes::client::RequestId;
 use crate::nodes::process::AnyValue;
@@ -39,7 +40,7 @@ impl Texts {
     pub(super) fn number(&mut self, text: &str) -> u32 {
         *self.numbers.entry(fingerprint(&text)).or_insert_with(|| {
             self.bytes += text.len();
-            self.all.push(text.into());
+            self.all.push(masked(text).into());
             self.all.len() as u32 - 1
         })
     }
@@ -86,7 +87,7 @@ impl Trace {
     fn intern_formatted(&mut self) -> u32 {
         match self.detail {
             Detail::Whole { .. } => self.texts.number(&self.formatted),
-            _ => self.texts.number(&shortened(&self.formatted, LONGEST)),
+            _ => self.texts.number(&shortened(&masked(&self.formatted), LONGEST)),
         }
     }
 
