@@ -62,8 +62,7 @@ fn dates_share_the_clock_of_the_requests() {
 #[test]
 fn a_failure_file_contains_the_table() {
     let directory = empty_directory("saved");
-    let loses_data =
-        "[[faults]]\nat = '1.5s'\nfor = '1ms'\ncrash = 'replica-1'\n[parameters]\ndurable = false";
+    let loses_data = "[[faults]]\nat = '1.5s'\nfor = '1ms'\ncrash = ['replica-1', 'replica-2']\n[parameters]\ndurable = false";
     let printed = run(
         &directory,
         &format!(
