@@ -3,6 +3,8 @@
 mod diagrams;
 mod failures;
 mod own;
+#[path = "../released/a8c397d8/kept.rs"]
+mod released;
 mod reports;
 mod steps;
 mod verdicts;
