@@ -6,8 +6,6 @@ pub use {
     netsplit_models_messaging::prelude::*, netsplit_models_storage::prelude::*,
 };
 
-// The list of the public API would name these items by their paths here.
-#[cfg(not(api_listing))]
 #[doc(no_inline)]
 pub use crate::{
     arq::Arq,

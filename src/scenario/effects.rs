@@ -14,8 +14,6 @@ use std::sync::Arc;
 pub(crate) struct Effects {
     pub(crate) scenario: Arc<Scenario>,
     pub(crate) faults: Vec<FileFault>,
-    /// How many of them must have an effect. The others come from flags, and only get a warning.
-    pub(crate) own_faults: usize,
     pub(crate) unused: Option<UnusedKeys>,
 }
 
@@ -29,7 +27,7 @@ impl Effects {
         place(&self.faults, sim.world().ready_at().unwrap_or(sim.now()), sim.cues())
     }
 
-    /// Adds the effects to the tally of a run. Returns the file's own faults that must have one, and have had none.
+    /// Adds the effects to the tally of a run. Returns the faults that must have one, and have had none.
     pub(crate) fn count(
         &self,
         run: &Run,
@@ -43,7 +41,7 @@ impl Effects {
 
         let is_allowed = self.scenario.content.allow.contains(&Allowed::InertFaults);
         let mut inert = Vec::new();
-        for (index, entry) in entries.iter().enumerate() {
+        for entry in &entries {
             let Some(name) = &entry.counted_as else { continue };
             let (has_occurred, had_effect) = entry.effect(&run.plan, impact);
             // Unlike a kind of the nemesis, an event has its chance under every seed.
@@ -54,7 +52,10 @@ impl Effects {
                 if !entry.is_zero {
                     tally.add_key(&entry.label, (!had_effect).then(|| why.to_string()));
                 }
-                if !had_effect && index < self.own_faults {
+                if entry.cue.is_some() {
+                    tally.add_event(&entry.label, entry.missed.is_none());
+                }
+                if !had_effect {
                     inert.push(entry.label.clone());
                 }
             }
@@ -62,14 +63,12 @@ impl Effects {
         inert
     }
 
-    /// Returns the kinds of fault that flags have added, except for those that the file requires, too.
-    pub(crate) fn added_kinds(&self) -> Vec<String> {
-        let (own, added) = self.faults.split_at(self.own_faults);
-        let required = own.iter().filter(|entry| !entry.may_be_inert && !entry.is_zero);
-        let required = Vec::from_iter(required.filter_map(|entry| entry.counted_as.as_ref()));
-
-        let kinds = added.iter().filter_map(|entry| entry.counted_as.as_ref());
-        kinds.filter(|kind| !required.contains(kind)).cloned().collect()
+    /// Returns the key and the kind of each fault.
+    pub(crate) fn written(&self) -> Vec<(String, String)> {
+        self.faults
+            .iter()
+            .filter_map(|entry| Some((entry.label.clone(), entry.counted_as.clone()?)))
+            .collect()
     }
 }
 

@@ -4,6 +4,8 @@
 
 pub use crate::ended::Ended;
 pub use crate::timer::Timer;
+#[doc(no_inline)]
+pub use netsplit::nemesis::Tolerance;
 
 use crate::parameters::{Field, Parameters};
 use netsplit::client::ClientOptions;
@@ -64,8 +66,15 @@ pub trait Model: Clone + Send + Sync + 'static {
         seed: u64,
     ) -> Result<Simulation<Self::Message>, String>;
 
-    /// Returns the properties that must hold under all faults.
+    /// Returns the properties that must hold under all faults that it tolerates.
     fn properties(&self) -> Vec<Property<'static>>;
+
+    /// Returns the faults that it tolerates, and those that it assumes away. A sweep without faults also searches under the former,
+    /// and a report names a fault among the latter. With `None`, a sweep injects only the faults that it is given.
+    #[allow(unused_variables)]
+    fn tolerance(&self, parameters: &Self::Parameters) -> Option<Tolerance> {
+        None
+    }
 
     /// Returns the parameters that are timers. If one is too short for the delays, syncs and work of a scenario, all those that
     /// nobody has set are multiplied by one round factor.

@@ -4,7 +4,9 @@ use crate::did_you_mean::{is_same, unknown};
 use crate::executables::{Ending, Executables};
 use crate::file::overrides::{Defaults, KnownModels, Setting};
 use crate::file::{Finder, Scenario};
-use crate::model::{ClientTable, Count, DEFAULT_LATENCY, Ended, Model, MoreParameters, Setup, Timer};
+use crate::model::{
+    ClientTable, Count, DEFAULT_LATENCY, Ended, Model, MoreParameters, Setup, Timer, Tolerance,
+};
 use crate::parameters::{Field, Of, Parameters};
 use crate::trust::Resource;
 use anyhow::{Result, anyhow};
@@ -117,6 +119,10 @@ pub trait AnyModel: Send + Sync {
     /// Returns the environment of a scenario, or else the default one.
     fn setup(&self, scenario: Option<&Scenario>) -> Setup {
         scenario.map(|scenario| scenario.setup.clone()).unwrap_or_default()
+    }
+    /// See [`Model::tolerance`].
+    fn tolerance(&self, _: Option<&Scenario>) -> Option<Tolerance> {
+        None
     }
     /// See [`Model::timers`].
     fn timers(&self, _: &Scenario) -> Result<Vec<Timer>> {
@@ -392,6 +398,9 @@ impl<M: Model> AnyModel for M {
             setup.link.delay = Duration::ZERO.into();
         }
         setup
+    }
+    fn tolerance(&self, scenario: Option<&Scenario>) -> Option<Tolerance> {
+        Model::tolerance(self, &Values::<M>::read(scenario).ok()?.parameters)
     }
     fn timers(&self, scenario: &Scenario) -> Result<Vec<Timer>> {
         Ok(Model::timers(self, &Values::<M>::read(Some(scenario))?.parameters))

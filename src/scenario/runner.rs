@@ -4,9 +4,11 @@ use crate::did_you_mean::unknown;
 use crate::effects::Effects;
 use crate::executables::Ending;
 use crate::file::FaultLine;
+use crate::file::faults::Targets;
 use crate::file::file_fault::FileFault;
 use crate::file::inputs;
 use crate::file::unused::UnusedKeys;
+use crate::file::withheld::Withheld;
 use crate::file::{Scenario, format_long, roles_of};
 use crate::memory;
 use crate::model::{Count, Ended};
@@ -53,6 +55,7 @@ pub struct Runner {
     pub scenario: Arc<Scenario>,
     pub experiment: Experiment<'static>,
     pub names: Names,
+    pub(crate) withheld: Withheld,
     /// The checks of the model that the scenario does not ask for. Pages say which of them a run violates.
     others: Option<Box<Runner>>,
     counts: Vec<Count>,
@@ -127,8 +130,8 @@ pub struct Finished {
     pub prices: Vec<&'static str>,
     /// The entries of `[[faults]]`, at their times in this run.
     entries: Vec<FileFault>,
-    /// The faults of the file without any effect, unless the file allows that or a flag has added them.
-    pub inert: Vec<String>,
+    /// The faults of the file without any effect, unless the file allows that.
+    inert: Vec<String>,
     /// The edits without any effect.
     pub stale: Vec<Edit>,
     pub heard: Heard,
@@ -179,8 +182,11 @@ impl Runner {
         };
 
         // A program that cannot be found reads nothing, and its run says so.
-        inputs::record_of_nodes(&model.reads(scenario).unwrap_or_default(), &scenario.directory);
-        Ok(runner)
+        let reads = model.reads(scenario).unwrap_or_default();
+        inputs::record_of_nodes(&reads, &scenario.directory);
+        let withheld = Withheld::of(scenario, &reads);
+        withheld.hide(scenario, &Vec::from_iter(runner.names.iter()));
+        Ok(Runner { withheld, ..runner })
     }
 
     /// Returns a runner whose runs have the same measures, and fail only by built-in checks, such as that for panics.
@@ -191,15 +197,6 @@ impl Runner {
             self.experiment.drop_checks();
         }
         Runner { others: None, only_measures: true, ..self }
-    }
-
-    /// Returns a runner that only warns if one of the last `count` faults has no effect, as flags have added them.
-    ///
-    /// A Rust test must not call it: nobody reads the warnings of a test that passes.
-    #[must_use]
-    pub fn with_added_faults(mut self, count: usize) -> Runner {
-        self.effects.own_faults = self.effects.faults.len().saturating_sub(count);
-        self
     }
 
     /// Returns the fraction of the duration that a long run has reached.
@@ -232,8 +229,7 @@ impl Runner {
         if !model.runs_programs() {
             scenario.refuse_faults_of_programs()?;
         }
-        let mut faults =
-            FaultSchedule { nemesis: scenario.nemesis(sim.world(), &targets)?, ..FaultSchedule::default() };
+        let mut faults = random_faults(&**model, scenario, &checks, sim.world(), &targets)?;
         for fault in &file_faults {
             fault.add_to(&mut faults);
         }
@@ -299,6 +295,7 @@ impl Runner {
             scenario: scenario.clone(),
             experiment,
             names: Names::of(sim.world()),
+            withheld: Withheld::default(),
             others: None,
             counts: model.counts(),
             folds_early: AtomicBool::new(!needs_list),
@@ -307,7 +304,6 @@ impl Runner {
             only_measures: false,
             effects: Effects {
                 scenario: scenario.clone(),
-                own_faults: file_faults.len(),
                 faults: file_faults,
                 unused: UnusedKeys::of(scenario, sim.world(), model.runs_programs(), has_liveness),
             },
@@ -368,7 +364,7 @@ impl Runner {
         let content = &self.scenario.content;
         let mut policy = Policy {
             allowed: content.allow.clone(),
-            may_be_inert: self.effects.added_kinds(),
+            faults: self.effects.written(),
             min_seeds: 0,
             call_to_allow: |allowed| format!("set(\"allow\", [\"{}\"])", allowed.name()),
             ..Policy::default()
@@ -395,9 +391,6 @@ impl Runner {
             }
         }
 
-        if self.only_measures {
-            policy.allowed.push(Allowed::InertFaults);
-        }
         if self.only_measures || content.checks.as_ref().is_some_and(Vec::is_empty) {
             policy.allowed.extend([Allowed::Inconclusive, Allowed::Unanswered, Allowed::Unreadable]);
         }
@@ -405,6 +398,15 @@ impl Runner {
             policy.allowed.extend([Allowed::Inconclusive, Allowed::Unanswered]);
         }
         policy
+    }
+
+    /// Returns the keys of a tally that are no faults, each with the reason if it had no effect. Faults get a verdict.
+    pub fn settings_in<'t>(
+        &self,
+        tally: &'t Tally,
+    ) -> impl Iterator<Item = (&'t String, &'t Option<String>)> {
+        let faults = self.effects.written();
+        tally.keys.iter().filter(move |(key, _)| faults.iter().all(|(fault, _)| fault != *key))
     }
 
     /// Returns the sweep of a Rust test.
@@ -599,8 +601,8 @@ impl AsRef<Tally> for Finished {
 }
 
 impl Finished {
-    /// Adds a violated check if a fault of the file had no effect.
-    pub fn with_inert_faults(mut self) -> Finished {
+    /// Adds a violated check if a fault of the file had no effect. Earlier releases saved such runs as failures.
+    pub(crate) fn with_inert_faults(mut self) -> Finished {
         // After a panic the run ends, and later faults cannot have an effect.
         let panicked = self.checks.iter().any(|check| check.name == NO_PANIC);
         if !self.inert.is_empty() && !panicked {
@@ -692,6 +694,26 @@ fn check_size(load: f64, duration: Duration, bytes: f64) -> Result<()> {
         memory::format(limit)
     );
     Ok(())
+}
+
+/// Returns a schedule with the nemesis of a scenario, and the faults that its model tolerates.
+fn random_faults(
+    model: &dyn AnyModel,
+    scenario: &Scenario,
+    (properties, promises): &Checks,
+    world: &World,
+    targets: &Targets,
+) -> Result<FaultSchedule> {
+    let checks = names(properties, promises);
+    let checks = Vec::from_iter(checks.iter().map(|(name, _)| name.as_str()));
+    let tolerance = model.tolerance(Some(scenario)).map(|tolerance| tolerance.of_checks(&checks));
+    let of_search = tolerance.as_ref().and_then(|tolerance| scenario.nemesis_of_search(tolerance));
+    Ok(FaultSchedule {
+        nemesis: scenario.nemesis(world, targets)?,
+        of_search: of_search.map(Into::into),
+        tolerance,
+        ..FaultSchedule::default()
+    })
 }
 
 /// Returns the operations per second if the model knows them, and else zero.

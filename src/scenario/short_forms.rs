@@ -3,7 +3,7 @@
 pub use crate::did_you_mean::is_same;
 
 use crate::file::nodes::PROGRAMS;
-use crate::file::overrides::{KnownModels, Setting};
+use crate::file::overrides::{KnownModels, SHORT_KEYS, Setting};
 use crate::file::{Scenario, shipped};
 use crate::models::Models;
 use anyhow::Result;
@@ -12,9 +12,6 @@ use std::sync::Arc;
 
 /// The length of the run of a model without a scenario.
 const DURATION: &str = "10s";
-
-/// The keys for which `--set` and `--vary` also take the name of their flag, unless the model has such a parameter.
-pub const SHORT_KEYS: [(&str, &str); 2] = [("loss", "network.loss_probability"), ("delay", "network.delay")];
 
 /// Reads a scenario with settings that can have [short keys](SHORT_KEYS). Each changes only the effective value that it names.
 pub fn with_short_keys(

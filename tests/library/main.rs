@@ -5,6 +5,7 @@ mod caveats;
 mod checker;
 mod client;
 mod clocks;
+mod confirmation;
 mod debug;
 mod defects;
 mod disks;

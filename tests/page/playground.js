@@ -130,6 +130,16 @@ visit("a visitor varies a parameter, opens a point, and shares the figure", {}, 
   assert.match(await page.locator("#notice").textContent(), new RegExp(`version 1 .* version ${engine}`));
 });
 
+visit("a link that a release has copied gives its command and its files", {}, async () => {
+  const read = (name) => readFileSync(new URL(`../../models/tests/released/a8c397d8/link/${name}`, import.meta.url), "utf8");
+  await open(page, playground + read("fragment.txt").trimEnd());
+  assert.match(await followed(page), /^Done/, await terminal());
+
+  assert.equal(await command(), "netsplit plot quorum.toml --seeds 2 --vary 'loss=0%,10%' --plot name=loss,y=availability --out out");
+  assert.equal(await page.getByRole("textbox", { name: "quorum.toml" }).inputValue(), read("quorum.toml"));
+  await assertFilesAreNative(await command(), { "quorum.toml": read("quorum.toml"), "rtt.csv": read("rtt.csv") });
+});
+
 visit("Back returns to the run before, and an invalid link still has its fields", {}, async () => {
   await open(page, playground + linkTo(SMALL));
   await followed(page);
@@ -181,12 +191,11 @@ visit("a failure replays from its printed line, and from a dropped file", {}, as
   await page.frameLocator("#view iframe").getByRole("link", { name: "Shrunk" }).waitFor();
 });
 
-visit("a sweep of a model that reads its clock runs the seeds alone, and says so", {}, async () => {
+visit("a sweep of a model that reads its clock searches as the command does", {}, async () => {
   const sweep = "netsplit sweep dynamo --seeds 1 --duration 1s --out out";
   await open(page, playground);
   assert.match(await run(page, sweep), /^Done/, await terminal());
-  assert.match(await terminal(), /a browser runs the seeds alone/);
-  await assertFilesAreNative(`${sweep} --search-states 0`);
+  await assertFilesAreNative(sweep);
 });
 
 visit("a run shows its progress, and Stop ends its worker", {}, async () => {

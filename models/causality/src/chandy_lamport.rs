@@ -18,10 +18,11 @@
 
 use crate::links::{Frame, Links, Resend};
 use netsplit::distribution::{Distribution, exponential};
+use netsplit::nemesis;
 use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit::sorted::{Map, Set};
-use netsplit_scenario::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -248,6 +249,13 @@ impl Model for ChandyLamport {
             is_out: false,
         });
         Ok(sim)
+    }
+
+    fn tolerance(&self, _: &Parameters) -> Option<Tolerance> {
+        Some(
+            Tolerance::all()
+                .without(nemesis::crashes().and(nemesis::kills()), "a snapshot needs all accounts"),
+        )
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

@@ -1,7 +1,5 @@
 //! The imports of a [story](netsplit::guide::stories) about commit protocols.
 
-// The list of the public API would name these items by their paths here.
-#[cfg(not(api_listing))]
 #[doc(no_inline)]
 pub use crate::{
     counting::command::TwoPhase,

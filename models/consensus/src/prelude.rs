@@ -1,7 +1,6 @@
 //! The imports of a [story](netsplit::guide::stories) about consensus.
 
-// The list of the public API would name these items by their paths here.
-#[cfg(all(feature = "models", not(api_listing)))]
+#[cfg(feature = "models")]
 #[doc(no_inline)]
 pub use crate::{
     diskless::{self, Diskless},
@@ -9,7 +8,6 @@ pub use crate::{
     reconfiguration::{self, Reconfiguration},
     viewstamped::{self, Viewstamped},
 };
-#[cfg(not(api_listing))]
 #[doc(no_inline)]
 pub use crate::{
     multi_paxos::{self, MultiPaxos},

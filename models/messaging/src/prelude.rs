@@ -1,10 +1,8 @@
 //! The imports of a [story](netsplit::guide::stories) about queues.
 
-// The list of the public API would name these items by their paths here.
-#[cfg(not(api_listing))]
 #[doc(no_inline)]
 pub use crate::queue::{self, Broker, Consumer, Guarantee, Producer, Queue, QueueSteps};
-#[cfg(all(feature = "models", not(api_listing)))]
+#[cfg(feature = "models")]
 #[doc(no_inline)]
 pub use crate::{
     kafka::{self, Kafka},

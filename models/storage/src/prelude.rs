@@ -1,7 +1,5 @@
 //! The imports of a [story](netsplit::guide::stories) about replicated stores.
 
-// The list of the public API would name these items by their paths here.
-#[cfg(not(api_listing))]
 #[doc(no_inline)]
 pub use crate::{
     cache::{self, Cache},

@@ -1,6 +1,7 @@
 //! The claims of the models, and the runs of their scenarios.
 
 use netsplit::check::experiment::{Reporting, Trial};
+use netsplit::nemesis;
 use netsplit::simulation::Engine;
 use netsplit_scenario::file::Scenario;
 use netsplit_scenario::runner::{Finished, Observe, Runner};
@@ -22,9 +23,10 @@ pub struct Claim {
     parameters: Table,
     /// A nemesis that replaces that of the scenario.
     nemesis: Option<Value>,
-    /// The kinds of `nemesis::all` that it does not tolerate. `losses`, `duplicates` and `slow_links` also keep generated networks
+    /// The kinds of `nemesis::all` that the model assumes away. `losses`, `duplicates` and `slow_links` also keep generated networks
     /// from losing, duplicating and long delays.
-    pub without: Reasons,
+    #[serde(skip)]
+    pub without: Vec<String>,
     /// The roles that generated `[[faults]]` spare.
     pub spared: Reasons,
     /// The parameters that keep their values, and the sections `network`, `storage` and `processing`.
@@ -62,7 +64,16 @@ impl Claim {
     }
 
     pub fn tolerates(&self, kind: &str) -> bool {
-        !self.without.contains_key(kind)
+        self.without.iter().all(|other| other != kind)
+    }
+
+    /// Adds the name of its model, and the faults that the model declares.
+    fn of_model(self, model: &str) -> Claim {
+        let mut claim = Claim { model: model.to_string(), ..self };
+        let runner = runner(&claim.scenario()).expect("a valid scenario");
+        let tolerance = runner.experiment.faults.tolerance.expect("each built-in model declares its faults");
+        claim.without = Vec::from_iter(&nemesis::all().kinds() - &tolerance.nemesis().kinds());
+        claim
     }
 }
 
@@ -86,7 +97,7 @@ pub fn each_model(count: usize, test: impl Fn(&str, &Claim) -> Result<(), String
     for model in selected {
         assert!(claims.contains_key(&model), "no claims.toml has [{model}]");
         for (name, claim) in claims.extract_if(.., |name, _| name.split('/').next() == Some(&model)) {
-            if let Err(error) = test(&model, &Claim { model: model.clone(), ..claim }) {
+            if let Err(error) = test(&model, &claim.of_model(&model)) {
                 errors.push(format!("==== {name}: {error}"));
             }
         }

@@ -173,7 +173,7 @@ fn network(claim: &Claim) -> BoxedStrategy<Table> {
 }
 
 fn nemesis(claim: &Claim) -> BoxedStrategy<Table> {
-    let without = Vec::from_iter(claim.without.keys().cloned());
+    let without = claim.without.clone();
     table(toml! { kinds = ["all"]  without = without }, vec![entry("every", 0.5, Just("300ms"))])
 }
 

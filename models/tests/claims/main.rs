@@ -1,6 +1,7 @@
 //! Tests the checks of all models: they accuse no correct model, and they notice a broken one.
 //!
-//! `models/FAMILY/tests/claims.toml` says what each model tolerates. `NETSPLIT_MODELS=raft,paxos` selects models.
+//! `models/FAMILY/tests/claims.toml` has the settings under which each model is correct, beside its `Model::tolerance`.
+//! `NETSPLIT_MODELS=raft,paxos` selects models.
 //! `NETSPLIT_CASES` and `NETSPLIT_SEEDS` set the number of generated scenarios and of seeds for each.
 
 mod claim;
@@ -28,7 +29,8 @@ fn no_liveness_check_holds_in_a_nanosecond() {
 #[test]
 fn models_hold_under_all_faults_that_they_tolerate() {
     each_model(8, |_, claim| {
-        let (mut scenario, without) = (claim.scenario(), Vec::from_iter(claim.without.keys().cloned()));
+        let mut scenario = claim.scenario();
+        let without = claim.without.clone();
         scenario.insert("nemesis".into(), toml::toml! { kinds = ["all"]  without = without }.into());
         let runner = runner(&scenario)?;
 

@@ -135,8 +135,10 @@ fn each_fault_and_its_repair_reach_the_run_as_they_are_displayed() {
     ] {
         let repair = fault.repair().map(|repair| format!("; {repair} at 0.3s")).unwrap_or_default();
         let plan = format!("{fault} at 0.1s{repair}");
+        // The replicas read no clock.
+        let status = if matches!(fault, Fault::JumpClock { .. }) { 3 } else { 0 };
         let printed =
-            expect(&directory, &format!("run abd --duration 1s --trace t.jsonl --fault '{plan}'"), 0);
+            expect(&directory, &format!("run abd --duration 1s --trace t.jsonl --fault '{plan}'"), status);
         assert!(repair.is_empty() || printed.contains("0.1s to 0.3s"), "{printed}");
         assert!(!printed.contains("nothing to repair"), "{printed}");
 
@@ -164,7 +166,6 @@ fn sides_can_be_words() {
 fn flags_without_an_effect_are_reported() {
     let directory = empty_directory("idle-flags");
     for (line, expected) in [
-        ("run paxos --fault 'isolate acceptor-0 at 5s for 2s'", "has no effect"),
         ("run paxos --nemesis crashes --set no_faults=true", "also disables"),
         ("run paxos --fault 'crash acceptor-0' --set no_faults=true", "also disables"),
         ("run raft --duration 3s --trace a.mmd", "Mermaid draws at most"),
@@ -246,7 +247,7 @@ fn a_failure_file_keeps_the_flags_and_serves_all_commands() {
 fn a_failure_file_keeps_the_plots_that_read_no_file() {
     let directory = empty_directory("plots-of-failure");
     let scenario = "model = 'paxos'\nduration = '1s'\nplots = ['latency-cdf', 'availability,reference=curve.csv']\n\
-                    faults = [{ isolate = 'acceptor-0', at = '0.9s' }]";
+                    parameters.mistake = 'ignores_accepted_values'";
     fs::write(directory.join("s.toml"), scenario).expect("a file");
     fs::write(directory.join("curve.csv"), "x,y\n0,1\n1,1\n").expect("a file");
     let printed = expect(&directory, "run s.toml --no-shrink", 1);

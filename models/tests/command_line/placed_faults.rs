@@ -63,23 +63,18 @@ fn liveness_is_judged_after_a_fault_at_an_event() {
 }
 
 #[test]
-fn an_event_that_never_occurs_fails_also_beside_a_fault_of_its_kind() {
+fn an_event_that_never_occurs_is_an_error_also_beside_a_fault_of_its_kind() {
     let place = Place(empty_directory("event-missed"));
     let crash = "for = '100ms'\ncrash = 'coordinator'";
     let scenario = format!(
         "{COMMIT}[[faults]]\nat = '1s'\n{crash}\n[[faults]]\nwhen = 'coordinator receives Vote'\n{crash}"
     );
-    place.expect("run s.toml", &scenario, 1, &["the event never occurs, only with", "`Prepared`"]);
-    place.expect(
-        "sweep s.toml --seeds 0..2",
-        &scenario,
-        1,
-        &["receives Vote had no effect under any seed", "`Prepared`"],
-    );
+    place.expect("run s.toml", &scenario, 2, &["the event never occurs, only with", "`Prepared`"]);
+    place.expect("sweep s.toml --seeds 0..2", &scenario, 2, &["receives Vote never happens", "`Prepared`"]);
 
     let edit = "[[faults]]\nwhen = 'coordinator sends Prepare'";
     let twice = format!("{COMMIT}{edit}\ndrop = true\n{edit}\ndelay = '1ms'");
-    place.expect("run s.toml", &twice, 1, &["the same message is changed already"]);
+    place.expect("run s.toml", &twice, 2, &["the same message is changed already"]);
 }
 
 #[test]

@@ -196,8 +196,9 @@ fn a_figure_can_change_the_case_of_its_name() {
         let line = format!("plot mm1 --seeds 1 --duration 11s --vary utilization=0.1,0.5 {plot} --out out");
         netsplit_line(&directory, &line).assert_code(0);
 
-        let files = fs::read_dir(directory.join("out")).unwrap().map(|file| file.unwrap().path());
-        assert_eq!(files.filter(|file| file.extension().is_some_and(|it| it == "svg")).count(), 1);
+        // Where the case matters, the earlier figure is another one, and stays.
+        let mut files = fs::read_dir(directory.join("out")).unwrap().map(|file| file.unwrap().file_name());
+        assert!(files.any(|file| file == *format!("{name}.svg")));
         assert!(fs::read_to_string(directory.join(format!("out/{name}.csv"))).unwrap().contains(measure));
     }
 }

@@ -166,14 +166,14 @@ fn a_legend_says_no_limit_under_the_title_that_was_set() {
 }
 
 #[test]
-fn random_failures_without_an_effect_get_a_warning_beside_that_of_a_written_fault() {
+fn random_failures_without_an_effect_are_undecided_beside_a_written_fault() {
     let directory = empty_directory("plot-inert");
     let scenario = "model = 'abd'\nduration = '1s'
         faults = [{ at = '500ms', clock = { node = 'replica-0', jump = '1s' } }]
         failures = [{ crash = 'replica', mttf = '1000h', mttr = '1s' }]";
     fs::write(directory.join("own.toml"), scenario).unwrap();
-    let output = netsplit_line(&directory, "plot own.toml --seeds 1");
-    output.assert_code(0).assert_contains("has no effect").assert_contains("had no effect under any seed");
+    let output = netsplit_line(&directory, "plot own.toml --seeds 3");
+    output.assert_code(3).assert_contains("has no effect").assert_contains("had no effect under any seed");
 }
 
 #[test]

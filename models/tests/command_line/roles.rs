@@ -41,17 +41,15 @@ fn a_link_within_the_role_has_the_fault_once() {
 #[test]
 fn the_role_in_a_failure_of_engine_7_stays_one_side() {
     let directory = empty_directory("stored");
-    let with =
-        |fault: &str| scenario(&format!("{fault}\n[[faults]]\nat = '2s'\nisolate = 'client-0'\nfor = '0s'"));
-    fs::write(directory.join("s.toml"), with("loss = { between = ['replica', 'rest'], probability = 0.5 }"))
-        .expect("a file");
-    // The second fault has no effect, which fails the run.
-    let saved = netsplit(&directory, &["run", "s.toml", "--no-shrink", "--json"]).assert_code(1).json();
 
-    let path = directory.join(saved["failure_file"].as_str().expect("a failure file"));
-    let mut file: Value = serde_json::from_slice(&fs::read(&path).expect("the failure")).expect("JSON");
+    // Its second fault has no effect, which was a failure then.
+    let saved: Value =
+        serde_json::from_str(include_str!("../released/a8c397d8/inert-fault.json")).expect("JSON");
+    let text = saved["text"].as_str().expect("a scenario");
+    let mut file = saved.clone();
     file["engine"] = 7.into();
-    file["text"] = with("loss = { node = 'replica', probability = 0.5 }").into();
+    file["text"] = text.replace("between = ['replica', 'rest']", "node = 'replica'").into();
+    assert_ne!(file["text"], saved["text"]);
     fs::write(directory.join("old.json"), file.to_string()).expect("a file");
 
     netsplit(&directory, &["replay", "old.json"]).assert_code(0).assert_contains("same     digest");

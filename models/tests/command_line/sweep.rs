@@ -293,53 +293,20 @@ fn a_bad_range_flag_or_key_gets_one_error_and_no_output() {
 }
 
 #[test]
-fn a_written_fault_that_touches_nothing_fails_the_run_unless_it_is_allowed_to() {
-    let folder = folder("inert");
+fn a_fault_that_may_touch_nothing_excuses_no_other() {
+    let directory = folder("inert");
     // By then, no messages are in flight and no timers are set.
     let late = "model = \"paxos\"\nduration = \"10s\"\nchecks = [\"at most one value is chosen\"]\n\
-                [[faults]]\nat = \"9s\"\nfor = \"500ms\"\nisolate = \"acceptor-0\"\n";
-    fs::write(folder.join("late.toml"), late).expect("a file");
-    let output = netsplit(&folder, &["run", "late.toml", "--out", "out"]);
-    output.assert_code(1).assert_contains("partition acceptor-0 at 9s had no effect");
-    let file =
-        files(&folder.join("out")).into_iter().find(|name| name.contains("seed-1-")).expect("a failure");
-    netsplit(&folder, &["replay", &format!("out/{file}")]).assert_code(0);
-
-    let output = netsplit(&folder, &["sweep", "late.toml", "--seeds", "0..4"]);
-    output.assert_code(1).assert_contains("partition had no effect under any seed");
-
-    fs::write(folder.join("late.toml"), format!("{late}inert = \"allowed\"\n")).expect("a file");
-    for arguments in [&["run", "late.toml"][..], &["sweep", "late.toml", "--seeds", "0..4"]] {
-        netsplit(&folder, arguments).assert_code(0);
-    }
-}
-
-#[test]
-#[ignore = "takes seconds; `.ci/run slow` runs it"]
-fn a_fault_of_a_flag_that_touches_nothing_gets_a_warning_from_every_command() {
-    let directory = folder("inert-flag");
-    let paxos = "model = 'paxos'\nduration = '10s'\nchecks = ['at most one value is chosen']\n";
-    fs::write(directory.join("quiet.toml"), paxos).expect("a file");
-    let late = format!("{paxos}faults = [{{ at = '8s', for = '1s', pause = 'acceptor-1' }}]");
+                [[faults]]\nat = \"9s\"\nfor = \"500ms\"\nisolate = \"acceptor-0\"\ninert = \"allowed\"\n";
     fs::write(directory.join("late.toml"), late).expect("a file");
-    let with = |command: &[&str], fault: &str| netsplit(&directory, &[command, &["--fault", fault]].concat());
 
-    let isolation = "isolate acceptor-0 at 9s for 500ms";
-    for command in [&["run"][..], &["sweep", "--seeds", "2"], &["plot", "--seeds", "2"]] {
-        let output = with(&[command, &["quiet.toml"]].concat(), isolation);
-        output.assert_code(0).assert_contains("warning: partition acceptor-0 at 9s has no effect");
-    }
-    let output =
-        with(&["sweep", "quiet.toml", "--seeds", "2"], "crash acceptor-0 when acceptor-0 sends #999");
-    output.assert_code(0).assert_contains("has no effect");
+    for command in [&["run", "late.toml"][..], &["sweep", "late.toml", "--seeds", "0..4"]] {
+        netsplit(&directory, command).assert_code(0);
 
-    // A flag excuses no fault of the file, whatever its kind, and is not blamed with it.
-    for command in [&["run", "late.toml"][..], &["sweep", "late.toml", "--seeds", "2"]] {
-        with(command, "pause acceptor-0 at 9s for 500ms").assert_code(1);
-        let output = with(command, isolation);
-        output.assert_code(1);
-        assert!(!output.stdout.contains("partition acceptor-0 at 9s had no"), "{output:?}");
-        assert!(!output.stdout.contains("partition, pause"), "{output:?}");
+        let output =
+            netsplit(&directory, &[command, &["--fault", "isolate acceptor-1 at 8s for 500ms"]].concat());
+        output.assert_code(3).assert_contains("partition acceptor-1 at 8s has no effect");
+        assert!(!output.text().contains("acceptor-0 at 9s has no"), "{output:?}");
     }
 }
 
@@ -456,8 +423,8 @@ fn all_faults_can_do_without_some_and_need_not_all_have_an_effect() {
 #[test]
 fn a_check_with_nothing_to_check_is_inconclusive() {
     let arguments =
-        ["sweep", "election_split_votes", "--seeds", "0..3", "--set", "election_timeout_range=0ms"];
-    let lines = netsplit(&folder("vacuous"), &arguments).text();
+        "sweep election_split_votes --seeds 0..3 --set election_timeout_range=0ms --set no_faults=true";
+    let lines = crate::support::netsplit_line(&folder("vacuous"), arguments).text();
     assert!(
         lines
             .contains("inconclusive history: the history is linearizable (in every seed: the history has no"),

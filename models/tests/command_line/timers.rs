@@ -174,7 +174,8 @@ fn a_fault_weighs_the_same_in_all_rows_and_is_named_where_it_misses() {
         )
     };
     plot("abd", "crash replica-0 replica-1 at 3s for 4s").assert_contains(", 100s)");
-    plot("raft", "crash @leader at 600ms for 100ms").assert_contains("has no effect with delay=200ms");
+    let output = plot("raft", "crash @leader at 600ms for 100ms");
+    output.assert_code(3).assert_contains("delay=200ms\n  undecided crash @leader at 600ms has no effect");
 }
 
 #[test]

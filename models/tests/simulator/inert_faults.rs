@@ -25,7 +25,6 @@ fn a_kind_of_fault_that_touches_nothing_under_any_seed_fails_the_sweep_unless_it
     assert!(text.contains("clock_jumps have no effect under any seed of 0..5"), "{text}");
 }
 
-/// Unlike `--fault`, it gets no mere warning, since the output of a test that passes is hidden.
 #[test]
 fn a_fault_of_a_test_that_touches_nothing_fails_the_test() {
     let test = |fault: &'static str| move || scenario(Paxos).fault(fault).seeds(0..2).run();
@@ -33,5 +32,5 @@ fn a_fault_of_a_test_that_touches_nothing_fails_the_test() {
 
     let panic = std::panic::catch_unwind(test("isolate acceptor-0 at 8s for 1s")).expect_err("Paxos is done");
     let text = panic.downcast_ref::<String>().expect("a message");
-    assert!(text.contains("no effect under any seed of 0..2"), "{text}");
+    assert!(text.contains("acceptor-0 at 8s has no effect"), "{text}");
 }

@@ -129,10 +129,11 @@ fn an_order_that_the_delays_rule_out_is_not_reported() {
 }
 
 #[test]
-fn an_order_that_the_delays_rule_out_is_described_with_the_fault_that_it_needs() {
+fn an_order_that_the_delays_rule_out_is_described() {
     let experiment = Experiment {
         scenario: Box::new(|seed| {
             let mut sim = Simulation::new(seed);
+            sim.set_delay(milliseconds(5));
             let to = sim.add("ordered", Ordered::default()).id();
             sim.add("counting", Counting { to });
             sim.into()
@@ -146,8 +147,8 @@ fn an_order_that_the_delays_rule_out_is_described_with_the_fault_that_it_needs()
     let say = |remark: &str| said.borrow_mut().push_str(remark);
     assert!(experiment.beside_seeds(100, &(0..1), 1, &|| true, &say).is_none());
     let said = said.into_inner();
-    assert!(said.starts_with("exhaustive search violates `the order is kept`"), "{said}");
-    assert!(said.contains("add `slow_links`") && said.contains("\n    2  "), "{said}");
+    assert!(said.starts_with("`the order is kept` relies on the settings"), "{said}");
+    assert!(said.contains("they need other delays") && said.contains("\n    2  "), "{said}");
 }
 
 /// Tells the other node the time every two seconds, and notes the age of what it is told.

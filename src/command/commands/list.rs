@@ -168,6 +168,15 @@ fn say_model(model: &dyn AnyModel) -> Result<()> {
         say(&format!("      target   @{target}"));
     }
 
+    if let Some(tolerance) = model.tolerance(None) {
+        say_wrapped(
+            "      faults   ",
+            ",",
+            &Vec::from_iter(tolerance.nemesis().kinds().iter().map(String::as_str)),
+        );
+        tolerance.assumptions().iter().for_each(|assumption| say(&format!("      assumes  {assumption}")));
+    }
+
     let checks = names(&model.properties(None), &model.promises(None));
     for (name, when) in &checks {
         say(&format!("      check    {when}: {name}"));

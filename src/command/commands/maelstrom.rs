@@ -4,6 +4,7 @@ use crate::Exit;
 use crate::arguments::{Jobs, ShrinkOptions};
 use crate::inspection::{keep, say_logs};
 use crate::results::failure::{replay_line, save, save_and_shrink, tell};
+use crate::results::gaps;
 use crate::results::operations::{Operations, three_digits};
 use crate::system::output::{Directory, say_written};
 use crate::system::terminal::{
@@ -174,7 +175,9 @@ fn test(models: &Models, options: &TestOptions) -> Result<Exit> {
     }
     let about = if first == last { format!("seed {first}") } else { format!("seeds {first}..{}", last + 1) };
     let nodes = if options.node_count == 1 { "node" } else { "nodes" };
-    say_heading(&runner.scenario, &format!("{} {nodes}", options.node_count), &about);
+    let passes = runs.values().all(|run| run.all_hold());
+    let faults = if passes { gaps::lack_of_faults(runs.values().map(|run| &run.tally)) } else { "" };
+    say_heading(&runner.scenario, &format!("{} {nodes}", options.node_count), &format!("{about}{faults}"));
     let mut operations = Operations::default();
     runs.values().for_each(|run| operations.add(Operations::of(&run.metrics)));
     say_under("operations", [operations.to_string()]);

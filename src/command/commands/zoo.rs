@@ -299,7 +299,7 @@ fn correct(models: &Models, bugs: &[KnownBug], seeds: u64, walks: u64, threads: 
         let word = match status {
             Status::Passed => "holds",
             Status::Failed => "violated",
-            Status::Undecided | Status::Interrupted => "undecided",
+            Status::Undecided | Status::Invalid | Status::Interrupted => "undecided",
         };
         say(&format!("  {word:<9} {} with {}: {detail}", bug.name, bug.correct));
         worst = worst.max(status);

@@ -97,6 +97,13 @@ impl Network {
         }
     }
 
+    /// Returns whether nobody has chosen the delay of this link.
+    #[cfg(feature = "explorer")]
+    pub(crate) fn has_default_delay(&self, from: NodeId, to: NodeId) -> bool {
+        let is_default = !self.has_own_delay && self.default_link.delay == Link::default().delay;
+        is_default && self.distance(from, to).is_none()
+    }
+
     pub(crate) fn loses_all(&self, from: NodeId, to: NodeId) -> bool {
         self.own_link(from, to).unwrap_or(&self.default_link).loss_probability.is_certain()
     }

@@ -150,6 +150,8 @@ impl Default for Link {
 #[derive(Clone, Debug, Default)]
 pub struct Network {
     default_link: Link,
+    /// Whether the user has set the delay of the default link, which may equal the default.
+    pub(crate) has_own_delay: bool,
     links: BTreeMap<(NodeId, NodeId), Link>,
     /// By sender and receiver role, as indices into `linked_roles`. The last entry for a pair of roles applies.
     links_by_role: Vec<((usize, usize), Link)>,
@@ -175,10 +177,19 @@ impl Network {
         self.losses().any(Probability::may_hold)
     }
 
+    /// Returns whether any link loses or duplicates messages.
+    pub(crate) fn is_unreliable(&self) -> bool {
+        self.links().any(|link| link.loss_probability.may_hold() || link.duplication_probability.may_hold())
+    }
+
     /// Returns the loss probability of each setting for links.
     pub(crate) fn losses(&self) -> impl Iterator<Item = Probability> {
-        let links = self.links.values().chain(self.links_by_role.iter().map(|(_, link)| link));
-        links.chain([&self.default_link]).map(|link| link.loss_probability)
+        self.links().map(|link| link.loss_probability)
+    }
+
+    fn links(&self) -> impl Iterator<Item = &Link> {
+        let by_role = self.links_by_role.iter().map(|(_, link)| link);
+        self.links.values().chain(by_role).chain([&self.default_link])
     }
 
     /// Sets the loss and duplication probabilities of all links to zero.

@@ -6,7 +6,7 @@ use super::case::{Case, Failure};
 use super::faults::FaultSchedule;
 use crate::base::time::{Duration, Time};
 use crate::faults::fault::{Edit, FaultPlan};
-use crate::faults::nemesis::Drawn;
+use crate::faults::nemesis::{Drawn, table};
 use crate::properties::judge::{Breach, Checked, Judge, first_violated};
 use crate::properties::promise::Promise;
 use crate::properties::property::{Phase, Property};
@@ -191,6 +191,11 @@ impl<'a> Experiment<'a> {
 
     pub(crate) fn has_phase(&self, phase: Phase) -> bool {
         self.properties.iter().any(|property| property.phase() == Some(phase))
+    }
+
+    /// Returns whether a nemesis leaves some faults of this seed unrepaired, for a check that must tolerate them.
+    pub(crate) fn has_lasting_faults(&self, seed: u64) -> bool {
+        self.has_phase(Phase::Faults) && table::has_lasting_faults(seed, self.end.repairs())
     }
 
     /// Makes a simulation keep the facts about operations, if a liveness check needs them.

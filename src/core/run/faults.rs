@@ -7,11 +7,11 @@ use crate::base::sort::ColdSort;
 use crate::base::sorted::Map;
 use crate::base::time::Time;
 use crate::faults::fault::{Fault, FaultPlan};
-use crate::faults::nemesis::{AllowedFaults, Drawn, Nemesis, table};
+use crate::faults::nemesis::{AllowedFaults, Drawn, Nemesis, Tolerance, table};
 use crate::simulation::programs::Programs;
 use crate::simulation::{Engine, Target};
 use crate::world::World;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 /// The faults of every run of a scenario.
 #[derive(Clone, Default)]
@@ -24,6 +24,24 @@ pub struct FaultSchedule {
     pub nemesis: Option<Nemesis>,
     /// The targets that the nemesis names.
     pub targets: Vec<(String, Target)>,
+    /// The faults that the protocol tolerates, if it declares them.
+    pub tolerance: Option<Tolerance>,
+    /// The tolerated faults, if the search injects them because the seeds have none.
+    pub of_search: Option<SearchNemesis>,
+}
+
+/// A nemesis that only the search uses.
+#[derive(Clone)]
+pub struct SearchNemesis {
+    declared: Nemesis,
+    /// Fitting it takes a run, which a command without a search must not pay for.
+    pub(crate) fitted: OnceLock<Nemesis>,
+}
+
+impl From<Nemesis> for SearchNemesis {
+    fn from(declared: Nemesis) -> SearchNemesis {
+        SearchNemesis { declared, fitted: OnceLock::new() }
+    }
 }
 
 type FindFaults = dyn Fn(&World) -> Vec<Fault> + Send + Sync;
@@ -65,24 +83,33 @@ impl FaultSchedule {
         self.plan.is_empty() && self.aimed.is_empty() && self.nemesis.is_none()
     }
 
+    /// Returns the nemesis of the search strategies: that of the seeds, or else their own.
+    pub(crate) fn searched(&self) -> Option<&Nemesis> {
+        let own = self.of_search.as_ref().map(|own| own.fitted.get().unwrap_or(&own.declared));
+        self.nemesis.as_ref().or(own)
+    }
+
+    /// Returns whether the user or the protocol has ruled out that any link is slow.
+    #[cfg(feature = "explorer")]
+    pub(crate) fn limits_slow_links(&self) -> bool {
+        let tolerated = self.tolerance.iter().map(Tolerance::nemesis);
+        self.nemesis.iter().chain(tolerated).any(Nemesis::limits_slow_links)
+    }
+
     /// Returns the nemesis of a seed, for the nodes of `world`.
     pub(crate) fn nemesis_in(&self, world: &World, seed: u64) -> Option<Nemesis> {
-        Some(self.nemesis.as_ref()?.with_clients(
-            world.ids(),
-            &servers(world),
-            table::partitions_clients(seed),
-        ))
+        Some(self.searched()?.with_clients(world.ids(), &servers(world), table::partitions_clients(seed)))
     }
 
     /// Returns the faults and edits that the nemesis and the plan allow.
     pub(crate) fn allowed(&self, world: &World) -> AllowedFaults {
         let servers = servers(world);
-        let widest = self.nemesis.as_ref().map(|nemesis| nemesis.with_clients(world.ids(), &servers, true));
+        let widest = self.searched().map(|nemesis| nemesis.with_clients(world.ids(), &servers, true));
         AllowedFaults::new(widest.as_ref(), servers).with_plan(&self.plan)
     }
 
     /// Draws the faults of a seed.
-    pub(super) fn draw(&self, world: &World, seed: u64) -> Drawn {
+    fn draw(&self, world: &World, seed: u64) -> Drawn {
         let Some(mut nemesis) = self.nemesis_in(world, seed) else { return Drawn::default() };
         let servers = servers(world);
 
@@ -98,15 +125,28 @@ impl FaultSchedule {
 
     /// Generates faults without a repair. They do not cut a client off from a healthy leader, which few protocols survive.
     pub(crate) fn draw_lasting(&self, sim: &Engine, seed: u64, victim: Option<NodeId>) -> FaultPlan {
-        let Some(nemesis) = &self.nemesis else { return FaultPlan::default() };
+        let Some(nemesis) = self.searched() else { return FaultPlan::default() };
         let servers = servers(sim.world());
         let mut nemesis = nemesis.with_clients(sim.world().ids(), &servers, false);
         nemesis.lengthen_in(seed);
         nemesis.draw_lasting(seed, &servers, &sim.checking.quorums, victim)
     }
 
+    /// Generates the faults of a seed. If they `may_last`, some have no repair.
+    pub(crate) fn generate(&self, sim: &Engine, seed: u64, may_last: bool) -> Drawn {
+        let mut drawn = self.draw(sim.world(), seed);
+        if may_last {
+            drawn.plan.extend(&self.draw_lasting(sim, seed, None));
+        }
+        drawn
+    }
+
     /// Draws the faults of a seed, with their repairs. Those that are aimed at a target hit `target`.
     pub(crate) fn draw_spells(&self, world: &World, seed: u64, target: Option<NodeId>) -> Vec<Spell> {
+        if self.nemesis.is_none() {
+            return Vec::new();
+        }
+
         let drawn = self.draw(world, seed);
         let mut spells = Spell::of(&drawn.plan);
         for aimed in &drawn.aimed {
@@ -126,10 +166,10 @@ impl FaultSchedule {
         seed: u64,
         may_last: bool,
     ) -> (FaultPlan, Drawn) {
-        let mut drawn = self.draw(sim.world(), seed);
-        if may_last {
-            drawn.plan.extend(&self.draw_lasting(sim, seed, None));
-        }
+        let mut drawn = match self.nemesis {
+            Some(_) => self.generate(sim, seed, may_last),
+            None => Drawn::default(),
+        };
 
         // A set-up may have taken time.
         if drawn.plan.iter().any(|planned| planned.at < sim.now()) {

@@ -3,9 +3,9 @@
 use crate::base::caught::caught;
 use crate::base::time::Time;
 use crate::faults::fault::FaultPlan;
-use crate::faults::nemesis::{Drawn, table};
+use crate::faults::nemesis::Drawn;
 use crate::properties::judge::Checked;
-use crate::properties::property::{Phase, When};
+use crate::properties::property::When;
 use crate::run::experiment::{CASE_FITS, End, Experiment, Faults, Trial};
 use crate::run::faults::Aimed;
 use crate::simulation::Engine;
@@ -43,9 +43,7 @@ impl Started {
         observe(&mut sim);
         experiment.follow_operations(&mut sim);
 
-        let is_repaired = matches!(experiment.end, End::Settled { .. });
-        let lasts =
-            |seed| experiment.has_phase(Phase::Faults) && table::has_lasting_faults(seed, is_repaired);
+        let lasts = |seed| experiment.has_lasting_faults(seed);
         let (plan, drawn) = match trial.faults {
             Faults::Scheduled => {
                 experiment.faults.schedule(&mut sim, Time::ZERO, trial.seed, lasts(trial.seed))

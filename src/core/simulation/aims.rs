@@ -162,6 +162,12 @@ impl Engine {
             .chain(self.cues.targets())
     }
 
+    /// Returns whether nothing has disturbed the run so far, and neither the schedule nor the network will.
+    pub(crate) fn is_fault_free(&self) -> bool {
+        let has_had_faults = self.faults.last_change > Time::ZERO || !self.resolved().is_empty();
+        !has_had_faults && !self.has_faults() && !self.network.is_unreliable() && self.stage.is_none()
+    }
+
     /// Returns whether a fault or an edit has been scheduled.
     pub(crate) fn has_faults(&self) -> bool {
         !self.faults.planned.is_empty() || !self.edits.waiting.is_empty() || self.cues.are_waiting()

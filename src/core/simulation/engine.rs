@@ -210,6 +210,7 @@ impl Engine {
     /// Sets the delay of messages, on links without settings of their own.
     pub fn set_delay(&mut self, delay: impl Into<Distribution>) {
         self.network.default_link_mut().delay = delay.into();
+        self.network.has_own_delay = true;
     }
 
     /// Sets the probability that a message is lost, on links without settings of their own.

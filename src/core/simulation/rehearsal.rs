@@ -27,6 +27,11 @@ impl Engine {
         self.network.fate(from, to, [0; 2], || [0; 2]) == Fate::Lost
     }
 
+    /// Returns whether nobody has chosen the delay of this link.
+    pub(crate) fn has_default_delay(&self, from: NodeId, to: NodeId) -> bool {
+        self.network.has_default_delay(from, to)
+    }
+
     /// Returns about the shortest and the longest delay that the network can draw for a message.
     pub(crate) fn delays(&self, from: NodeId, to: NodeId) -> RangeInclusive<Duration> {
         let drawn = |delay| match self.network.fate(from, to, [u64::MAX, delay], || [u64::MAX; 2]) {

@@ -14,6 +14,8 @@ pub enum Way {
     /// By a run in which single messages or links are slow, by up to three times the timeouts of the nodes, or in
     /// which threads of programs are stalled.
     Spread,
+    /// Under a seed with the faults that the model tolerates, in a sweep whose own seeds have none.
+    Tolerated,
 }
 
 impl fmt::Display for Way {
@@ -23,6 +25,7 @@ impl fmt::Display for Way {
             Way::Search => "by exhaustive search",
             Way::Walk => "by a random walk",
             Way::Spread => "by delay perturbation",
+            Way::Tolerated => "under faults that the model tolerates",
         })
     }
 }

@@ -1,8 +1,7 @@
 //! The flags that change a value which a scenario states. Its title and its labels were written for that value, and may be false.
 
 use super::Scenario;
-use super::overrides::{ADD_FAULT, Setting, Text};
-use crate::short_forms::SHORT_KEYS;
+use super::overrides::{ADD_FAULT, SHORT_KEYS, Setting, Text};
 use netsplit::time::parse_span;
 use std::collections::{BTreeMap, BTreeSet};
 use toml::Value;

@@ -14,11 +14,12 @@ use super::readiness::ReadyEntry;
 use super::requests::RequestsEntry;
 use super::slider::SliderEntry;
 use super::steps::StepEntry;
-use super::tables::{Conditions, RowsAre, Unit};
+use super::tables::{Conditions, RowsAre, Unit, common_keys};
 use super::tasks::TaskEntry;
 use netsplit::check::tally::Allowed;
 use netsplit::distribution::Distribution;
 use netsplit::network::Probability;
+use netsplit::table::Keys;
 use netsplit::time::span;
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -212,6 +213,16 @@ section! {
         /// Whether each client asks its nearest server first. Default: clients take the servers in turn.
         #[serde(default)]
         pub(super) nearest: bool,
+    }
+}
+
+impl TopologyEntry {
+    pub(super) fn keys(&self) -> Keys {
+        Keys {
+            is_transposed: self.rows.map(|rows| rows == RowsAre::Destinations),
+            is_one_way: self.one_way,
+            ..common_keys(&self.r#where, self.unit, self.missing.as_deref(), &self.ignore)
+        }
     }
 }
 

@@ -3,7 +3,7 @@
 //! An ignored file also has settings, code and data. Hiding `true` or `import os` wherever it occurs would wreck logs and scripts.
 
 use super::dotenv;
-use super::secrets::{SHORTEST, Secret, Values};
+use super::secrets::{SHORTEST, Secret, Values, words};
 
 /// The endings of the names of credentials.
 const NAMES: [&str; 12] = [
@@ -66,20 +66,6 @@ pub(crate) fn is_telling(name: &str) -> bool {
 /// Returns whether the name of a variable tells that its value is a credential.
 pub fn is_named(name: &str, value: &str) -> bool {
     is_telling(name) && !is_common(value) && !is_path(value)
-}
-
-/// Returns the words of a line. Names and their values are separate words.
-pub(crate) fn words(line: &str) -> Vec<&str> {
-    let mut words = Vec::new();
-    for word in line.split(|c: char| c.is_whitespace() || "\"'`,;$\\()[]{}<>".contains(c)) {
-        match word.split_once('=') {
-            // Base64 ends with this sign.
-            Some((name, value)) if !value.trim_matches('=').is_empty() => words.extend([name, value]),
-            _ => words.push(word.trim_end_matches(':')),
-        }
-    }
-    words.retain(|word| !["", "="].contains(word));
-    words
 }
 
 /// Returns the credentials in the trimmed text of a file.

@@ -88,7 +88,7 @@ section! {
         /// `true` ends the fault of links, disks or DNS that the other keys describe, and leaves other faults in force.
         #[serde(default)]
         pub repair: bool,
-        /// `"allowed"` accepts that the fault has no effect, which otherwise fails the run.
+        /// `"allowed"` accepts that the fault has no effect, which otherwise leaves the result undecided.
         pub inert: Option<Inert>,
     }
 }

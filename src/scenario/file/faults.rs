@@ -23,7 +23,7 @@ use toml::Spanned;
 pub(crate) type Finder = Arc<dyn Fn(&World) -> Option<NodeId> + Send + Sync>;
 
 /// The targets of a model, by name.
-pub(super) type Targets = [(String, Finder)];
+pub(crate) type Targets = [(String, Finder)];
 
 /// Finds the named nodes, or returns `None` if a target does not exist at the moment.
 type FindNodes = Box<dyn Fn(&World) -> Option<Vec<NodeId>> + Send + Sync>;

@@ -5,7 +5,7 @@ use super::faults::Targets;
 use super::{Scenario, roles_of};
 use crate::did_you_mean::unknown;
 use anyhow::Result;
-use netsplit::nemesis::{self, Nemesis};
+use netsplit::nemesis::{self, Nemesis, Tolerance};
 use netsplit::node::NodeId;
 use netsplit::time::{Duration, format_span};
 use netsplit::world::World;
@@ -16,7 +16,7 @@ impl Scenario {
     /// Returns the time by which the nemesis has repaired all faults, if there is one.
     pub fn nemesis_end(&self) -> Result<Option<Duration>> {
         let (Some(entry), duration) = (&self.content.nemesis, self.content.duration) else { return Ok(None) };
-        let Some(until) = &entry.get_ref().until else { return Ok(Some(duration / 2)) };
+        let Some(until) = &entry.get_ref().until else { return Ok(Some(self.default_nemesis_end())) };
         let end = self.span(until)?;
         if end.is_zero() || end > duration {
             let problem =
@@ -24,6 +24,18 @@ impl Scenario {
             return Err(self.error(until.span(), problem));
         }
         Ok(Some(end))
+    }
+
+    fn default_nemesis_end(&self) -> Duration {
+        self.content.duration / 2
+    }
+
+    /// Returns the tolerated faults for the search, unless the scenario has faults of its own, or wants none.
+    pub(crate) fn nemesis_of_search(&self, tolerance: &Tolerance) -> Option<Nemesis> {
+        if self.has_faults() || self.content.no_faults {
+            return None;
+        }
+        Some(tolerance.nemesis().clone().until(self.default_nemesis_end()))
     }
 
     /// Returns the nemesis of the section `nemesis`.

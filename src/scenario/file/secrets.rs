@@ -1,6 +1,6 @@
 //! The key `secrets` of a node: files that a scenario refers to, so that failure files do not contain them.
 
-use super::{credentials, dotenv};
+use super::dotenv;
 use crate::trust::Resource;
 use anyhow::{Context, Result};
 use std::collections::BTreeMap;
@@ -64,8 +64,7 @@ impl Secret {
             }
             Secret::Word { of, number } => {
                 let line = of.value(directory)?;
-                let word =
-                    number.checked_sub(1).and_then(|index| credentials::words(&line).get(index).copied());
+                let word = number.checked_sub(1).and_then(|index| words(&line).get(index).copied());
                 word.map(Vec::from)
                     .with_context(|| format!("{} has changed", of.file().unwrap_or("the text")))
             }
@@ -123,6 +122,20 @@ impl Secret {
             Secret::Text(_) => None,
         }
     }
+}
+
+/// Returns the words of a line. Names and their values are separate words.
+pub(super) fn words(line: &str) -> Vec<&str> {
+    let mut words = Vec::new();
+    for word in line.split(|c: char| c.is_whitespace() || "\"'`,;$\\()[]{}<>".contains(c)) {
+        match word.split_once('=') {
+            // Base64 ends with this sign.
+            Some((name, value)) if !value.trim_matches('=').is_empty() => words.extend([name, value]),
+            _ => words.push(word.trim_end_matches(':')),
+        }
+    }
+    words.retain(|word| !["", "="].contains(word));
+    words
 }
 
 /// Returns the content of the pipes that have been read. Each can be read only once.

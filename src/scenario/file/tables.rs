@@ -1,6 +1,5 @@
 //! The keys, the clock and the errors that all tables of a scenario share.
 
-use super::content::TopologyEntry;
 use super::keys::Scalar;
 use super::{Matrix, ReadTable, Scenario};
 use anyhow::{Context, Result, anyhow, bail};
@@ -119,16 +118,6 @@ impl Unit {
             Unit::Ms => Duration::from_millis(1),
             Unit::Us => Duration::from_micros(1),
             Unit::Ns => Duration::from_nanos(1),
-        }
-    }
-}
-
-impl TopologyEntry {
-    pub(super) fn keys(&self) -> Keys {
-        Keys {
-            is_transposed: self.rows.map(|rows| rows == RowsAre::Destinations),
-            is_one_way: self.one_way,
-            ..common_keys(&self.r#where, self.unit, self.missing.as_deref(), &self.ignore)
         }
     }
 }

@@ -25,6 +25,8 @@ impl Specification for Counts {
 
 fn proxied(seed: u64) -> Simulation {
     let mut sim = Simulation::new(seed);
+    // The proxy relies on an answer in time.
+    sim.set_delay(milliseconds(5));
     let server = sim.add("server", counter());
     let proxy = Async::new(move |node| node.server(async move |Add| node.call(server, Add).await.unwrap()));
     let proxy = sim.add("proxy", proxy);

@@ -7,7 +7,7 @@ use netsplit::distribution::{Distribution, exponential};
 use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit::sorted::{Map, Set};
-use netsplit_scenario::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup, Tolerance};
 use serde::{Deserialize, Serialize};
 
 /// What is promised of messages to everybody. Each guarantee includes those before it.
@@ -94,6 +94,10 @@ impl Model for Broadcast {
 
     fn prices(&self) -> Vec<&'static str> {
         vec![TOO_EARLY]
+    }
+
+    fn tolerance(&self, _: &Parameters) -> Option<Tolerance> {
+        Some(Tolerance::all())
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

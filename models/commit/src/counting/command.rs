@@ -2,9 +2,10 @@
 
 use crate::two_phase::{self, ResourceManager, TransactionManager};
 use netsplit::explorer::Exploration;
+use netsplit::nemesis;
 use netsplit::property::Property;
 use netsplit::simulation::Simulation;
-use netsplit_scenario::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup, Tolerance};
 
 /// The model of [`two_phase`], for `netsplit explore`.
 #[derive(Clone, Copy, Debug)]
@@ -40,6 +41,14 @@ impl Model for TwoPhase {
 
     fn symmetries<'a>(&self, search: Exploration<'a>) -> Exploration<'a> {
         search.symmetric("resource").renaming::<ResourceManager>().renaming::<TransactionManager>()
+    }
+
+    fn tolerance(&self, _: &Parameters) -> Option<Tolerance> {
+        Some(
+            Tolerance::all()
+                .without(nemesis::crashes().and(nemesis::kills()), "TwoPhase.tla has no log")
+                .without(nemesis::partitions().and(nemesis::losses()), "the decision is sent only once"),
+        )
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

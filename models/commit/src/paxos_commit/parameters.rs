@@ -7,7 +7,7 @@ use netsplit::client::ClientOptions;
 use netsplit::prelude::*;
 use netsplit::property::{Phase, Property};
 use netsplit::sorted::{LargeMap, Map, Set};
-use netsplit_scenario::model::{Model, MoreParameters, NewParameters, Setup, Timer};
+use netsplit_scenario::model::{Model, MoreParameters, NewParameters, Setup, Timer, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -183,6 +183,10 @@ impl Model for PaxosCommit {
 
     fn words(&self) -> Vec<(&'static str, &'static str)> {
         crate::WORDS.into()
+    }
+
+    fn tolerance(&self, _: &Parameters) -> Option<Tolerance> {
+        Some(Tolerance::all())
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

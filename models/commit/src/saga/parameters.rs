@@ -6,7 +6,7 @@ use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit::sorted::{LargeSet, Map};
 use netsplit::world::Checkpoint;
-use netsplit_scenario::model::{Model, Setup, Timer};
+use netsplit_scenario::model::{Model, Setup, Timer, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
@@ -200,6 +200,10 @@ impl Model for Saga {
 
     fn words(&self) -> Vec<(&'static str, &'static str)> {
         vec![("refusal_percent", "refused transfers (%)")]
+    }
+
+    fn tolerance(&self, _: &Parameters) -> Option<Tolerance> {
+        Some(Tolerance::all())
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

@@ -8,7 +8,7 @@ use netsplit::prelude::*;
 use netsplit::promise::Promise;
 use netsplit::property::Property;
 use netsplit::sorted::{LargeMap, Map};
-use netsplit_scenario::model::{Model, Setup, Timer};
+use netsplit_scenario::model::{Model, Setup, Timer, Tolerance};
 
 netsplit_scenario::parameters! {
     /// The parameters of [`SnapshotStore`].
@@ -130,6 +130,10 @@ impl Model for SnapshotStore {
 
     fn timers(&self, parameters: &Parameters) -> Vec<Timer> {
         vec![Timer::new("client.timeout").messages(8).syncs(parameters.clients.saturating_add(2))]
+    }
+
+    fn tolerance(&self, _: &Parameters) -> Option<Tolerance> {
+        Some(Tolerance::all())
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

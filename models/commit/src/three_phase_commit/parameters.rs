@@ -4,10 +4,11 @@ use super::{Decision, Message, Site, State, TransactionId};
 use crate::two_phase_commit::clients::{ClientMessage, add_clients, default_options};
 use crate::two_phase_commit::{Ledger, Locks, Outcomes, StartAt, agree, nobody_is_in_doubt};
 use netsplit::client::ClientOptions;
+use netsplit::nemesis;
 use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit::sorted::{LargeMap, Map, Set};
-use netsplit_scenario::model::{Model, MoreParameters, NewParameters, Setup, Timer};
+use netsplit_scenario::model::{Model, MoreParameters, NewParameters, Setup, Timer, Tolerance};
 use std::time::Duration;
 
 netsplit_scenario::parameters! {
@@ -152,6 +153,26 @@ impl Model for ThreePhaseCommit {
 
     fn words(&self) -> Vec<(&'static str, &'static str)> {
         [&crate::WORDS[..], &[("start_at", "first recipient")]].concat()
+    }
+
+    fn tolerance(&self, parameters: &Parameters) -> Option<Tolerance> {
+        if parameters.quorum {
+            return Some(Tolerance::all());
+        }
+        Some(
+            Tolerance::all()
+                .without(
+                    nemesis::pauses()
+                        .and(nemesis::slow_links())
+                        .and(nemesis::slow_disks())
+                        .and(nemesis::clock_drifts()),
+                    "without quorums, a site that does not answer in time counts as down",
+                )
+                .without(
+                    nemesis::partitions().and(nemesis::losses()),
+                    "without quorums, the sides may decide differently",
+                ),
+        )
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

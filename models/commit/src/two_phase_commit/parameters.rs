@@ -10,7 +10,9 @@ use netsplit::client::{Arrivals, ClientOptions};
 use netsplit::node::Handle;
 use netsplit::prelude::*;
 use netsplit::property::Property;
-use netsplit_scenario::model::{ClientTable, Ended, Model, MoreParameters, NewParameters, Setup, Timer};
+use netsplit_scenario::model::{
+    ClientTable, Ended, Model, MoreParameters, NewParameters, Setup, Timer, Tolerance,
+};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -227,6 +229,10 @@ impl Model for TwoPhaseCommit {
     fn words(&self) -> Vec<(&'static str, &'static str)> {
         let own = [("refusal_percent", "chance of a no vote (%)"), ("start_at", "first recipient")];
         [&crate::WORDS[..], &own].concat()
+    }
+
+    fn tolerance(&self, _: &Parameters) -> Option<Tolerance> {
+        Some(Tolerance::all())
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

@@ -5,7 +5,7 @@ use crate::majority;
 use crate::preconditions::can_recover;
 use netsplit::prelude::*;
 use netsplit::property::Property;
-use netsplit_scenario::model::{Model, Setup, Timer};
+use netsplit_scenario::model::{Model, Setup, Timer, Tolerance};
 use std::time::Duration;
 
 /// Replicas without disks; see the [module](super).
@@ -66,6 +66,10 @@ impl Model for Diskless {
 
     fn timers(&self, _: &Parameters) -> Vec<Timer> {
         vec![Timer::new("timeout").messages(2)]
+    }
+
+    fn tolerance(&self, _: &Parameters) -> Option<Tolerance> {
+        Some(Tolerance::all())
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

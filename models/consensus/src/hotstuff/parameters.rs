@@ -5,7 +5,7 @@ use netsplit::prelude::*;
 use netsplit::property::{Phase, Property};
 use netsplit::sorted::Map;
 use netsplit::world::Checkpoint;
-use netsplit_scenario::model::{Model, Setup, Timer};
+use netsplit_scenario::model::{Model, Setup, Timer, Tolerance};
 use std::time::Duration;
 
 /// Fast-HotStuff; see the [module](super).
@@ -105,6 +105,10 @@ impl Model for HotStuff {
 
     fn timers(&self, parameters: &Parameters) -> Vec<Timer> {
         vec![Timer::new("timeout").messages(2).syncs(1).work(1, parameters.interval)]
+    }
+
+    fn tolerance(&self, _: &Parameters) -> Option<Tolerance> {
+        Some(Tolerance::all())
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

@@ -11,7 +11,7 @@ use netsplit::prelude::*;
 use netsplit::promise::Promise;
 use netsplit::property::Property;
 use netsplit::simulation::Target;
-use netsplit_scenario::model::{Ended, Model, MoreParameters, NewParameters, Setup, Timer};
+use netsplit_scenario::model::{Ended, Model, MoreParameters, NewParameters, Setup, Timer, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -150,6 +150,10 @@ impl Model for MultiPaxos {
         // A request that meets the first election costs its client a timeout.
         let first_timeout = parameters.election_timeout.saturating_add(parameters.client.timeout);
         Some(parameters.election_timeout.saturating_mul(4).max(first_timeout))
+    }
+
+    fn tolerance(&self, _: &Parameters) -> Option<Tolerance> {
+        Some(Tolerance::all())
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

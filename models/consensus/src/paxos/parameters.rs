@@ -8,7 +8,7 @@ use netsplit::promise::Promise;
 use netsplit::property::Property;
 use netsplit::sorted::{Map, Set};
 use netsplit::world::Checkpoint;
-use netsplit_scenario::model::{Ended, Model, MoreParameters, NewParameters, Setup, Timer};
+use netsplit_scenario::model::{Ended, Model, MoreParameters, NewParameters, Setup, Timer, Tolerance};
 use std::time::Duration;
 
 /// Single-decree Paxos; see the [module](super).
@@ -121,6 +121,10 @@ impl Model for Paxos {
             ("backoff_high", "longest backoff"),
             ("stagger", "delay between proposers"),
         ]
+    }
+
+    fn tolerance(&self, _: &Parameters) -> Option<Tolerance> {
+        Some(Tolerance::all())
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

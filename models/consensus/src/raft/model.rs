@@ -16,7 +16,7 @@ use netsplit::prelude::*;
 use netsplit::promise::Promise;
 use netsplit::property::{Phase, Property};
 use netsplit::simulation::Target;
-use netsplit_scenario::model::{Ended, Model, MoreParameters, NewParameters, Setup, Timer};
+use netsplit_scenario::model::{Ended, Model, MoreParameters, NewParameters, Setup, Timer, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -162,6 +162,10 @@ impl Model for Raft {
             ("no_op", "no-op entry"),
             ("election_timeout_range", "random part of the election timeout"),
         ]
+    }
+
+    fn tolerance(&self, _: &Parameters) -> Option<Tolerance> {
+        Some(Tolerance::all())
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

@@ -4,7 +4,7 @@ use super::{Configuration, Message, Role, Server, Term};
 use netsplit::prelude::*;
 use netsplit::property::{Phase, Property};
 use netsplit::sorted::Map;
-use netsplit_scenario::model::{Model, Setup, Timer};
+use netsplit_scenario::model::{Model, Setup, Timer, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -83,6 +83,10 @@ impl Model for Reconfiguration {
             Timer::new("heartbeat_interval").within("election_timeout"),
             Timer::new("change_interval"),
         ]
+    }
+
+    fn tolerance(&self, _: &Parameters) -> Option<Tolerance> {
+        Some(Tolerance::all())
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

@@ -6,7 +6,7 @@ use crate::preconditions::{can_recover, has_no_partial_partition};
 use netsplit::prelude::*;
 use netsplit::property::{Phase, Property};
 use netsplit::sorted::Map;
-use netsplit_scenario::model::{Model, Setup, Timer};
+use netsplit_scenario::model::{Model, Setup, Timer, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -83,6 +83,10 @@ impl Model for Viewstamped {
 
     fn timers(&self, _: &Parameters) -> Vec<Timer> {
         vec![Timer::new("timeout").messages(2), Timer::new("interval").within("timeout")]
+    }
+
+    fn tolerance(&self, _: &Parameters) -> Option<Tolerance> {
+        Some(Tolerance::all())
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

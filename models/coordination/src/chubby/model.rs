@@ -2,12 +2,12 @@
 
 use super::parameters::fairness;
 use super::{Chubby, Locks, Parameters, Store, Worker};
-use crate::lock::parameters::{one_holds, somebody_writes, tokens_never_fall};
+use crate::lock::parameters::{one_holds, somebody_writes, tokens_never_fall, tolerance_of_leases};
 use crate::raft::{Message, leader_of};
 use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit::simulation::Target;
-use netsplit_scenario::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup, Tolerance};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -38,7 +38,10 @@ impl Model for Chubby {
         Some(seconds(1))
     }
 
-    /// The first one holds only while no worker pauses, and all clocks are steady.
+    fn tolerance(&self, _: &Parameters) -> Option<Tolerance> {
+        Some(tolerance_of_leases())
+    }
+
     fn properties(&self) -> Vec<Property<'static>> {
         crate::with_optional_liveness([
             one_holds(Worker::holds),

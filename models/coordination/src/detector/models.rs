@@ -4,11 +4,14 @@ pub use super::parameters::{Detector, HeartbeatMistake, HeartbeatParameters, Swi
 
 use super::heartbeat::{self, Heartbeat, MOST_PHI, Monitor};
 use super::swim::{self, Report, State};
+use netsplit::nemesis;
 use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit::sorted::Set;
 use netsplit::world::Checkpoint;
-use netsplit_scenario::model::{Model, Setup, Timer};
+use netsplit_scenario::model::{Model, Setup, Timer, Tolerance};
+
+const ACCURACY: &str = "only members that were down are suspected";
 
 /// A monitor with heartbeats; see [`heartbeat`].
 #[derive(Clone, Copy, Debug)]
@@ -94,14 +97,19 @@ impl Model for Heartbeats {
         Ok(sim)
     }
 
-    /// The first property holds only while heartbeats are not lost, and delays are short.
+    fn tolerance(&self, _: &HeartbeatParameters) -> Option<Tolerance> {
+        let delays = nemesis::pauses().and(nemesis::slow_links()).and(nemesis::clock_drifts());
+        let losses = nemesis::partitions().and(nemesis::losses());
+        Some(Tolerance::all().without_for(
+            ACCURACY,
+            delays.and(losses),
+            "a late or lost heartbeat causes a wrong suspicion",
+        ))
+    }
+
     fn properties(&self) -> Vec<Property<'static>> {
         crate::with_optional_liveness([
-            Property::always_remembering(
-                "only members that were down are suspected",
-                Default::default(),
-                only_the_crashed_are_suspected,
-            ),
+            Property::always_remembering(ACCURACY, Default::default(), only_the_crashed_are_suspected),
             suspicions_end(),
         ])
     }
@@ -138,6 +146,10 @@ impl Model for Membership {
 
     fn words(&self) -> Vec<(&'static str, &'static str)> {
         vec![("news", "updates per message"), ("in_turn", "round-robin probes")]
+    }
+
+    fn tolerance(&self, _: &SwimParameters) -> Option<Tolerance> {
+        Some(Tolerance::all())
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

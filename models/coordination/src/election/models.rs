@@ -9,10 +9,11 @@ use super::lease::{self, Candidate, Store};
 use super::ring::{self, Ring};
 use super::{Elector, all_follow, at_most_one, leader};
 use netsplit::fingerprint::fingerprint;
+use netsplit::nemesis;
 use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit::simulation::Target;
-use netsplit_scenario::model::{Model, Setup, Timer};
+use netsplit_scenario::model::{Model, Setup, Timer, Tolerance};
 use std::time::Duration;
 
 /// The bully algorithm; see [`bully`].
@@ -75,6 +76,17 @@ impl Model for BullyElection {
         vec![Timer::new("timeout").messages(2), Timer::new("check_interval").messages(parameters.nodes)]
     }
 
+    fn tolerance(&self, _: &BullyParameters) -> Option<Tolerance> {
+        Some(
+            Tolerance::all()
+                .without(
+                    nemesis::pauses().and(nemesis::slow_links()),
+                    "a node that does not answer in time counts as down",
+                )
+                .without(nemesis::partitions().and(nemesis::losses()), "each side elects a leader"),
+        )
+    }
+
     fn properties(&self) -> Vec<Property<'static>> {
         let mut properties = properties::<Bully>();
         let name = "all that work have the same coordinator";
@@ -126,6 +138,17 @@ impl Model for RingElection {
         ]
     }
 
+    fn tolerance(&self, _: &RingParameters) -> Option<Tolerance> {
+        Some(
+            Tolerance::all()
+                .without(
+                    nemesis::pauses().and(nemesis::slow_links()),
+                    "a node that does not answer in time counts as down",
+                )
+                .without(nemesis::partitions().and(nemesis::losses()), "each side elects a leader"),
+        )
+    }
+
     fn properties(&self) -> Vec<Property<'static>> {
         properties::<Ring>()
     }
@@ -169,6 +192,10 @@ impl Model for LeaseElection {
             Timer::new("renew_deadline").messages(5).syncs(3).within("lease_duration"),
             Timer::new("retry_period").within("renew_deadline"),
         ]
+    }
+
+    fn tolerance(&self, _: &LeaseParameters) -> Option<Tolerance> {
+        Some(Tolerance::all().without(nemesis::pauses(), "a paused leader still believes that it leads"))
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

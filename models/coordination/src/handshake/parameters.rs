@@ -1,10 +1,11 @@
 //! The model of the handshake: its parameters, its nodes and its properties.
 
 use super::{Agent, Liar, Message};
+use netsplit::nemesis;
 use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit::sorted::{Map, Set};
-use netsplit_scenario::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup, Tolerance};
 use std::time::Duration;
 
 /// The handshake of Needham and Schroeder; see the [module](super).
@@ -57,6 +58,13 @@ impl Model for Handshake {
         });
         sim.add("liar", Liar { everybody });
         Ok(sim)
+    }
+
+    fn tolerance(&self, _: &Parameters) -> Option<Tolerance> {
+        Some(Tolerance::all().without(
+            nemesis::crashes().and(nemesis::kills()),
+            "a restarted agent reuses its nonces, and forgets whom it called",
+        ))
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

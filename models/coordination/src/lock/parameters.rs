@@ -1,11 +1,14 @@
 //! The lock model: its parameters, its nodes, its properties and its injected bugs.
 
 use super::{Lock, Message, Store, Worker};
+use netsplit::nemesis;
 use netsplit::prelude::*;
 use netsplit::property::Property;
-use netsplit_scenario::model::{Model, Setup, Timer};
+use netsplit_scenario::model::{Model, Setup, Timer, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
+
+const ONE_HOLDS: &str = "no two workers hold the lock at once";
 
 /// An injected bug, for `netsplit zoo`.
 #[derive(Clone, Copy, Debug, Default, Hash, PartialEq, Eq, Serialize, Deserialize)]
@@ -57,7 +60,7 @@ netsplit_scenario::parameters! {
 /// At most one worker believes that it holds the lock.
 pub(crate) fn one_holds<W: Process>(holds: fn(&W) -> bool) -> Property<'static> {
     let shows = move |worker: &W| holds(worker).then_some(());
-    Property::always_of_all("no two workers hold the lock at once", shows, |holders| {
+    Property::always_of_all(ONE_HOLDS, shows, |holders| {
         let names: Vec<String> = holders.keys().map(NodeId::to_string).collect();
         if names.len() <= 1 { Ok(()) } else { Err(format!("{} hold it", names.join(" and "))) }
     })
@@ -79,6 +82,13 @@ pub(crate) fn somebody_writes() -> Property<'static> {
     Property::progress_of("somebody writes", |world| {
         world.role("store").map(|store| world.storage(store).log_len() as u64).sum()
     })
+}
+
+/// Returns the faults that a lock with leases tolerates. Its fencing tokens need no assumption.
+pub(crate) fn tolerance_of_leases() -> Tolerance {
+    Tolerance::all()
+        .without_for(ONE_HOLDS, nemesis::pauses(), "a paused worker outlasts its lease")
+        .without_for(ONE_HOLDS, nemesis::clock_drifts(), "a worker with a slow clock outlasts its lease")
 }
 
 impl Model for LockService {
@@ -125,7 +135,10 @@ impl Model for LockService {
         vec![Timer::new("lease").messages(2).syncs(1), Timer::new("write_interval").within("lease")]
     }
 
-    /// The second property holds only while no worker pauses and all clocks run at the same rate.
+    fn tolerance(&self, _: &Parameters) -> Option<Tolerance> {
+        Some(tolerance_of_leases())
+    }
+
     fn properties(&self) -> Vec<Property<'static>> {
         crate::with_optional_liveness([
             Property::always_remembering(

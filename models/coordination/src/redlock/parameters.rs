@@ -2,11 +2,12 @@
 
 use super::{Message, Owner, Sentinel, Store, Worker};
 use crate::lock::parameters::one_holds;
+use netsplit::nemesis;
 use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit::simulation::Target;
 use netsplit::sorted::Set;
-use netsplit_scenario::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
@@ -185,6 +186,20 @@ impl Model for Redlock {
             sim.add_quorum(&stores, stores.len() / 2 + 1);
         }
         Ok(sim)
+    }
+
+    fn tolerance(&self, parameters: &Parameters) -> Option<Tolerance> {
+        let mut tolerance = Tolerance::all()
+            .without(nemesis::pauses(), "a paused worker outlasts its lease")
+            .without(nemesis::clock_jumps(), "keys expire by the wall clock")
+            .without(nemesis::clock_drifts(), "a lease allows for a drift of 2 %");
+        if parameters.persistence != Persistence::Always && !parameters.delayed_restart {
+            tolerance = tolerance.without(
+                nemesis::crashes().and(nemesis::kills()),
+                "a store that forgets its key grants the lock again",
+            );
+        }
+        Some(tolerance)
     }
 
     /// The first one holds only while no worker pauses, and all clocks are steady.

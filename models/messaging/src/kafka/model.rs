@@ -11,7 +11,7 @@ use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit::simulation::Target;
 use netsplit_models_common::transport::Sockets;
-use netsplit_scenario::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup, Tolerance};
 
 impl Parameters {
     fn consumer(&self, coordinator: NodeId) -> ConsumerOptions {
@@ -82,6 +82,10 @@ impl Model for Kafka {
             ("enable_idempotence", "idempotence"),
             ("processing", "processing time"),
         ]
+    }
+
+    fn tolerance(&self, _: &Parameters) -> Option<Tolerance> {
+        Some(Tolerance::all())
     }
 
     /// The first property holds for `acks = "all"` without unclean elections.

@@ -12,7 +12,7 @@ use netsplit::distribution::{Distribution, constant};
 use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit::simulation::Target;
-use netsplit_scenario::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -207,6 +207,10 @@ impl Model for KafkaTransactions {
 
     fn words(&self) -> Vec<(&'static str, &'static str)> {
         vec![("enable_idempotence", "idempotence"), ("processing", "processing time")]
+    }
+
+    fn tolerance(&self, _: &Parameters) -> Option<Tolerance> {
+        Some(Tolerance::all())
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

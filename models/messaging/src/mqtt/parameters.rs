@@ -3,11 +3,12 @@
 use super::checks::{arrived, due, is_acknowledged, know_who_is_online, subscribers};
 use super::{Client, Frame, Server};
 use netsplit::distribution::{Distribution, constant};
+use netsplit::nemesis;
 use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit::simulation::Target;
 use netsplit::sorted::LargeSet;
-use netsplit_scenario::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -105,6 +106,20 @@ impl Model for Mqtt {
 
     fn words(&self) -> Vec<(&'static str, &'static str)> {
         vec![("qos", "QoS"), ("keep_alive", "keep-alive")]
+    }
+
+    fn tolerance(&self, parameters: &Parameters) -> Option<Tolerance> {
+        if !parameters.session_expiry.is_zero() {
+            return Some(Tolerance::all());
+        }
+
+        let outages =
+            nemesis::crashes().and(nemesis::kills()).and(nemesis::pauses()).and(nemesis::partitions());
+        let delays = nemesis::losses().and(nemesis::slow_links()).and(nemesis::slow_disks());
+        Some(
+            Tolerance::all()
+                .without(outages.and(delays), "without session_expiry, a session ends with its connection"),
+        )
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

@@ -3,11 +3,12 @@
 use super::checks::{acknowledged, fewest_received, has_load, published, received, subscribers};
 use super::{Client, Frame, Hub, Message, Pattern, Timer};
 use netsplit::distribution::{Distribution, constant};
+use netsplit::nemesis;
 use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit::simulation::Target;
 use netsplit_models_common::transport::BUFFER;
-use netsplit_scenario::model::{Count, Model, Setup};
+use netsplit_scenario::model::{Count, Model, Setup, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -272,6 +273,10 @@ impl Model for ZeroMq {
         Ok(sim)
     }
 
+    fn tolerance(&self, _: &ZeroMqParameters) -> Option<Tolerance> {
+        Some(Tolerance::all())
+    }
+
     fn properties(&self) -> Vec<Property<'static>> {
         properties()
     }
@@ -335,6 +340,10 @@ impl Model for Nats {
             crate::validate_span(name, span)?;
         }
         Ok(with_server(setup.simulation(seed), &options, publishers, subscribers))
+    }
+
+    fn tolerance(&self, _: &NatsParameters) -> Option<Tolerance> {
+        Some(Tolerance::all())
     }
 
     fn properties(&self) -> Vec<Property<'static>> {
@@ -401,6 +410,16 @@ impl Model for JetStream {
         crate::validate_span("ack_wait", ack_wait)?;
         crate::validate_span("ping_interval", ping_interval)?;
         Ok(with_server(setup.simulation(seed), &options, publishers, subscribers))
+    }
+
+    fn tolerance(&self, parameters: &JetStreamParameters) -> Option<Tolerance> {
+        if parameters.sync_interval.is_zero() {
+            return Some(Tolerance::all());
+        }
+        Some(
+            Tolerance::all()
+                .without(nemesis::crashes(), "the server acknowledges messages before it syncs them"),
+        )
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

@@ -8,7 +8,7 @@ use super::{
 use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit::record::kind_of;
-use netsplit_scenario::model::{Count, Ended, Model, Setup, Timer};
+use netsplit_scenario::model::{Count, Ended, Model, Setup, Timer, Tolerance};
 
 impl Model for Queue {
     type Message = Message;
@@ -80,6 +80,10 @@ impl Model for Queue {
             ("confirm", "time of confirmation"),
             ("y=errors", "refused messages"),
         ]
+    }
+
+    fn tolerance(&self, _: &Parameters) -> Option<Tolerance> {
+        Some(Tolerance::all())
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

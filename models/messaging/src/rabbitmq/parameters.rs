@@ -11,7 +11,7 @@ use netsplit::distribution::{Distribution, constant};
 use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit::simulation::Target;
-use netsplit_scenario::model::{Count, Model, Setup};
+use netsplit_scenario::model::{Count, Model, Setup, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -319,6 +319,10 @@ impl Model for RabbitMq {
             ("net_ticktime", "net tick time"),
             ("processing", "processing time"),
         ]
+    }
+
+    fn tolerance(&self, _: &Parameters) -> Option<Tolerance> {
+        Some(Tolerance::all())
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

@@ -10,7 +10,7 @@ use netsplit::distribution::exponential;
 use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit::time::Time;
-use netsplit_scenario::model::{Model, Setup, Timer};
+use netsplit_scenario::model::{Model, Setup, Timer, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
@@ -196,6 +196,10 @@ impl Model for Streams {
         // An event is answered after its window, with the next checkpoint.
         let wait = parameters.window + parameters.watermark_delay + parameters.checkpoint_interval;
         vec![Timer::new("client.timeout").messages(12).syncs(12).work(1, wait)]
+    }
+
+    fn tolerance(&self, _: &Parameters) -> Option<Tolerance> {
+        Some(Tolerance::all())
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

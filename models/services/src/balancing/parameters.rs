@@ -8,7 +8,7 @@ use netsplit::distribution::{Decimal, Distribution, exponential};
 use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit::sorted::LargeMap;
-use netsplit_scenario::model::{Model, Setup, Timer};
+use netsplit_scenario::model::{Model, Setup, Timer, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
@@ -144,6 +144,10 @@ impl Model for Balancing {
 
     fn words(&self) -> Vec<(&'static str, &'static str)> {
         vec![("work", "service time"), ("points", "virtual nodes"), ("bound", "load bound")]
+    }
+
+    fn tolerance(&self, _: &Parameters) -> Option<Tolerance> {
+        Some(Tolerance::all())
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

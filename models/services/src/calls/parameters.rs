@@ -7,7 +7,7 @@ use netsplit::node::Handle;
 use netsplit::prelude::*;
 use netsplit::process::station::{Order, Station};
 use netsplit::property::{Phase, Property};
-use netsplit_scenario::model::{Model, MoreParameters, NewParameters, Setup, Timer};
+use netsplit_scenario::model::{Model, MoreParameters, NewParameters, Setup, Timer, Tolerance};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -241,6 +241,10 @@ impl Model for Calls {
             .into_iter()
             .chain(crate::ORDER_WORDS)
             .collect()
+    }
+
+    fn tolerance(&self, _: &Parameters) -> Option<Tolerance> {
+        Some(Tolerance::all())
     }
 
     /// An overload that outlives the faults violates both.

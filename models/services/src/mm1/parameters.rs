@@ -9,7 +9,7 @@ use netsplit::prelude::*;
 use netsplit::process::station::{self, Order};
 use netsplit::property::Property;
 use netsplit_models_common::words::{counted, halted};
-use netsplit_scenario::model::{Ended, Model, Setup};
+use netsplit_scenario::model::{Ended, Model, Setup, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -285,6 +285,10 @@ impl Model for Mm1 {
         .into_iter()
         .chain(crate::ORDER_WORDS)
         .collect()
+    }
+
+    fn tolerance(&self, _: &Parameters) -> Option<Tolerance> {
+        Some(Tolerance::all())
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

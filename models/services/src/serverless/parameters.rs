@@ -7,7 +7,7 @@ use netsplit::distribution::{Distribution, constant, exponential};
 use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit::sorted::Map;
-use netsplit_scenario::model::{Model, Setup, Timer};
+use netsplit_scenario::model::{Model, Setup, Timer, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
@@ -127,6 +127,10 @@ impl Model for Serverless {
 
     fn words(&self) -> Vec<(&'static str, &'static str)> {
         vec![("start", "start-up time"), ("work", "service time"), ("keep_alive", "keep-alive")]
+    }
+
+    fn tolerance(&self, _: &Parameters) -> Option<Tolerance> {
+        Some(Tolerance::all())
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

@@ -3,12 +3,16 @@
 use super::{Database, Frontend, Invalidation, Memcache, Message, Requests};
 use crate::hashing::{Hashing, Placement};
 use crate::key_value;
+use netsplit::client::Arrivals;
 use netsplit::client::{ClientOptions, KeyValueOptions};
+use netsplit::nemesis;
 use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit::sorted::Map;
-use netsplit_scenario::model::{Model, Setup, Timer};
+use netsplit_scenario::model::{Model, Setup, Timer, Tolerance};
 use std::time::Duration;
+
+const SERVED: &str = "clients are served";
 
 /// Caches beside a database; see the [module](super).
 #[derive(Clone, Copy, Debug)]
@@ -94,7 +98,19 @@ impl Model for Cache {
         ]
     }
 
+    fn tolerance(&self, parameters: &Parameters) -> Option<Tolerance> {
+        if matches!(parameters.client.arrivals, Arrivals::Closed(_)) {
+            return Some(Tolerance::all());
+        }
+
+        let outages =
+            nemesis::crashes().and(nemesis::kills()).and(nemesis::pauses()).and(nemesis::partitions());
+        let delays = nemesis::losses().and(nemesis::slow_links()).and(nemesis::slow_disks());
+        let why = "under an open loop, the retries of the frontends can keep the database overloaded";
+        Some(Tolerance::all().without_for(SERVED, outages.and(delays), why))
+    }
+
     fn properties(&self) -> Vec<Property<'static>> {
-        crate::with_optional_liveness([Property::progress("clients are served")])
+        crate::with_optional_liveness([Property::progress(SERVED)])
     }
 }

@@ -3,7 +3,7 @@
 use super::{Message, Node};
 use netsplit::prelude::*;
 use netsplit::property::Property;
-use netsplit_scenario::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -137,6 +137,10 @@ impl Model for Chord {
             }
         });
         Ok(sim)
+    }
+
+    fn tolerance(&self, _: &Parameters) -> Option<Tolerance> {
+        Some(Tolerance::all())
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

@@ -1,9 +1,10 @@
 //! The model of a text that several people edit: its parameters, its nodes and its properties.
 
 use super::{Letter, Place, Text, Writer};
+use netsplit::nemesis;
 use netsplit::prelude::*;
 use netsplit::property::Property;
-use netsplit_scenario::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -92,6 +93,13 @@ impl Model for Editing {
             next: (0, 0),
         });
         Ok(sim)
+    }
+
+    fn tolerance(&self, _: &Parameters) -> Option<Tolerance> {
+        Some(Tolerance::all().without(
+            nemesis::crashes().and(nemesis::kills()),
+            "a writer has no disk, and would reuse the identifiers of its letters",
+        ))
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

@@ -16,7 +16,7 @@ use netsplit::promise::Promise;
 use netsplit::property::Property;
 use netsplit::simulation::Target;
 use netsplit::world::Checkpoint;
-use netsplit_scenario::model::{Model, Setup, Timer};
+use netsplit_scenario::model::{Model, Setup, Timer, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
@@ -198,6 +198,10 @@ impl Model for Replication {
 
         // Replicas serve clients once the master has given them a lease.
         Some(parameters.lease)
+    }
+
+    fn tolerance(&self, _: &Parameters) -> Option<Tolerance> {
+        Some(Tolerance::all())
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

@@ -1,9 +1,10 @@
 //! The model of Scuttlebutt: its parameters, its nodes and its properties.
 
 use super::{Copy, Message, Peer};
+use netsplit::nemesis;
 use netsplit::prelude::*;
 use netsplit::property::Property;
-use netsplit_scenario::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -103,6 +104,13 @@ impl Model for Scuttlebutt {
             old: vec![0; all.len()],
         });
         Ok(sim)
+    }
+
+    fn tolerance(&self, _: &Parameters) -> Option<Tolerance> {
+        Some(Tolerance::all().without(
+            nemesis::crashes().and(nemesis::kills()),
+            "a peer has no disk, and would reuse its versions",
+        ))
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

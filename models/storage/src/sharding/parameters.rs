@@ -12,7 +12,7 @@ use netsplit::promise::Promise;
 use netsplit::property::Property;
 use netsplit::sorted::Map;
 use netsplit::world::Checkpoint;
-use netsplit_scenario::model::{Model, Setup, Timer};
+use netsplit_scenario::model::{Model, Setup, Timer, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -136,6 +136,10 @@ impl Model for Sharding {
             Timer::new("resend_interval"),
             Timer::new("change_interval"),
         ]
+    }
+
+    fn tolerance(&self, _: &Parameters) -> Option<Tolerance> {
+        Some(Tolerance::all())
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

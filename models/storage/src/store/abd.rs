@@ -9,7 +9,7 @@ use netsplit::client::{ClientOptions, KeyValueOptions};
 use netsplit::prelude::*;
 use netsplit::promise::Promise;
 use netsplit::property::Property;
-use netsplit_scenario::model::{Ended, Model, Setup, Timer};
+use netsplit_scenario::model::{Ended, Model, Setup, Timer, Tolerance};
 use std::time::Duration;
 
 /// The consistent store, which reads and writes at majorities; see the [module](super).
@@ -100,6 +100,10 @@ impl Model for Abd {
 
     fn words(&self) -> Vec<(&'static str, &'static str)> {
         vec![("write_back", "write-back"), ("numbers", "source of version numbers")]
+    }
+
+    fn tolerance(&self, _: &AbdParameters) -> Option<Tolerance> {
+        Some(Tolerance::all())
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

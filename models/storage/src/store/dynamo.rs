@@ -9,7 +9,7 @@ use netsplit::client::{ClientOptions, KeyValueOptions, KeyValueWorkload};
 use netsplit::prelude::*;
 use netsplit::promise::Promise;
 use netsplit::property::{Phase, Property};
-use netsplit_scenario::model::{Ended, Model, MoreParameters, NewParameters, Setup, Timer};
+use netsplit_scenario::model::{Ended, Model, MoreParameters, NewParameters, Setup, Timer, Tolerance};
 use std::time::Duration;
 
 /// When replicas that have missed a write have it. Only reads repair them, and a lost message undoes one repair.
@@ -156,6 +156,10 @@ impl Model for Dynamo {
 
     fn words(&self) -> Vec<(&'static str, &'static str)> {
         vec![("contact", "replicas asked"), ("reads_back", "reading back")]
+    }
+
+    fn tolerance(&self, _: &DynamoParameters) -> Option<Tolerance> {
+        Some(Tolerance::all())
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

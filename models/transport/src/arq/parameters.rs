@@ -2,10 +2,11 @@
 
 use super::{Message, Receiver, Sender};
 use crate::delivery::Delivery;
+use netsplit::nemesis;
 use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit::sorted::{Map, Set};
-use netsplit_scenario::model::{Model, Setup, Timer};
+use netsplit_scenario::model::{Model, Setup, Timer, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -104,6 +105,13 @@ impl Model for Arq {
 
     fn timers(&self, _: &Parameters) -> Vec<Timer> {
         vec![Timer::new("timeout").messages(2), Timer::new("deadline").with("timeout")]
+    }
+
+    fn tolerance(&self, _: &Parameters) -> Option<Tolerance> {
+        Some(Tolerance::all().without(
+            nemesis::crashes().and(nemesis::kills()),
+            "the two sides do not agree on new sequence numbers",
+        ))
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

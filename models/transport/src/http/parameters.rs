@@ -5,7 +5,7 @@ use netsplit::client::{Arrivals, Client, ClientOptions, Protocol, Reply, Request
 use netsplit::distribution::{Distribution, constant, exponential};
 use netsplit::prelude::*;
 use netsplit::property::Property;
-use netsplit_scenario::model::{Model, Setup, Timer};
+use netsplit_scenario::model::{Model, Setup, Timer, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
@@ -131,6 +131,10 @@ impl Model for Http {
 
     fn words(&self) -> Vec<(&'static str, &'static str)> {
         vec![("mode=http2", "HTTP/2"), ("mode=keep_alive", "keep-alive"), ("work", "service time")]
+    }
+
+    fn tolerance(&self, _: &Parameters) -> Option<Tolerance> {
+        Some(Tolerance::all())
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

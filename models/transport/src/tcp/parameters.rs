@@ -6,7 +6,7 @@ use netsplit::prelude::*;
 use netsplit::property::{Phase, Property};
 use netsplit::sorted::Map;
 use netsplit::world::Checkpoint;
-use netsplit_scenario::model::{Model, Setup};
+use netsplit_scenario::model::{Model, Setup, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -193,6 +193,10 @@ impl Model for Tcp {
             ("y=gauge:cwnd", "congestion window"),
             ("y=gauge:ssthresh", "slow-start threshold"),
         ]
+    }
+
+    fn tolerance(&self, _: &Parameters) -> Option<Tolerance> {
+        Some(Tolerance::all())
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

@@ -28,7 +28,9 @@ fn suite(sweep: &SweepResults, row: &Row) -> Suite {
         let outcome = of_gaps(&gaps, &is_meant).or(applies.then_some(otherwise));
         cases.extend(outcome.map(|outcome| (name.to_string(), outcome)));
     };
-    add("faults have an effect", !tally.faults.is_empty(), |gap| matches!(gap, Gap::InertFaults { .. }));
+    add("faults have an effect", !tally.faults.is_empty(), |gap| {
+        matches!(gap, Gap::InertFaults { .. } | Gap::InertFault { .. } | Gap::MissedEvent { .. })
+    });
     add("no assertion is missed", !tally.assertions.is_empty(), |gap| {
         matches!(gap, Gap::MissedAssertion { .. })
     });
@@ -55,7 +57,7 @@ fn of_check(sweep: &SweepResults, row: &Row, tally: &CheckTally, gaps: &[Gap<'_>
         return Outcome::Failure(format!("{summary} ({}){again}{replay}\n\n{told}", finding.summary()));
     }
 
-    let is_own = |gap: &Gap<'_>| matches!(gap, Gap::Inconclusive { check, .. } | Gap::Unreached { check } if *check == tally.name);
+    let is_own = |gap: &Gap<'_>| matches!(gap, Gap::Inconclusive { check, .. } | Gap::Unconfirmed { check, .. } | Gap::Unreached { check } if *check == tally.name);
     of_gaps(gaps, &is_own).unwrap_or(if verdict == Verdict::Holds {
         Outcome::Passed
     } else {

@@ -25,13 +25,6 @@ const SEARCHING: &str = "; searching beyond the seeds";
 
 /// Sweeps these seeds of all rows.
 pub(crate) fn run(shared: &Shared, driver: &Driver<'_>, seeds: &Range<u64>) -> Result<()> {
-    // A search learns from a panic that a model needs time, and a browser cannot catch one.
-    let mut driver = driver.clone();
-    if cfg!(target_family = "wasm") && driver.search_states > 0 {
-        say_aside("note: a browser runs the seeds alone; the installed command also searches beyond them");
-        driver.search_states = 0;
-    }
-
     shared
         .lock()
         .search_flags
@@ -77,7 +70,8 @@ pub(crate) fn run(shared: &Shared, driver: &Driver<'_>, seeds: &Range<u64>) -> R
         bar.inc(matches!(event, Event::Ran { .. }).into());
         shared.lock().rows[row].add(event);
     };
-    let ending = interrupt::ticking(tick, || Driver { progress, ..driver }.run(&jobs, &run, &mut add));
+    let ending =
+        interrupt::ticking(tick, || Driver { progress, ..driver.clone() }.run(&jobs, &run, &mut add));
     bar.finish_and_clear();
 
     end(&mut shared.lock(), ending?);

@@ -135,7 +135,7 @@ impl SweepResults {
                     self.stuck_run()
                 ));
             }
-            Extent::Sample => "stopped after the first failure",
+            Extent::Run | Extent::Sample => "stopped after the first failure",
             Extent::Interrupted => "interrupted",
         };
 

@@ -19,6 +19,7 @@ pub(crate) mod programs;
 mod reactive;
 mod style;
 pub(crate) mod table;
+mod tolerance;
 
 pub(crate) use allowed::AllowedFaults;
 pub use kind::Kind;
@@ -30,6 +31,7 @@ pub use programs::lookups::{missing_names, slow_lookups, unanswered_lookups};
 pub use programs::stalls::stalls;
 pub(crate) use reactive::{Reactive, Step};
 pub(crate) use style::Style;
+pub use tolerance::{Assumption, Tolerance};
 
 use crate::base::node::NodeId;
 use crate::base::random::{Random, Stream};
@@ -58,6 +60,8 @@ pub struct Nemesis {
     has_server_traffic: bool,
     /// Whether a random walk may extend a crash of [`all`] to all servers.
     pub(crate) may_cut_power: bool,
+    /// Whether [`without`](Self::without) has removed [`slow_links`].
+    excludes_slow_links: bool,
 }
 
 /// A kind of fault.
@@ -380,6 +384,7 @@ impl Nemesis {
             horizon: Duration::ZERO,
             has_server_traffic: true,
             may_cut_power: true,
+            excludes_slow_links: false,
         }
     }
 
@@ -388,6 +393,7 @@ impl Nemesis {
     pub fn and(mut self, other: Nemesis) -> Self {
         self.actions.extend(other.actions);
         self.may_cut_power &= other.may_cut_power;
+        self.excludes_slow_links |= other.excludes_slow_links;
         (self.has_end, self.until) = (self.has_end, self.until).max((other.has_end, other.until));
         self
     }
@@ -427,6 +433,7 @@ impl Nemesis {
             return Err(format!("the nemesis has no {absent}"));
         }
         self.may_cut_power &= other.actions.iter().all(|it| it.kind != AnyKind::PowerFailures);
+        self.excludes_slow_links |= other.actions.iter().any(Action::slows_links);
         self.actions.retain(|own| !other.actions.iter().any(|it| covers(it, own)));
         if self.actions.is_empty() { Err("no kind of fault is left".to_string()) } else { Ok(self) }
     }
@@ -550,6 +557,14 @@ impl Nemesis {
     /// Returns whether the user has set the duration of some fault.
     pub(crate) fn limits_durations(&self) -> bool {
         self.actions.iter().any(|action| action.lasting.is_some())
+    }
+
+    /// Returns whether it says that some links are never slow, by leaving [`slow_links`] out or by limiting them to some nodes.
+    #[cfg(feature = "explorer")]
+    pub(crate) fn limits_slow_links(&self) -> bool {
+        let is_limited = |action: &Action| action.victims.is_some() || action.target.is_some();
+        self.excludes_slow_links
+            || self.actions.iter().any(|action| action.slows_links() && is_limited(action))
     }
 
     pub(crate) fn end(&self) -> Duration {
@@ -677,6 +692,10 @@ const SHORTEST: u64 = 1_000;
 const MOST_FAULTS: u64 = 100_000;
 
 impl Action {
+    fn slows_links(&self) -> bool {
+        self.kind == AnyKind::Listed(Kind::SlowLinks)
+    }
+
     fn hits_clients(&self, has_server_traffic: bool, splits_clients: bool) -> bool {
         let is_of_all = self.group == Group::All;
         match self.kind.fault() {

@@ -4,6 +4,7 @@
 //! finding, which can be reported before or after any of them.
 
 mod adopt;
+mod assumptions;
 mod repeat;
 mod text;
 mod trace;
@@ -19,6 +20,7 @@ pub use trace::Trace;
 
 use crate::base::caught::caught;
 use crate::base::node::Names;
+use crate::faults::nemesis::Tolerance;
 use crate::properties::judge::Checked;
 use crate::properties::property::When;
 use crate::replay::report::Cause;
@@ -54,6 +56,7 @@ pub struct Finding {
     pub memo: Memo,
     /// Without one, only threads are perturbed.
     has_nemesis: bool,
+    tolerance: Option<Tolerance>,
     /// The number of events, the digest and the caveats of the run that was [repeated](Self::repeat) last.
     pub(crate) events: u64,
     pub(crate) digest: Option<String>,
@@ -89,7 +92,8 @@ impl Finding {
             digest: None,
             is_preceded: false,
             is_adopted: false,
-            has_nemesis: experiment.faults.nemesis.is_some(),
+            has_nemesis: experiment.faults.searched().is_some(),
+            tolerance: experiment.faults.tolerance.clone(),
             caveats: Caveats::default(),
             cues: names.scope(|| sim.iter().flat_map(Engine::describe_cues).collect()),
             total_loss: sim.as_ref().and_then(Engine::describe_total_loss),

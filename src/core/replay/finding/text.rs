@@ -37,6 +37,9 @@ impl Finding {
         } else if let Some(why) = self.not_shrunk {
             document.prose(format!("\n  not shrunk: {why}"));
         }
+        for assumption in self.broken_assumptions() {
+            document.prose(format!("  {assumption}"));
+        }
         document
     }
 

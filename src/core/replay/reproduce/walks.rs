@@ -69,6 +69,11 @@ impl Reproduction<'_> {
             return None;
         }
 
+        // A failure that needs no fault must not get one that the user has not asked for.
+        if self.experiment.faults.nemesis.is_none() && shrunk.case.faults.is_empty() {
+            return None;
+        }
+
         let goes_on = || !(shrinking.is_stopped)();
         let habits = Habits::of_seed(self.experiment, seed, &goes_on)?;
         let phases =

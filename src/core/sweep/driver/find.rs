@@ -71,7 +71,10 @@ impl Outcome {
                 self.found.get_or_insert(found);
             }
             Event::Walked(coverage) => self.tally.add_walked(&coverage),
-            Event::Remark(remark) => self.remarks.push(remark),
+            Event::Remark(remark) => {
+                self.tally.add_remark(&remark);
+                self.remarks.push(remark);
+            }
             Event::LeftOut(remark) => self.left_out = Some(remark),
         }
     }

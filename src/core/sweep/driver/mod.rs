@@ -136,7 +136,8 @@ impl<'d> Driver<'d> {
     ) -> Result<Ending, E> {
         let mut turns = Turns::new(self, jobs);
         // The runs that plan the search report nothing, and may take all the time.
-        let plans = self.search_states > 0 && jobs.iter().any(|job| job.experiment.faults.nemesis.is_some());
+        let plans =
+            self.search_states > 0 && jobs.iter().any(|job| job.experiment.faults.searched().is_some());
         if plans && self.turns.start == 0 {
             let seeds = self.threads.div_ceil(jobs.len()) as u64;
             turns.take([seeds.clamp(1, FIRST_SEEDS)].into_iter(), run, report)?;

@@ -1,16 +1,16 @@
 //! The exhaustive search of a sweep: every order of the first events, under few faults. (Feature `explorer`.)
 //!
-//! A finding fails the sweep only if a timed run with its faults and delays shows it, or if the same search does not find
-//! it again. Other findings are described in a remark. For liveness, it looks for a state at rest in which a check is false.
+//! A finding fails the sweep if a timed run shows it, or if the same search does not find it again. Otherwise its check is
+//! undecided, unless the settings rule the finding out. For liveness, it looks for a state at rest in which a check is false.
 
 use super::goal::Goal;
-use super::remark::{Remark, Untimed};
+use super::remark::Remark;
 use super::runs::{GoesOn, Seen, is_patient, timeless, violated_by};
 use crate::base::caught::caught;
 use crate::base::node::{Names, NodeId};
 use crate::base::sorted::Set;
 use crate::base::time::Time;
-use crate::explorer::{Cause, Counterexample, Exploration, Explored, Messages, Verdict};
+use crate::explorer::{Cause, Counterexample, Exploration, Explored, Verdict};
 use crate::faults::fault::{Change, Edit, Fault};
 use crate::properties::judge::Checked;
 use crate::properties::promise::Promise;
@@ -64,8 +64,33 @@ pub(crate) struct Exhaustive<'e> {
     /// The budgets of the later searches.
     deeper: [Budget; 2],
     is_impossible: bool,
-    /// The properties whose violation was described.
-    remarked: Set<String>,
+    /// The properties whose violation was described, each with whether that was ruled out.
+    remarked: Set<(String, bool)>,
+}
+
+/// Why no run of a sweep shows a violation that exhaustive search has found.
+enum Untimed {
+    /// It needs this, which the settings of the sweep or the assumptions of the protocol rule out.
+    RuledOut(String),
+    /// Nothing rules it out, but no timed run was found.
+    NotFound(Obstacle),
+    Interrupted,
+}
+
+impl Untimed {
+    fn remark(self, path: Counterexample) -> Remark {
+        let check = check_of(&path);
+        let steps = path.steps;
+        match self {
+            Untimed::RuledOut(needs) => Remark::RuledOut { check, needs, steps },
+            // The explorer has given up, so there is no violation to confirm.
+            _ if matches!(path.cause, Cause::Limit(_)) => Remark::Unsearchable { why: path.property },
+            Untimed::NotFound(obstacle) => Remark::NoTimedRun { check, why: obstacle.to_string(), steps },
+            Untimed::Interrupted => {
+                Remark::NoTimedRun { check, why: "the sweep ended first".to_string(), steps }
+            }
+        }
+    }
 }
 
 impl<'e> Exhaustive<'e> {
@@ -129,9 +154,7 @@ impl<'e> Exhaustive<'e> {
         let searched = caught(|| exploration(experiment, budget, &sim, states, goes_on).dead_end(&checks));
         let path = searched.map_err(|why| say(Remark::Unsearchable { why })).ok()??;
 
-        let timed = timed_run(experiment, &path, goes_on).map_err(Untimed::NotFound);
-        let possible = timed.and_then(|seen| possible(experiment, seen, &sim, goes_on));
-        possible.map_err(|why| say(Remark::NoTimedRun { check: path.property, why, steps: path.steps })).ok()
+        confirm(experiment, &path, &sim, goes_on).map_err(|why| say(why.remark(path))).ok()
     }
 
     /// Searches within each budget for its share of the states. Raises the budgets that need fewer, up to `max_timers`.
@@ -182,31 +205,31 @@ impl<'e> Exhaustive<'e> {
                 return None;
             }
 
-            let timed = timed_run(experiment, &path, goes_on).map_err(Untimed::NotFound);
-            let why = match timed.and_then(|seen| possible(experiment, seen, &sim, goes_on)) {
+            let why = match confirm(experiment, &path, &sim, goes_on) {
                 Ok(found) => return Some(found),
                 Err(why) => why,
             };
-            if !self.remarked.insert(path.property.clone()) {
+            let is_ruled_out = matches!(why, Untimed::RuledOut(_));
+            if !self.remarked.insert((path.property.clone(), is_ruled_out)) {
                 continue;
             }
 
             let again = caught(|| search(experiment, *budget, &sim, left, threads, goes_on).verdict);
             let repeats =
                 matches!(again, Ok(Verdict::Violated(again)) if again.steps.len() == path.steps.len());
-            let why = match goes_on() {
-                true if !repeats => return Some(unrepeated(&path)),
-                true => why,
-                false => Untimed::Interrupted,
-            };
-            say(Remark::NoTimedRun { check: path.property, why, steps: path.steps });
+            if !repeats && goes_on() {
+                return Some(unrepeated(&path));
+            }
+            say(why.remark(path));
         }
         None
     }
 }
 
 fn why_unsearchable(sim: &Engine) -> Option<&'static str> {
-    if sim.stage.is_some() {
+    if sim.programs().are_costly {
+        Some("nodes are programs")
+    } else if sim.stage.is_some() {
         Some("it cannot begin at the end of a script")
     } else if sim.schedules_faults() {
         Some("the scenario schedules faults itself")
@@ -242,10 +265,8 @@ fn exploration<'e>(
     states: usize,
     goes_on: GoesOn<'e>,
 ) -> Exploration<'e> {
-    let messages = if sim.has_ordered_links() { Messages::Ordered } else { Messages::Multiset };
     let pulse = Pulse::of_search(sim);
     Exploration::new((experiment.scenario)(0))
-        .messages(messages)
         .timers(timers)
         .crashes(crashes)
         .sparing(spared(experiment, sim))
@@ -282,7 +303,24 @@ fn spared(experiment: &Experiment<'_>, sim: &Engine) -> Vec<NodeId> {
     sim.world().ids().filter(|node| !allowed.permits(&Fault::Crash(*node))).collect()
 }
 
-/// Restricts a case to faults and delays that the sweep could draw.
+/// Returns a timed run along `path` that the settings of the sweep allow.
+fn confirm(
+    experiment: &Experiment<'_>,
+    path: &Counterexample,
+    sim: &Engine,
+    goes_on: GoesOn<'_>,
+) -> Result<Seen, Untimed> {
+    let confirmed = match timed_run(experiment, path, goes_on) {
+        Ok(seen) => possible(experiment, seen, sim, goes_on),
+        Err(Obstacle::Timers) => Err(Untimed::RuledOut("timers of other durations".to_string())),
+        Err(obstacle) => Err(Untimed::NotFound(obstacle)),
+    };
+
+    // A run that was cut off rules nothing out.
+    confirmed.map_err(|why| if goes_on() { why } else { Untimed::Interrupted })
+}
+
+/// Restricts a case to the faults of the sweep, and to the delays that the user has set.
 ///
 /// # Errors
 /// Returns what else the violation needs.
@@ -294,11 +332,17 @@ fn possible(
 ) -> Result<Seen, Untimed> {
     let allowed = experiment.faults.allowed(sim.world());
     if let Some(spell) = case.faults.iter().find(|spell| !allowed.permits(&spell.fault)) {
-        return Err(Untimed::NeedsFault(Names::of(sim.world()).show(&spell.fault)));
+        return Err(Untimed::RuledOut(format!("a fault: {}", Names::of(sim.world()).show(&spell.fault))));
     }
 
+    // Default delays are no claim about the user's network.
+    let is_unbounded = |from, to| !experiment.faults.limits_slow_links() && sim.has_default_delay(from, to);
+    let needs_delays = || Untimed::RuledOut("other delays".to_string());
     let nearest_delay = |from, to, delay| {
-        if allowed.permits_edit(from, to, Change::Delay(delay)) || allowed.permits_waiting(to) {
+        if is_unbounded(from, to)
+            || allowed.permits_edit(from, to, Change::Delay(delay))
+            || allowed.permits_waiting(to)
+        {
             return delay;
         }
         let delays = sim.delays(from, to);
@@ -307,7 +351,7 @@ fn possible(
     if let Base::Constant(delay) = case.base {
         let nodes = || sim.world().ids();
         if !nodes().all(|from| nodes().all(|to| nearest_delay(from, to, delay) == delay)) {
-            return Err(Untimed::NeedsDelays);
+            return Err(needs_delays());
         }
     }
 
@@ -317,15 +361,14 @@ fn possible(
         match change {
             Change::Delay(delay) | Change::Duplicate(delay) => *delay = nearest_delay(from, to, *delay),
             Change::Drop if sim.is_lossy(from, to) || allowed.permits_edit(from, to, Change::Drop) => {}
-            Change::Drop => return Err(Untimed::NeedsLoss),
+            Change::Drop => return Err(Untimed::RuledOut("a lost message".to_string())),
         }
     }
     if restricted == case {
         return Ok((case, violated));
     }
 
-    let violated =
-        violated_by(experiment, &restricted, &violated.name, goes_on).ok_or(Untimed::NeedsDelays)?;
+    let violated = violated_by(experiment, &restricted, &violated.name, goes_on).ok_or_else(needs_delays)?;
     Ok((restricted, violated))
 }
 

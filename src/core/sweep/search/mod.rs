@@ -10,13 +10,12 @@ pub(crate) mod rounds;
 mod runs;
 mod stalls;
 mod start;
+mod tolerated;
 mod walks;
 
 pub(crate) use profile::Habits;
 pub use profile::fit_nemesis;
 pub use remark::Remark;
-#[cfg(feature = "explorer")]
-pub use remark::Untimed;
 pub(crate) use runs::{Watchdog, is_unsafe, violated_by};
 pub(crate) use start::faults_after_script;
 pub(crate) use walks::{Phases, Walks};

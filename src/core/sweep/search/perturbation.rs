@@ -67,7 +67,7 @@ pub struct Spread<'e> {
 impl<'e> Spread<'e> {
     /// Returns `None` unless the nemesis makes links slow.
     pub(crate) fn new(experiment: &'e Experiment<'e>, habits: Habits) -> Option<Self> {
-        let nemesis = experiment.faults.nemesis.as_ref();
+        let nemesis = experiment.faults.searched();
         let allowed = AllowedFaults::new(nemesis, habits.nodes.clone());
         let end = nemesis.filter(|_| allowed.has_delays())?.end();
         let sim = caught(|| (experiment.scenario)(0)).ok()?;
@@ -167,7 +167,7 @@ impl<'e> Spread<'e> {
     fn case(&self, seed: u64, goal: Goal, goes_on: GoesOn<'_>) -> Option<Case> {
         let faults = &self.experiment.faults;
         let (random, mut plan) = (Random::new(seed), faults.plan.clone());
-        if let Some(nemesis) = faults.nemesis.as_ref().filter(|_| table::perturbs_under_faults(seed)) {
+        if let Some(nemesis) = faults.searched().filter(|_| table::perturbs_under_faults(seed)) {
             plan.extend(&nemesis.draw(&random, &self.habits.nodes).plan);
         }
 

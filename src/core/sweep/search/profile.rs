@@ -96,7 +96,7 @@ impl Habits {
     /// Runs a seed without faults until the nemesis ends. Returns `None` without a nemesis, or if the scenario cannot be set up or the
     /// run is interrupted.
     pub(crate) fn of_seed(experiment: &Experiment<'_>, seed: u64, goes_on: GoesOn<'_>) -> Option<Habits> {
-        let limit = experiment.faults.nemesis.as_ref()?.end() / 2;
+        let limit = experiment.faults.searched()?.end() / 2;
         Habits::observe(experiment, &caught(|| (experiment.scenario)(seed)).ok()?, limit, goes_on)
     }
 
@@ -107,7 +107,7 @@ impl Habits {
         limit: Duration,
         goes_on: GoesOn<'_>,
     ) -> Option<Habits> {
-        let end = experiment.faults.nemesis.as_ref()?.end();
+        let end = experiment.faults.searched()?.end();
         let nodes = servers(sim.world());
         // Only readings of a wrong clock are recorded.
         let mut plan = FaultPlan::default();
@@ -168,14 +168,19 @@ pub(super) fn confirm_profile(
 
 /// Fits the nemesis to seed 0 without faults: [`all`](crate::nemesis::all) to its timeouts, and the faults of links to its traffic.
 pub fn fit_nemesis(experiment: &mut Experiment<'_>) {
-    let Some(mut nemesis) =
-        experiment.faults.nemesis.clone().filter(|it| it.has_all() || it.needs_server_traffic())
-    else {
-        return;
-    };
-    let Ok(sim) = caught(|| (experiment.scenario)(0)) else { return };
+    if let Some(nemesis) = &experiment.faults.nemesis {
+        experiment.faults.nemesis = Some(fitted(experiment, nemesis.clone(), &|| true));
+    }
+}
 
-    let habits = || Habits::observe(experiment, &sim, LONGEST_TIMEOUT, &|| true);
+/// Returns the nemesis of `experiment`, [fitted](fit_nemesis) to it.
+pub(super) fn fitted(experiment: &Experiment<'_>, mut nemesis: Nemesis, goes_on: GoesOn<'_>) -> Nemesis {
+    if !nemesis.has_all() && !nemesis.needs_server_traffic() {
+        return nemesis;
+    }
+    let Ok(sim) = caught(|| (experiment.scenario)(0)) else { return nemesis };
+
+    let habits = || Habits::observe(experiment, &sim, LONGEST_TIMEOUT, goes_on);
     if nemesis.has_all()
         && let Some(habits) = dry_run("the timeouts that faults must outlast", habits)
         && let Some(longest) = habits.timers.values().map(|timers| timers.longest).max()
@@ -190,15 +195,20 @@ pub fn fit_nemesis(experiment: &mut Experiment<'_>) {
     }
     if nemesis.needs_server_traffic()
         && !sim.programs().are_costly
-        && !dry_run("which links have traffic", || finds_server_traffic(experiment, &nemesis, &sim))
+        && !dry_run("which links have traffic", || finds_server_traffic(experiment, &nemesis, &sim, goes_on))
     {
         nemesis.expect_no_server_traffic();
     }
-    experiment.faults.nemesis = Some(nemesis);
+    nemesis
 }
 
 /// Runs seed 0 without faults up to the first message between two servers. Returns whether there is one before the nemesis ends.
-fn finds_server_traffic(experiment: &Experiment<'_>, nemesis: &Nemesis, sim: &Engine) -> bool {
+fn finds_server_traffic(
+    experiment: &Experiment<'_>,
+    nemesis: &Nemesis,
+    sim: &Engine,
+    goes_on: GoesOn<'_>,
+) -> bool {
     let servers = servers(sim.world());
     if servers.len() < 2 {
         return false;
@@ -206,7 +216,8 @@ fn finds_server_traffic(experiment: &Experiment<'_>, nemesis: &Nemesis, sim: &En
 
     let is_found = Arc::new(AtomicBool::new(false));
     let no_faults = FaultPlan::default();
-    let interrupted = || is_found.load(Relaxed);
+    let watchdog = Watchdog::new(goes_on);
+    let interrupted = || is_found.load(Relaxed) || watchdog.tick();
     let limit = Time::ZERO + nemesis.end();
     let trial =
         Trial { faults: Faults::Plan(&no_faults), limit, interrupted: Some(&interrupted), ..Trial::of(0) };
@@ -214,7 +225,7 @@ fn finds_server_traffic(experiment: &Experiment<'_>, nemesis: &Nemesis, sim: &En
         sim.detach_all();
         sim.observe(ServerTraffic { servers: servers.clone(), is_found: is_found.clone() });
     });
-    interrupted()
+    is_found.load(Relaxed)
 }
 
 struct ServerTraffic {

@@ -1,15 +1,11 @@
 //! The remarks of the search strategies: what they leave out, and the violations that do not count.
 
-#[cfg(feature = "explorer")]
-use crate::sweep::timed::Obstacle;
 use std::fmt;
 
 /// A limit of a search. The first line of its text is a summary.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum Remark {
-    /// There are no walks and no delay perturbation without a nemesis.
-    NoNemesis,
     /// There is no delay perturbation unless the nemesis slows links.
     NoSlowLinks,
     /// There are no walks of programs, which take too long to start.
@@ -25,13 +21,21 @@ pub enum Remark {
         /// The explorer's message.
         why: String,
     },
-    /// Exhaustive search has found a violation that no run of the sweep shows.
-    #[cfg(feature = "explorer")]
+    /// Exhaustive search has found a violation that the settings or the assumptions rule out.
+    RuledOut {
+        /// The name of the violated check.
+        check: String,
+        /// What the violation needs, and the sweep lacks.
+        needs: String,
+        /// The steps to the violation.
+        steps: Vec<String>,
+    },
+    /// Exhaustive search has found a violation that nothing rules out, and that no timed run shows. The check is undecided.
     NoTimedRun {
         /// The name of the violated check.
         check: String,
         /// Why no run shows it.
-        why: Untimed,
+        why: String,
         /// The steps to the violation.
         steps: Vec<String>,
     },
@@ -42,29 +46,9 @@ pub enum Remark {
     },
 }
 
-/// Why no run of a sweep shows a violation that exhaustive search has found.
-#[cfg(feature = "explorer")]
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
-pub enum Untimed {
-    /// No timed run was found at all.
-    NotFound(Obstacle),
-    /// The run needs this fault, which the sweep does not allow.
-    NeedsFault(String),
-    /// The run needs the loss of a message that the sweep never loses.
-    NeedsLoss,
-    /// The run needs other delays.
-    NeedsDelays,
-    /// The sweep has ended first.
-    Interrupted,
-}
-
 impl fmt::Display for Remark {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Remark::NoNemesis => {
-                f.write_str("no random walks and no delay perturbation, because there is no nemesis")
-            }
             Remark::NoSlowLinks => {
                 f.write_str("no delay perturbation, because the nemesis has no `slow_links`")
             }
@@ -77,13 +61,16 @@ impl fmt::Display for Remark {
             }
             Remark::ReadsClock => f.write_str("no exhaustive search, because a process reads its clock"),
             Remark::Unsearchable { why } => write!(f, "no exhaustive search: {why}"),
-            #[cfg(feature = "explorer")]
-            Remark::NoTimedRun { check, why, steps } => {
+            Remark::RuledOut { check, needs, steps } => {
                 write!(
                     f,
-                    "exhaustive search violates `{check}`; that counts only in a timed run, and {why}"
+                    "`{check}` relies on the settings and assumptions, which rule out these steps; they need {needs}"
                 )?;
-                (1..).zip(steps).try_for_each(|(number, step)| write!(f, "\n  {number:>3}  {step}"))
+                write_steps(f, steps)
+            }
+            Remark::NoTimedRun { check, why, steps } => {
+                write!(f, "exhaustive search violates `{check}`, but no timed run confirms that: {why}")?;
+                write_steps(f, steps)
             }
             Remark::Unconfirmed { check } => {
                 write!(f, "a run that was cut short violates `{check}`, but no complete run has shown that")
@@ -92,19 +79,6 @@ impl fmt::Display for Remark {
     }
 }
 
-#[cfg(feature = "explorer")]
-impl fmt::Display for Untimed {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Untimed::NotFound(obstacle) => write!(f, "none was found: {obstacle}"),
-            Untimed::NeedsFault(fault) => {
-                write!(f, "that needs a fault that the sweep lacks: {fault}")
-            }
-            Untimed::NeedsLoss => f.write_str("that needs a lost message on a link that loses none"),
-            Untimed::Interrupted => f.write_str("the sweep ended before one was found"),
-            Untimed::NeedsDelays => {
-                f.write_str("that needs other delays than the network has: add `slow_links` to the nemesis")
-            }
-        }
-    }
+fn write_steps(f: &mut fmt::Formatter<'_>, steps: &[String]) -> fmt::Result {
+    (1..).zip(steps).try_for_each(|(number, step)| write!(f, "\n  {number:>3}  {step}"))
 }

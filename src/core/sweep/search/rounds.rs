@@ -7,8 +7,9 @@
 use super::perturbation::Spread;
 use super::profile::{Habits, confirm_profile};
 use super::remark::Remark;
-use super::runs::{GoesOn, Seen, Watchdog, is_flaky, is_unsafe};
+use super::runs::{GoesOn, Sampler, Seen, Watchdog, is_flaky, is_unsafe};
 use super::stalls::Stalls;
+use super::tolerated::Tolerated;
 use super::walks::Walks;
 use crate::base::caught::caught;
 use crate::properties::judge::Checked;
@@ -51,6 +52,9 @@ pub struct Rounds<'e> {
     size: u64,
     /// The events of a seed, on average.
     events: u64,
+    tolerated: Option<Tolerated<'e>>,
+    /// Whether it has run seeds under the tolerated faults.
+    has_tolerated: bool,
     walks: Vec<Walks<'e>>,
     spread: Option<Spread<'e>>,
     stalls: Option<Stalls<'e>>,
@@ -72,7 +76,8 @@ impl<'e> Rounds<'e> {
         threads: usize,
         goes_on: &(dyn Fn() -> bool + Sync),
     ) -> Self {
-        let nemesis = experiment.faults.nemesis.as_ref().filter(|_| !seeds.is_empty());
+        let tolerated = Tolerated::new(experiment, goes_on);
+        let nemesis = experiment.faults.searched().filter(|_| !seeds.is_empty());
         let sim = nemesis.and_then(|_| caught(|| (experiment.scenario)(seeds.start)).ok());
         // No strategy suits such programs, and the runs that plan one take as long as five seeds.
         let spares_start_up =
@@ -83,7 +88,7 @@ impl<'e> Rounds<'e> {
         let (events, in_sample) = match &habits {
             // Programs have no strategy whose effort is counted in events, so no seed runs twice for that.
             Some(habits) if habits.is_costly => (FIRST_EVENTS / FIRST_SEEDS, None),
-            Some(_) => events_of(experiment, &seeds, goes_on),
+            Some(_) => events_of(experiment, tolerated.as_ref(), &seeds, goes_on),
             None if stalls.is_some() => (FIRST_EVENTS / FIRST_SEEDS, None),
             None => (0, None),
         };
@@ -102,6 +107,8 @@ impl<'e> Rounds<'e> {
                 events => (FIRST_EVENTS / events).max(FIRST_SEEDS),
             },
             events,
+            tolerated,
+            has_tolerated: false,
             walks,
             stalls,
             spread: habits.and_then(|habits| Spread::new(experiment, habits)),
@@ -127,6 +134,7 @@ impl<'e> Rounds<'e> {
     pub fn curtail(&mut self) {
         (self.walks, self.spread, self.stalls, self.events) = (Vec::new(), None, None, 0);
         (self.in_profile, self.in_sample) = (None, None);
+        self.tolerated = None;
     }
 
     /// Returns why it has no walks or no delay perturbation, if it searches at all.
@@ -137,13 +145,14 @@ impl<'e> Rounds<'e> {
             _ if self.stalls.is_some() && cfg!(target_arch = "aarch64") => Some(Remark::StallsAtSyscalls),
             _ if self.spares_start_up => Some(Remark::SparesStartUp),
             _ if self.events > 0 && self.stalls.is_none() => Some(Remark::RunsPrograms),
-            _ => Some(Remark::NoNemesis),
+            _ => None,
         }
     }
 
     /// Returns the coverage of the walks since the last call.
     pub(crate) fn take_coverage(&mut self) -> Coverage {
         let mut coverage = Coverage::default();
+        coverage.has_tolerated_faults = self.has_tolerated;
         for walks in &mut self.walks {
             coverage.merge(&std::mem::take(&mut walks.coverage));
         }
@@ -168,6 +177,12 @@ impl<'e> Rounds<'e> {
             events => (2 * self.size).min((MAX_EVENTS / events).max(MAX_SEEDS)),
         };
         let found = |way| move |(case, violated)| Found { case, violated, way };
+        if let Some(tolerated) = &self.tolerated {
+            self.has_tolerated = true;
+            if let Some(run) = tolerated.first_violation(seeds.clone(), threads, goes_on, say) {
+                return Some(found(Way::Tolerated)(run));
+            }
+        }
         #[cfg(feature = "explorer")]
         if let Some(exhaustive) = &mut self.exhaustive
             && let Some(run) = exhaustive.search(self.events.saturating_mul(so_far), threads, goes_on, say)
@@ -224,18 +239,26 @@ impl<'e> Rounds<'e> {
     }
 }
 
-/// Estimates how many events a run of `seeds` has. Runs the first few, and also returns their first violation.
-fn events_of(experiment: &Experiment<'_>, seeds: &Range<u64>, goes_on: GoesOn<'_>) -> (u64, Option<Seen>) {
+/// Estimates how many events a run of `seeds` has under faults. Runs the first few, and also returns their first violation.
+fn events_of(
+    experiment: &Experiment<'_>,
+    tolerated: Option<&Tolerated<'_>>,
+    seeds: &Range<u64>,
+    goes_on: GoesOn<'_>,
+) -> (u64, Option<Seen>) {
     let samples = ((seeds.end - seeds.start) / 50).clamp(1, SAMPLES);
     let watchdog = Watchdog::new(goes_on);
 
     let mut first = None;
-    let is_usual = |seed: &u64| experiment.faults.nemesis.iter().all(|it| it.horizon_in(*seed).is_zero());
+    let is_usual = |seed: &u64| experiment.faults.searched().is_none_or(|it| it.horizon_in(*seed).is_zero());
     let has_several = seeds.end - seeds.start > 1;
     let usual = seeds.clone().filter(|seed| is_usual(seed) || !has_several);
     for seed in usual.take(samples as usize).take_while(|_| goes_on()) {
-        let seen = violation_of(experiment, seed, &watchdog);
-        first = first.or(seen);
+        match tolerated {
+            // The search runs this seed again, and then reports its violation.
+            Some(tolerated) => _ = tolerated.run(seed, &watchdog),
+            None => first = first.or(violation_of(experiment, seed, &watchdog)),
+        }
     }
     (watchdog.events() / samples + 1, first)
 }

@@ -1,15 +1,18 @@
 //! The tally of a single run.
 
 use super::requests::RequestObserver;
-use super::{CheckTally, Coverage, Tally, Unjudged};
+use super::{CheckTally, Coverage, Lack, Tally, Unjudged};
 use crate::faults::nemesis::Drawn;
 use crate::observe::impact::Impact;
 use crate::observe::kinds::Kinds;
 use crate::properties::inconclusive::Inconclusive;
 use crate::properties::judge::Checked;
 use crate::properties::property::When;
-use crate::run::experiment::{End, Experiment, Reporting, Run, Trial};
+use crate::run::experiment::{Experiment, Reporting, Run, Trial};
 use crate::simulation::Engine;
+
+const UNCHECKED_SET_UP: &str = "the set-up runs the simulation, and no check sees those events; move its steps into a `script`, \
+     or wait with `set_ready_when`";
 
 impl Tally {
     /// Like [`Experiment::run`], and also returns the tally of the run, whose checks are in the order of the verdicts. Faults count
@@ -34,9 +37,11 @@ impl Tally {
     ) -> Result<(Run, Tally), Checked> {
         let mut requests = None;
         let mut kinds = None;
+        let mut begins_fault_free = false;
         let mut has_events_in_set_up = false;
         let (run, evidence) = experiment.run_with_evidence(trial, reporting, &mut |sim| {
             has_events_in_set_up |= sim.stepped;
+            begins_fault_free = sim.is_fault_free();
             observe(sim);
             requests = RequestObserver::of(sim.world()).map(|observer| sim.observe(observer));
             // The messages of programs are packets.
@@ -45,26 +50,19 @@ impl Tally {
             }
         })?;
 
-        let world = run.sim.world();
-        let has_waited = matches!(experiment.end, End::Settled { .. }) && run.violated().is_none();
-        let unfinished = world.ids().filter(|node| has_waited && world.unfinished_client(*node).is_some());
-
-        let checks = run.checks.iter().zip(evidence.inconclusive);
+        let checks = run.checks.iter().zip(evidence.inconclusive).map(|(check, inconclusive)| {
+            if has_events_in_set_up && check.must_hold(When::Always) {
+                return (check, Some(Lack::Readable.because(UNCHECKED_SET_UP)));
+            }
+            (check, inconclusive)
+        });
         let tally = Tally {
             requests: requests.map(|it| run.sim.observer(it).requests(run.sim.world())).unwrap_or_default(),
             coverage: kinds.map(|it| Coverage::of(run.sim.observer(it))).unwrap_or_default(),
+            fault_free: u64::from(begins_fault_free && run.plan.is_empty() && run.sim.is_fault_free()),
             caveats: run.sim.final_caveats(),
             assertions: run.sim.assertions(),
-            ends_in_errors: run
-                .sim
-                .checking
-                .operations
-                .as_ref()
-                .is_some_and(|it| it.ends_in_errors())
-                .then_some(trial.seed),
-            has_events_in_set_up,
             absent_types: evidence.absent_types,
-            unfinished: unfinished.map(|node| world.name(node).to_string()).collect(),
             ..Tally::of_run(trial.seed, checks)
         };
         Ok((run, tally))

@@ -20,6 +20,9 @@ pub struct Coverage {
     /// The reachable properties that walks have reached, and the checks of safety that they have exercised.
     #[cfg_attr(feature = "data", serde(skip))]
     pub(crate) reached: Set<String>,
+    /// Whether the search has injected the faults that the protocol tolerates.
+    #[cfg_attr(feature = "data", serde(skip))]
+    pub(crate) has_tolerated_faults: bool,
 }
 
 impl Coverage {
@@ -39,6 +42,7 @@ impl Coverage {
         }
         self.effective.extend(other.effective.iter().cloned());
         self.reached.extend(other.reached.iter().cloned());
+        self.has_tolerated_faults |= other.has_tolerated_faults;
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -53,6 +57,16 @@ impl super::Tally {
         for check in &mut self.checks {
             check.is_reached_in_search |= coverage.reached.contains(&check.name);
         }
+    }
+
+    /// Returns whether the search has injected the faults that the protocol tolerates, since the seeds have none.
+    pub fn has_tolerated_faults(&self) -> bool {
+        self.walked.has_tolerated_faults
+    }
+
+    /// Returns whether it has runs, and none of them had a fault.
+    pub fn is_fault_free(&self) -> bool {
+        self.seeds > 0 && self.fault_free == self.seeds && !self.has_tolerated_faults()
     }
 
     pub(crate) fn has_walks(&self) -> bool {

@@ -23,6 +23,7 @@ use crate::properties::promise::Promise;
 use crate::properties::property::When;
 use crate::run::experiment::{Experiment, is_built_in};
 use crate::simulation::Caveats;
+use crate::sweep::search::Remark;
 use std::collections::BTreeMap;
 
 /// The sum of some runs. The files of parts store it, so its serialized form is released.
@@ -33,6 +34,9 @@ pub struct Tally {
     pub seeds: u64,
     /// The number of seeds that violate some check.
     pub failing: u64,
+    /// The number of seeds without any fault, also of the network. Earlier releases did not count them.
+    #[cfg_attr(feature = "data", serde(default))]
+    fault_free: u64,
     /// First the checks of the scenario, then built-in ones that were violated, sorted by name.
     pub checks: Vec<CheckTally>,
     /// The number of checks of the scenario.
@@ -51,6 +55,9 @@ pub struct Tally {
     /// For the keys of a scenario that may have no effect, the reason if they had none.
     #[cfg_attr(feature = "data", serde(default, skip_serializing_if = "BTreeMap::is_empty"))]
     pub keys: BTreeMap<String, Option<String>>,
+    /// For the keys of faults that wait for an event, whether some run has had it.
+    #[cfg_attr(feature = "data", serde(default, skip_serializing_if = "BTreeMap::is_empty"))]
+    events: BTreeMap<String, bool>,
     /// The coverage of the seeds, if they have a nemesis.
     #[cfg_attr(feature = "data", serde(default, skip_serializing_if = "Coverage::is_empty"))]
     coverage: Coverage,
@@ -60,15 +67,6 @@ pub struct Tally {
     /// The targets of aimed faults in Rust, each with whether it has matched.
     #[cfg_attr(feature = "data", serde(skip))]
     pub(crate) targets: Map<String, bool>,
-    /// The async clients that a run in Rust has taken for load generators.
-    #[cfg_attr(feature = "data", serde(skip))]
-    pub(crate) unfinished: Set<String>,
-    /// The lowest seed whose last successes are all errors that nobody has classified.
-    #[cfg_attr(feature = "data", serde(skip))]
-    pub(crate) ends_in_errors: Option<u64>,
-    /// Whether the set-up of any run has executed events, which no check has seen.
-    #[cfg_attr(feature = "data", serde(skip))]
-    pub(crate) has_events_in_set_up: bool,
     /// The process types that properties have looked up in vain.
     #[cfg_attr(feature = "data", serde(skip))]
     pub(crate) absent_types: Set<&'static str>,
@@ -92,6 +90,9 @@ pub struct CheckTally {
     /// Whether a search strategy has violated it. A resumed or merged sweep searches again.
     #[cfg_attr(feature = "data", serde(skip))]
     pub is_violated_in_search: bool,
+    /// Why no timed run confirms a violation that exhaustive search has found.
+    #[cfg_attr(feature = "data", serde(skip))]
+    unconfirmed: Option<String>,
     /// Whether a random walk has reached it, or for a check of safety, has exercised it.
     #[cfg_attr(feature = "data", serde(skip))]
     is_reached_in_search: bool,
@@ -131,6 +132,7 @@ impl Tally {
     pub fn merge(&mut self, other: &Tally) {
         self.seeds += other.seeds;
         self.failing += other.failing;
+        self.fault_free += other.fault_free;
         for (index, check) in other.checks.iter().enumerate() {
             // A part of a simulation may bring a check with the same name as the user's.
             let namesakes = other.checks[..index].iter().filter(|earlier| earlier.name == check.name).count();
@@ -143,13 +145,11 @@ impl Tally {
             }
         }
         other.keys.iter().for_each(|(key, why)| self.add_key(key, why.clone()));
+        other.events.iter().for_each(|(key, has_occurred)| self.add_event(key, *has_occurred));
         for (target, has_matched) in other.targets.iter() {
             *self.targets.entry(target.clone()).or_default() |= has_matched;
         }
-        self.unfinished.extend(other.unfinished.iter().cloned());
 
-        self.ends_in_errors = self.ends_in_errors.into_iter().chain(other.ends_in_errors).min();
-        self.has_events_in_set_up |= other.has_events_in_set_up;
         self.coverage.merge(&other.coverage);
         self.add_walked(&other.walked);
         self.requests.merge(&other.requests);
@@ -171,6 +171,18 @@ impl Tally {
     pub fn add_key(&mut self, key: &str, why: Option<String>) {
         let known = self.keys.entry(key.to_string()).or_insert_with(|| why.clone());
         *known = known.take().min(why);
+    }
+
+    /// Adds whether a run has had the event for which the fault with this key waits.
+    pub fn add_event(&mut self, key: &str, has_occurred: bool) {
+        *self.events.entry(key.to_string()).or_default() |= has_occurred;
+    }
+
+    /// Adds a remark of the search, which may leave a check undecided.
+    pub fn add_remark(&mut self, remark: &Remark) {
+        if let Remark::NoTimedRun { check, why, .. } = remark {
+            self.check(check, When::Always.word(), 0).unconfirmed = Some(why.clone());
+        }
     }
 
     /// Adds a violation that a search strategy has found.

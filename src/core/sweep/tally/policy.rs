@@ -16,8 +16,8 @@ pub struct Policy {
     pub named: Vec<String>,
     /// The checks that may stay inconclusive because a fault is not repaired.
     pub optional_without_repair: Vec<String>,
-    /// The kinds of fault that need no effect.
-    pub may_be_inert: Vec<String>,
+    /// The faults that the user has written: the key of each, and its kind. Each needs an effect of its own, and its kind none.
+    pub faults: Vec<(String, String)>,
     /// With fewer seeds, a test passes although its random faults have missed, or have cost the answers to some requests.
     pub min_seeds: u64,
     /// Returns the call with which a test accepts a gap.
@@ -31,7 +31,7 @@ impl Default for Policy {
             optional: Vec::new(),
             named: Vec::new(),
             optional_without_repair: Vec::new(),
-            may_be_inert: Vec::new(),
+            faults: Vec::new(),
             min_seeds: SEEDS_FOR_ALL_KINDS,
             call_to_allow: |allowed| format!("allow_{}()", allowed.name()),
         }

@@ -20,7 +20,9 @@ pub enum Allowed {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Extent {
     Whole,
-    /// The seeds that were asked for, such as a single one or a part. Others may fill their gaps.
+    /// The one run that was asked for. It needs the faults that the user has written, but no other evidence.
+    Run,
+    /// The seeds that were asked for, such as a replay or a part. Others may fill their gaps.
     Sample,
     /// Runs are missing.
     Incomplete,
@@ -32,6 +34,8 @@ pub enum Extent {
 pub enum Status {
     Passed,
     Undecided,
+    /// The scenario has a mistake that only its runs could show.
+    Invalid,
     Failed,
     Interrupted,
 }
@@ -44,6 +48,8 @@ pub enum Verdict<'t> {
     /// No seed has reached a reachable property.
     Unreached,
     Inconclusive(&'t Unjudged),
+    /// Exhaustive search has violated it, and no timed run confirms that, for this reason.
+    Unconfirmed(&'t str),
     /// No seed has finished.
     NotRun,
 }
@@ -57,6 +63,10 @@ pub enum Gap<'t> {
     },
     Unreached {
         check: &'t str,
+    },
+    Unconfirmed {
+        check: &'t str,
+        why: &'t str,
     },
     /// The kind is empty for programs.
     Unanswered {
@@ -76,6 +86,16 @@ pub enum Gap<'t> {
     InertFaults {
         kind: &'t str,
     },
+    /// A fault that the user has written has had no effect.
+    InertFault {
+        fault: &'t str,
+        why: &'t str,
+    },
+    /// A fault that the user has written waits for an event that no run has had.
+    MissedEvent {
+        fault: &'t str,
+        why: &'t str,
+    },
 }
 
 /// The result of [`Tally::verdicts`].
@@ -92,12 +112,12 @@ impl Tally {
         let checks: Vec<_> = self.checks.iter().map(|check| (check, check.verdict())).collect();
 
         let mut gaps = self.gaps(policy);
-        gaps.retain(|gap| extent == Extent::Whole || gap.may_hide_violation());
+        gaps.retain(|gap| gap.counts_in(extent));
         gaps.retain(|gap| gap.allowed_by().is_none_or(|allowed| !policy.allowed.contains(&allowed)));
 
         let of_extent = match extent {
             Extent::Interrupted => Status::Interrupted,
-            Extent::Whole | Extent::Sample if self.seeds > 0 => Status::Passed,
+            Extent::Whole | Extent::Run | Extent::Sample if self.seeds > 0 => Status::Passed,
             _ => Status::Undecided,
         };
         let is_violated = checks.iter().any(|(_, verdict)| *verdict == Verdict::Violated);
@@ -123,6 +143,7 @@ impl Tally {
                     gaps.push(Gap::Inconclusive { check, unjudged });
                 }
                 Verdict::Unreached => gaps.push(Gap::Unreached { check }),
+                Verdict::Unconfirmed(why) => gaps.push(Gap::Unconfirmed { check, why }),
                 _ => {}
             }
         }
@@ -135,8 +156,16 @@ impl Tally {
         gaps.extend(self.unmatched_targets().map(|target| Gap::UnmatchedTarget { target }));
         let has_effect = self.faults.keys().any(|kind| self.has_had_effect(kind));
         let inert = self.inert_kinds().filter(|kind| !(has_effect && self.optional.contains(*kind)));
-        let inert = inert.filter(|kind| policy.may_be_inert.iter().all(|other| other != kind));
+        let inert = inert.filter(|kind| policy.faults.iter().all(|(_, written)| written != kind));
         gaps.extend(inert.map(|kind| Gap::InertFaults { kind }));
+
+        for (fault, why) in self.keys.iter().filter(|(key, _)| policy.faults.iter().any(|it| it.0 == **key)) {
+            let Some(why) = why else { continue };
+            gaps.push(match self.events.get(fault) {
+                Some(false) => Gap::MissedEvent { fault, why },
+                _ => Gap::InertFault { fault, why },
+            });
+        }
         gaps
     }
 
@@ -163,6 +192,7 @@ impl CheckTally {
         let is_exercised = self.exercised > 0 || self.is_reached_in_search;
         match &self.unjudged {
             _ if self.violated > 0 || self.is_violated_in_search => Verdict::Violated,
+            _ if let Some(why) = &self.unconfirmed => Verdict::Unconfirmed(why),
             Some(unjudged) if !is_exercised || unjudged.lack.may_hide_violation() => {
                 Verdict::Inconclusive(unjudged)
             }
@@ -181,6 +211,7 @@ impl Verdict<'_> {
             Verdict::Violated => "violated",
             Verdict::Unreached => "not reached",
             Verdict::Inconclusive(_) => "inconclusive",
+            Verdict::Unconfirmed(_) => "undecided",
             Verdict::NotRun => "not run",
         }
     }
@@ -201,7 +232,8 @@ impl Allowed {
 impl Gap<'_> {
     pub fn status(&self) -> Status {
         match self {
-            Gap::Unreached { .. } | Gap::UnmatchedTarget { .. } | Gap::InertFaults { .. } => Status::Failed,
+            Gap::Unreached { .. } => Status::Failed,
+            Gap::UnmatchedTarget { .. } | Gap::MissedEvent { .. } => Status::Invalid,
             _ => Status::Undecided,
         }
     }
@@ -209,11 +241,25 @@ impl Gap<'_> {
     /// Returns the way to accept it, if there is one.
     pub fn allowed_by(&self) -> Option<Allowed> {
         match self {
-            Gap::Inconclusive { .. } | Gap::MissedAssertion { .. } => Some(Allowed::Inconclusive),
+            Gap::Inconclusive { .. } | Gap::Unconfirmed { .. } | Gap::MissedAssertion { .. } => {
+                Some(Allowed::Inconclusive)
+            }
             Gap::Unanswered { .. } => Some(Allowed::Unanswered),
             Gap::Unreadable { .. } => Some(Allowed::Unreadable),
-            Gap::UnmatchedTarget { .. } | Gap::InertFaults { .. } => Some(Allowed::InertFaults),
+            Gap::UnmatchedTarget { .. }
+            | Gap::InertFaults { .. }
+            | Gap::InertFault { .. }
+            | Gap::MissedEvent { .. } => Some(Allowed::InertFaults),
             Gap::Unreached { .. } => None,
+        }
+    }
+
+    /// Returns whether it counts although the runs are only this much of a sweep.
+    fn counts_in(&self, extent: Extent) -> bool {
+        match self {
+            Gap::InertFault { .. } | Gap::MissedEvent { .. } => matches!(extent, Extent::Whole | Extent::Run),
+            Gap::Unconfirmed { .. } => true,
+            _ => extent == Extent::Whole || self.may_hide_violation(),
         }
     }
 
@@ -249,6 +295,11 @@ impl fmt::Display for Gap<'_> {
             Gap::MissedAssertion { message } => write!(f, "the assertion `{message}` passes under no seed"),
             Gap::UnmatchedTarget { target } => write!(f, "{target} never matches under any seed"),
             Gap::InertFaults { kind } => write!(f, "{kind} had no effect under any seed"),
+            Gap::InertFault { fault, why } => write!(f, "{fault} has no effect: {why}"),
+            Gap::MissedEvent { fault, why } => write!(f, "{fault} never happens: {why}"),
+            Gap::Unconfirmed { check, why } => {
+                write!(f, "exhaustive search violates `{check}`, but no timed run confirms that: {why}")
+            }
         }
     }
 }

@@ -50,8 +50,10 @@ pub enum Obstacle {
     Choices,
     /// A message arrives more than twice.
     Repetition,
-    /// The durations of timers and syncs contradict the order of the steps.
-    Spans,
+    /// The durations of timers contradict the order of the steps.
+    Timers,
+    /// The timers allow the order of the steps, but the durations of syncs do not.
+    Syncs,
     /// The timed runs do not violate the property.
     Otherwise,
 }
@@ -63,7 +65,8 @@ impl fmt::Display for Obstacle {
             Obstacle::SentBefore => "the scenario sends messages before the run",
             Obstacle::Choices => "no seed was found that makes the same random choices",
             Obstacle::Repetition => "a message arrives more than twice",
-            Obstacle::Spans => "the durations of timers and syncs do not allow this order of steps",
+            Obstacle::Timers => "the durations of timers do not allow this order of steps",
+            Obstacle::Syncs => "the durations of syncs do not allow this order of steps",
             Obstacle::Otherwise => "the timed run does not violate the property",
         })
     }
@@ -101,14 +104,13 @@ pub(super) fn case_while(
             Err(Obstacle::Choices) => continue,
             Err(obstacle) => return Err(obstacle),
         };
-        obstacle = obstacle.max(Obstacle::Spans);
         for case in cases(&walk).take_while(|_| goes_on()) {
             let case = Case { seed, ..case };
             if violates(&case) {
                 return Ok(case);
             }
-            obstacle = Obstacle::Otherwise;
         }
+        obstacle = obstacle.max(walk.times.obstacle());
         tries += 1;
         if tries == TRIES {
             break;

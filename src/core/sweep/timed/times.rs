@@ -1,5 +1,6 @@
 //! Finds times for the steps of a path: a system of difference constraints, solved by longest paths (Bellman and Ford).
 
+use super::Obstacle;
 use crate::base::node::NodeId;
 use crate::base::sorted::Set;
 use crate::base::time::nanoseconds_of;
@@ -30,6 +31,7 @@ pub(super) enum Wait {
 pub(super) const SLOWER: i64 = 100;
 
 /// The constraints on the times of steps. Steps are given by number; step 0 is the start of all nodes.
+#[derive(Clone)]
 pub(super) struct Constraints {
     /// The node that takes each step, or none if the step concerns the network.
     nodes: Vec<Option<NodeId>>,
@@ -58,6 +60,24 @@ impl Constraints {
     /// Returns the nodes with pending timers or syncs, for which a slow clock may help.
     pub(super) fn waiting(&self) -> Set<NodeId> {
         self.pending.iter().map(|(_, node, _)| *node).collect()
+    }
+
+    /// Returns why no run with these steps has shown their violation.
+    pub(super) fn obstacle(&self) -> Obstacle {
+        if self.is_solvable() {
+            return Obstacle::Otherwise;
+        }
+
+        let mut of_timers = self.clone();
+        of_timers.exact.retain(|(.., wait)| matches!(wait, Wait::Timer(_)));
+        of_timers.cancelled.retain(|(.., wait)| matches!(wait, Wait::Timer(_)));
+        of_timers.pending.retain(|(.., wait)| matches!(wait, Wait::Timer(_)));
+        if of_timers.is_solvable() { Obstacle::Syncs } else { Obstacle::Timers }
+    }
+
+    /// Returns whether any delays give the steps of each node their order, with correct clocks.
+    fn is_solvable(&self) -> bool {
+        self.solve((StepOrder::Causal, None), 1, 0, std::iter::empty()).is_some()
     }
 
     /// Returns the earliest times in nanoseconds, with at least `gap` between consecutive steps. One node may have a

@@ -87,6 +87,7 @@ impl Sweep<'_> {
             Gap::InertFaults { kind } => format!(
                 "{kind} have no effect under any seed of {seeds:?}, so they test nothing; choose other faults, or {allow}"
             ),
+            Gap::MissedEvent { .. } => format!("{gap}. If this is intended, {allow}"),
             _ => format!("undecided: {gap}. If this is intended, {allow}"),
         }
     }
@@ -128,16 +129,14 @@ impl Sweep<'_> {
             0 => "nothing panicked".to_string(),
             checks => format!("{} passed", count(checks as u64, "check")),
         };
-        let mut parts = vec![format!("{result} under {}", count(tally.seeds, "seed"))];
+        let faults = if tally.is_fault_free() { " without faults" } else { "" };
+        let mut parts = vec![format!("{result} under {}{faults}", count(tally.seeds, "seed"))];
         for check in passed.iter().filter(|check| check.exercised < tally.seeds) {
             parts.push(format!("`{}` is conclusive in {} of them", check.name, check.exercised));
         }
         for check in others {
             let why = check.unjudged.as_ref().map(|it| format!(" ({})", it.why)).unwrap_or_default();
             parts.push(format!("`{}` is inconclusive{why}", check.name));
-        }
-        if tally.has_events_in_set_up {
-            parts.push("the events of the set-up were not checked".to_string());
         }
         if self.check_interval > 1 {
             parts.push(format!("checks of the whole world sampled only 1 of {} events", self.check_interval));
@@ -146,7 +145,9 @@ impl Sweep<'_> {
         let kinds = tally.faults.keys().map(String::as_str);
         let (inert, effective): (Vec<&str>, Vec<&str>) =
             kinds.partition(|kind| tally.inert_kinds().any(|it| it == *kind));
-        if tally.faults.is_empty() {
+        if tally.has_tolerated_faults() {
+            parts.push("also under the faults that the model tolerates".to_string());
+        } else if tally.faults.is_empty() && !tally.is_fault_free() {
             parts.push("no random faults".to_string());
         } else if tally.seeds < SEEDS_FOR_ALL_KINDS && self.experiment.faults.nemesis.is_some() {
             parts.push("too few seeds to use every kind of fault".to_string());

@@ -21,6 +21,9 @@ const RENAMED: [[&str; 2]; 3] =
 /// The start of a setting that adds a fault: `faults+=crash replica-0 at 1s`.
 pub const ADD_FAULT: &str = "faults+=";
 
+/// The keys for which `--set` and `--vary` also take the name of their flag, unless the model has such a parameter.
+pub const SHORT_KEYS: [(&str, &str); 2] = [("loss", "network.loss_probability"), ("delay", "network.delay")];
+
 /// `KEY=VALUE` and its source.
 #[derive(Clone, Debug)]
 pub struct Setting {

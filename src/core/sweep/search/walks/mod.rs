@@ -83,7 +83,7 @@ impl<'e> Walks<'e> {
         if habits.is_costly {
             return None;
         }
-        let nemesis = experiment.faults.nemesis.as_ref()?;
+        let nemesis = experiment.faults.searched()?;
         let end = nanoseconds_of(nemesis.end());
         let mut timeouts: Vec<u64> = habits.timeouts().filter(|it| *it > end / 1_000).collect();
         if timeouts.is_empty() {
@@ -120,7 +120,7 @@ impl<'e> Walks<'e> {
         let seeds = if habits.has_script { Some(seeds.clone()) } else { None };
 
         let mut families = vec![Family::Dense];
-        if let Some(nemesis) = &experiment.faults.nemesis {
+        if let Some(nemesis) = experiment.faults.searched() {
             if AllowedFaults::new(Some(nemesis), Vec::new()).has_delays() {
                 families.push(Family::Holding);
             }
@@ -183,8 +183,7 @@ impl<'e> Walks<'e> {
     }
 
     fn long_style(&self, seed: u64) -> Style {
-        let horizon =
-            self.experiment.faults.nemesis.as_ref().map(|it| it.horizon_in(seed)).unwrap_or_default();
+        let horizon = self.experiment.faults.searched().map(|it| it.horizon_in(seed)).unwrap_or_default();
         Style::long(self.timeouts[self.timeouts.len() - 1], self.end.max(nanoseconds_of(horizon)))
     }
 
