@@ -53,6 +53,8 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
+          # The step `compatibility` reads the pages of a release.
+          fetch-depth: 0
       # Debian's version is too old for the tools of tests/page.
       - uses: actions/setup-node@v7
         with:
