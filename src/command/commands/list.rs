@@ -169,11 +169,7 @@ fn say_model(model: &dyn AnyModel) -> Result<()> {
     }
 
     if let Some(tolerance) = model.tolerance(None) {
-        say_wrapped(
-            "      faults   ",
-            ",",
-            &Vec::from_iter(tolerance.nemesis().kinds().iter().map(String::as_str)),
-        );
+        say("      faults   tolerates those of the nemesis `all`, except for what it assumes");
         tolerance.assumptions().iter().for_each(|assumption| say(&format!("      assumes  {assumption}")));
     }
 

@@ -1,6 +1,7 @@
 //! Asks the user before a failure file reads a secret, or files and variables from outside the project.
 
 mod project;
+mod root;
 mod signature;
 
 pub(crate) use signature::sign;

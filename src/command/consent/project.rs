@@ -1,5 +1,6 @@
 //! The user's project, and what its scenarios grant.
 
+use super::root::root;
 use super::signature::is_own;
 use crate::inspection::is_exported;
 use anyhow::{Result, ensure};
@@ -9,8 +10,8 @@ use netsplit_scenario::file::{LARGEST_SCENARIO, read_text_up_to};
 use netsplit_scenario::models::Models;
 use netsplit_scenario::trust::Resource;
 use std::collections::BTreeSet;
+use std::fs;
 use std::path::{Path, PathBuf};
-use std::{env, fs};
 
 /// The max number of directories that are searched for scenarios. One that is missed costs only a question.
 const MAX_DIRECTORIES: usize = 2_000;
@@ -75,18 +76,6 @@ fn scenarios<'p>(
         near.clone().into_iter().flat_map(|directory| files(&directory, &["toml", "yaml", "yml", "json"]));
     let far = root.into_iter().flat_map(directories).filter(move |directory| !near.contains(directory));
     likely.chain(far.flat_map(|directory| files(&directory, &["toml"]))).filter(is_users)
-}
-
-/// Returns the repository around the current directory, or else that directory. One with unrelated files is no project.
-pub(super) fn root(current: &Path) -> Option<&Path> {
-    // A browser has only the files that it was given.
-    if cfg!(target_family = "wasm") {
-        return Some(current);
-    }
-    let shared = env::home_dir().into_iter().chain([env::temp_dir(), "/tmp".into()]);
-    let shared: Vec<PathBuf> = shared.flat_map(fs::canonicalize).collect();
-    let mut candidates = current.ancestors().filter(|path| !shared.iter().any(|it| it.starts_with(path)));
-    candidates.clone().find(|path| path.join(".git").exists()).or(candidates.next())
 }
 
 /// All that a scenario reads when the user runs it.

@@ -21,7 +21,7 @@ fn signature(file: &FailureFile) -> Option<String> {
     use std::os::unix::fs::MetadataExt;
 
     let current = std::fs::canonicalize(".").ok()?;
-    let root = super::project::root(&current)?.metadata().ok()?;
+    let root = super::root::root(&current)?.metadata().ok()?;
     let birth = root.created().ok()?.duration_since(std::time::UNIX_EPOCH).ok()?;
     // Some file systems invent a time.
     if birth.subsec_nanos() == 0 {

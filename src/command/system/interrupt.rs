@@ -15,8 +15,8 @@
 
 #[cfg(target_family = "wasm")]
 use super::no_terminal::ctrlc;
-use super::output::leave;
 use super::terminal::say_aside;
+use super::unfinished::leave;
 use crate::Exit;
 use netsplit::check::driver::TimeLimit;
 #[cfg(unix)]

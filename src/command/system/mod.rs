@@ -11,4 +11,5 @@ pub(crate) mod output;
 mod program;
 pub(crate) mod progress;
 pub(crate) mod terminal;
+pub(crate) mod unfinished;
 pub(crate) mod written;

@@ -1,9 +1,9 @@
 //! Output files. They appear complete or not at all, and never replace an input.
 
 use super::terminal::{report_lost, say, say_aside};
+use super::unfinished::Unfinished;
 use super::written::{self, Entry, PAGE, Results, Written, entry, entry_of_file};
 use super::{file_names, in_use, interrupt};
-use crate::Exit;
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use netsplit::mask::masked_bytes;
 use netsplit::page::{Page, Run};
@@ -15,49 +15,6 @@ use std::collections::BTreeSet;
 use std::fs::{self, File, TryLockError};
 use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, MutexGuard, PoisonError};
-
-/// Temporary files and new directories.
-static UNFINISHED: Mutex<BTreeSet<PathBuf>> = Mutex::new(BTreeSet::new());
-
-fn unfinished() -> MutexGuard<'static, BTreeSet<PathBuf>> {
-    UNFINISHED.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
-/// Ends the process and removes unfinished output.
-pub(crate) fn leave(exit: Exit) -> ! {
-    // Nothing is created while this is locked. Directories come before their files.
-    let unfinished = unfinished();
-    unfinished.iter().rev().for_each(|path| remove(path));
-    std::process::exit(exit.settled() as i32);
-}
-
-/// Removes a file or an empty directory, if it exists.
-fn remove(path: &Path) {
-    let _ = fs::remove_file(path).or_else(|_| fs::remove_dir(path));
-}
-
-/// The path of a temporary file or a new directory, which is removed on drop. This spares finished output: a finished file
-/// has been renamed, and a finished directory is not empty.
-struct Unfinished(PathBuf);
-
-impl Unfinished {
-    fn create<T>(path: PathBuf, create: impl Fn(&Path) -> io::Result<T>) -> io::Result<(Unfinished, T)> {
-        let mut unfinished = unfinished();
-        let created = create(&path)?;
-        unfinished.insert(path.clone());
-        Ok((Unfinished(path), created))
-    }
-}
-
-impl Drop for Unfinished {
-    fn drop(&mut self) {
-        // After that, the path may belong to another command, so `leave` must not remove it again.
-        let mut unfinished = unfinished();
-        remove(&self.0);
-        unfinished.remove(&self.0);
-    }
-}
 
 /// Separates the name of a file from the id of the process that is writing it.
 const PARTIAL: &str = ".partial-";

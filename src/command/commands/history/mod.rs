@@ -10,8 +10,9 @@ mod directory;
 
 use crate::Exit;
 use crate::system::foreign;
-use crate::system::output::{PartialFile, leave};
+use crate::system::output::PartialFile;
 use crate::system::terminal::{self, quoted_path, say, say_aside};
+use crate::system::unfinished::leave;
 use crate::system::{interrupt, progress};
 use anyhow::{Result, anyhow, bail};
 use directory::find;

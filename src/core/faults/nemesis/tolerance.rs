@@ -96,7 +96,12 @@ impl Assumption {
 /// Writes `no crashes or kills: a peer has no disk`.
 impl fmt::Display for Assumption {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "no {}", Vec::from_iter(self.faults.kinds()).join(" or "))?;
+        let mut kinds = Vec::from_iter(self.faults.kinds());
+        let last = kinds.pop().expect("a nemesis has a kind");
+        match kinds.is_empty() {
+            true => write!(f, "no {last}")?,
+            false => write!(f, "no {} or {last}", kinds.join(", "))?,
+        }
         if let Some(check) = self.check {
             write!(f, " for `{check}`")?;
         }
