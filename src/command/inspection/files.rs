@@ -3,7 +3,7 @@
 use crate::system::terminal::say_aside;
 use anyhow::{Context, Result};
 use netsplit::fingerprint::fingerprint;
-use netsplit::mask::masked_bytes;
+use netsplit::mask::{masked, masked_bytes};
 use netsplit_host::inspection::Machine;
 use netsplit_scenario::file::inputs;
 use std::borrow::Cow;
@@ -76,11 +76,20 @@ pub(super) fn replace(directory: &Path, machines: &[(String, Machine)]) -> Resul
     Ok(true)
 }
 
-/// Masks the secrets in the files at or below a path.
+/// Masks the secrets in the files at or below a path, and in the names below it.
 fn mask(path: &Path) -> io::Result<()> {
     let metadata = path.symlink_metadata()?;
     if metadata.is_dir() {
-        return fs::read_dir(path)?.try_for_each(|entry| mask(&entry?.path()));
+        for entry in fs::read_dir(path)?.collect::<io::Result<Vec<_>>>()? {
+            mask(&entry.path())?;
+            if let Cow::Owned(mut name) = masked(&entry.file_name().to_string_lossy()) {
+                // Secrets of one length have the same mask.
+                while path.join(&name).symlink_metadata().is_ok() {
+                    name.push('*');
+                }
+                fs::rename(entry.path(), path.join(name))?;
+            }
+        }
     }
     if metadata.is_file()
         && let Cow::Owned(masked) = masked_bytes(&fs::read(path)?)

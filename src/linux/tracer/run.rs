@@ -223,7 +223,10 @@ impl Tracer {
 
         if !call.progress.is_retry && (self.log.is_some() || self.lists_calls) {
             let text = format!("thread {tid}: {}", syscall::describe(&call));
-            let _ = self.log.as_mut().map(|log| writeln!(log, "{} {text}", call.kernel.now));
+            let _ = self
+                .log
+                .as_mut()
+                .map(|log| writeln!(log, "{} {}", call.kernel.now, netsplit::mask::masked(&text)));
             call.kernel.turn.calls.extend(self.lists_calls.then_some(text));
         }
         let reply = syscall::dispatch(&mut call);

@@ -30,7 +30,7 @@ use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::Read;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 const VERSION: u64 = 2;
 const FORMAT: &str = "netsplit failure";
@@ -54,6 +54,9 @@ pub struct FailureFile {
     secrets: Vec<Secret>,
     #[serde(default, skip_serializing_if = "SecretFiles::is_empty")]
     secret_files: SecretFiles,
+    /// The directory of the scenario, if it is not where the file names it.
+    #[serde(skip)]
+    elsewhere: Option<PathBuf>,
     /// Shows the project in which it was saved that [it has not changed](Self::signed_part).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub signature: Option<String>,
@@ -114,6 +117,7 @@ impl FailureFile {
             programs: runner.model.executables(scenario),
             secrets: Vec::new(),
             secret_files: SecretFiles::default(),
+            elsewhere: None,
             signature: None,
             seed,
             plan,
@@ -199,7 +203,8 @@ impl FailureFile {
     pub fn directory(&self) -> &Path {
         let directory =
             self.programs.as_ref().map_or(&self.secret_files.directory, |programs| &programs.directory);
-        Some(Path::new(directory)).filter(|directory| directory.is_dir()).unwrap_or(Path::new(""))
+        let named = Some(Path::new(directory)).filter(|directory| directory.is_dir());
+        self.elsewhere.as_deref().or(named).unwrap_or(Path::new(""))
     }
 
     /// Returns whether a replay may read anything from the machine.
@@ -373,6 +378,7 @@ impl FailureFile {
         if file.engine <= 7 {
             file.text = engine_7::convert(&file.text);
         }
+        file.elsewhere = file.secret_files.elsewhere(file.directory());
         Ok(file)
     }
 }
@@ -444,6 +450,7 @@ impl Saved {
         scenario.read_secrets(&[]);
         scenario.secrets.extend(restoration.values_anywhere(&stored.text));
         scenario.restored = restoration.values();
+        scenario.stored_text.clone_from(&stored.text);
 
         let lines = file.shrunk.as_ref().map(|shrunk| shrunk.case.join("\n"));
         let runner = Runner::new(models, scenario).with_context(inner)?;
@@ -475,6 +482,7 @@ impl Saved {
         scenario.boundary.clone_from(&self.runner.scenario.boundary);
         scenario.secrets.clone_from(&self.runner.scenario.secrets);
         scenario.restored.clone_from(&self.runner.scenario.restored);
+        scenario.stored_text.clone_from(&self.runner.scenario.stored_text);
         // Figures can name files, which consent does not cover.
         if scenario.plots.remove_readers_of_files() {
             warn(

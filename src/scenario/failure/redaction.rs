@@ -137,7 +137,11 @@ impl Restoration {
     /// Reads the sources of the placeholders.
     pub(super) fn read(sources: &[Secret], directory: &Path) -> Result<Restoration> {
         let values = sources.iter().map(|source| Ok((source.clone(), source.value(directory)?)));
-        values.collect::<Result<_>>().map(Restoration).context("a replay needs the original's secrets")
+        let values = values.collect::<Result<_>>().with_context(|| {
+            let place = std::path::absolute(Path::new(".").join(directory)).unwrap_or_default();
+            format!("in {}, a replay needs the original's secrets", place.display())
+        });
+        values.map(Restoration)
     }
 
     /// Returns all values.
@@ -151,7 +155,7 @@ impl Restoration {
         for (index, (source, value)) in self.0.iter().enumerate() {
             let is_whole =
                 ["\"", "\\n\""].iter().any(|end| text.contains(&format!("\"{}{end}", placeholder(index))));
-            if is_whole && is_ordinary(value) {
+            if is_whole && (is_ordinary(value) || text.contains(value)) {
                 values.remove(source);
             }
         }

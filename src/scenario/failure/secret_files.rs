@@ -1,5 +1,6 @@
 //! The secret files of a failure file, which has their names and hashes in place of their content.
 
+use crate::file::private::repository;
 use netsplit::fingerprint::fingerprint;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -10,6 +11,9 @@ use std::path::{Path, PathBuf};
 pub(super) struct SecretFiles {
     /// The directory of the scenario, as it was named on the command line.
     pub(super) directory: String,
+    /// The same from the root of the repository, for a replay in another of its directories.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    in_repository: Option<PathBuf>,
     /// The hash of each file, by its path from there.
     hashes: BTreeMap<String, String>,
 }
@@ -24,11 +28,29 @@ fn hash(file: &Path) -> Option<String> {
     Some(format!("{:04x}", fingerprint(&content) as u16))
 }
 
+/// Returns the way from the root of the current repository to a directory in it.
+fn from_root(directory: &Path) -> Option<PathBuf> {
+    let current = Path::new(".").canonicalize().ok()?;
+    let real = directory.join(".").canonicalize().ok()?;
+    real.strip_prefix(repository(&current)?).ok().map(Path::to_path_buf)
+}
+
 impl SecretFiles {
     /// Describes these files of the scenario in `directory`, as they are now.
     pub(super) fn of(directory: &Path, names: impl Iterator<Item = String>) -> SecretFiles {
         let hashes = names.filter_map(|name| Some((name.clone(), hash(&directory.join(name))?))).collect();
-        SecretFiles { directory: directory.display().to_string(), hashes }
+        SecretFiles {
+            directory: directory.display().to_string(),
+            in_repository: from_root(directory),
+            hashes,
+        }
+    }
+
+    /// Returns the directory of the scenario in the current repository, if its old name leads elsewhere from here.
+    pub(super) fn elsewhere(&self, named: &Path) -> Option<PathBuf> {
+        let wanted = self.in_repository.as_ref().filter(|it| Some(*it) != from_root(named).as_ref())?;
+        let to_root = PathBuf::from_iter(from_root(Path::new(""))?.iter().map(|_| ".."));
+        Some(to_root.join(wanted)).filter(|directory| directory.is_dir())
     }
 
     pub(super) fn is_empty(&self) -> bool {

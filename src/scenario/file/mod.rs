@@ -116,6 +116,8 @@ pub struct Scenario {
     pub secrets: secrets::Values,
     /// The values that have replaced the placeholders of its failure file.
     pub(crate) restored: secrets::Values,
+    /// Its text in its failure file, with the placeholders. Empty if it is not from one.
+    pub(crate) stored_text: String,
     /// The changes that take the place of its description.
     changes: Vec<String>,
     /// For the line numbers of errors.
@@ -275,6 +277,7 @@ impl Scenario {
             table_files: Vec::new(),
             secrets: Default::default(),
             restored: Default::default(),
+            stored_text: String::new(),
             changes: Vec::new(),
             text,
         };

@@ -77,9 +77,14 @@ impl Listing {
     }
 }
 
+/// Returns the root of the Git repository around a canonical path.
+pub(crate) fn repository(path: &Path) -> Option<&Path> {
+    path.ancestors().find(|above| above.join(".git").exists())
+}
+
 /// Returns what Git ignores at or below a path. If Git is missing or refuses the repository, that may be anything.
 fn ignored(path: &Path) -> BTreeSet<PathBuf> {
-    if !path.ancestors().any(|above| above.join(".git").exists()) {
+    if repository(path).is_none() {
         return BTreeSet::new();
     }
     let (directory, name) = match path.parent().zip(path.file_name()) {
@@ -107,7 +112,13 @@ fn ignored(path: &Path) -> BTreeSet<PathBuf> {
 #[cfg(unix)]
 fn is_for_owner(file: &Path) -> bool {
     use std::os::unix::fs::MetadataExt;
-    file.metadata().is_ok_and(|file| file.mode() & 0o044 == 0)
+    let lacks = |path: &Path, bits: u32| path.metadata().is_ok_and(|it| it.mode() & bits == 0);
+
+    // A home or a temporary directory around the project is closed, too, and says nothing about one file.
+    let current = fs::canonicalize(".").ok().filter(|current| !std::env::temp_dir().starts_with(current));
+    let project = repository(file).or(current.as_deref());
+    let is_inside = |path: &&Path| project.is_some_and(|root| path.starts_with(root) && *path != root);
+    lacks(file, 0o044) || file.ancestors().skip(1).take_while(is_inside).any(|above| lacks(above, 0o011))
 }
 
 #[cfg(not(unix))]

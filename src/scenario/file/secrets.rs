@@ -28,6 +28,8 @@ pub enum Secret {
     Line { of: Box<Secret>, number: usize },
     /// The same for a word of a line.
     Word { of: Box<Secret>, number: usize },
+    /// The same for a field of a word, such as the password of a URL.
+    Field { of: Box<Secret>, number: usize },
     /// The content itself, for files that are not private.
     Text(String),
 }
@@ -62,10 +64,11 @@ impl Secret {
                     format!("{} has no line {number}", of.outside().unwrap_or("the text".into()))
                 })
             }
-            Secret::Word { of, number } => {
-                let line = of.value(directory)?;
-                let word = number.checked_sub(1).and_then(|index| words(&line).get(index).copied());
-                word.map(Vec::from)
+            Secret::Word { of, number } | Secret::Field { of, number } => {
+                let text = of.value(directory)?;
+                let parts = if matches!(self, Secret::Word { .. }) { words(&text) } else { fields(&text) };
+                let part = number.checked_sub(1).and_then(|index| parts.get(index).copied());
+                part.map(Vec::from)
                     .with_context(|| format!("{} has changed", of.file().unwrap_or("the text")))
             }
             Secret::Text(text) => Ok(text.clone().into_bytes()),
@@ -87,7 +90,9 @@ impl Secret {
                 path.canonicalize().ok().or_else(pipe).map(Resource::File)
             }
             Secret::Variable(name) => Some(Resource::Variable(name.clone())),
-            Secret::Line { of, .. } | Secret::Word { of, .. } => of.source(directory),
+            Secret::Line { of, .. } | Secret::Word { of, .. } | Secret::Field { of, .. } => {
+                of.source(directory)
+            }
             Secret::Text(_) => None,
         }
     }
@@ -99,7 +104,9 @@ impl Secret {
                 let path = directory.join(file);
                 !path.is_file() && !pipes().contains_key(&path)
             }
-            Secret::Line { of, .. } | Secret::Word { of, .. } => of.may_block(directory),
+            Secret::Line { of, .. } | Secret::Word { of, .. } | Secret::Field { of, .. } => {
+                of.may_block(directory)
+            }
             Secret::Variable(_) | Secret::Text(_) => false,
         }
     }
@@ -108,7 +115,7 @@ impl Secret {
     pub(crate) fn file(&self) -> Option<&str> {
         match self {
             Secret::File(file) | Secret::Dotenv { file, .. } => Some(file),
-            Secret::Line { of, .. } | Secret::Word { of, .. } => of.file(),
+            Secret::Line { of, .. } | Secret::Word { of, .. } | Secret::Field { of, .. } => of.file(),
             Secret::Variable(_) | Secret::Text(_) => None,
         }
     }
@@ -118,7 +125,7 @@ impl Secret {
         match self {
             Secret::File(file) | Secret::Dotenv { file, .. } => Some(file.clone()),
             Secret::Variable(name) => Some(format!("${name}")),
-            Secret::Line { of, .. } | Secret::Word { of, .. } => of.outside(),
+            Secret::Line { of, .. } | Secret::Word { of, .. } | Secret::Field { of, .. } => of.outside(),
             Secret::Text(_) => None,
         }
     }
@@ -127,7 +134,9 @@ impl Secret {
 /// Returns the words of a line. Names and their values are separate words.
 pub(super) fn words(line: &str) -> Vec<&str> {
     let mut words = Vec::new();
-    for word in line.split(|c: char| c.is_whitespace() || "\"'`,;$\\()[]{}<>".contains(c)) {
+    let is_gap = |c: char| c.is_whitespace() || "\"'`,;$\\()[]{}<>".contains(c);
+    // A string of JSON can have the lines of a key.
+    for word in line.split("\\n").flat_map(|part| part.split(is_gap)) {
         match word.split_once('=') {
             // Base64 ends with this sign.
             Some((name, value)) if !value.trim_matches('=').is_empty() => words.extend([name, value]),
@@ -136,6 +145,11 @@ pub(super) fn words(line: &str) -> Vec<&str> {
     }
     words.retain(|word| !["", "="].contains(word));
     words
+}
+
+/// Returns the parts of a word such as a URL or a line of `.pgpass`.
+pub(super) fn fields(word: &str) -> Vec<&str> {
+    word.split("://").flat_map(|part| part.split([':', '@', '?', '&'])).collect()
 }
 
 /// Returns the content of the pipes that have been read. Each can be read only once.

@@ -1,13 +1,18 @@
 //! All that stays out of the shared output of a scenario: its declared secrets, and the private files that it reads.
 
-use super::credentials::{self, is_common};
+use super::credentials::{Credentials, is_common};
 use super::nodes::small_text;
 use super::private::{is_secret, secrets_in};
 use super::secrets::{Secret, Values};
 use super::{Scenario, dotenv};
 use crate::trust::Resource;
 use std::collections::BTreeSet;
+use std::fs::File;
+use std::io::Read;
 use std::path::{Path, PathBuf};
+
+/// The number of bytes of a file that are searched. A larger one has data, and a sweep searches it for each row.
+const SEARCHED: u64 = 2_000_000;
 
 /// The secrets of a scenario.
 #[derive(Default)]
@@ -54,15 +59,29 @@ impl Withheld {
         let sources = BTreeSet::from_iter(sources.map(|file| scenario.name_of(file)));
         let known = scenario.secrets.keys().chain(scenario.restored.keys()).filter_map(Secret::file);
 
+        let (own, mut unnamed) = (scenario.own_name(), Values::new());
         for file in
             withheld.files.iter().chain(&sources).map(String::as_str).chain(known).collect::<BTreeSet<_>>()
         {
-            let Some(text) = small_text(&scenario.directory.join(file)) else { continue };
-            withheld.values.extend(credentials::in_file(file, text.trim()));
+            let Some(text) = searched_text(&scenario.directory.join(file)) else { continue };
+            let found = Credentials::in_file(file, text.trim());
+            withheld.values.extend(found.named);
+            // A failure file has its scenario even if that is a secret, and should not need it for each id.
+            if own.as_deref() != Some(file) {
+                unnamed.extend(found.unnamed);
+            }
             if sources.contains(file) {
                 withheld.wholes.extend(variables(file, &text));
             }
         }
+
+        // With a placeholder for the setting `us-east-1`, a replay with other settings would run another script.
+        if !unnamed.is_empty() {
+            let public = public_texts(scenario, reads);
+            unnamed.retain(|_, value| !public.iter().any(|text| text.contains(&**value)));
+        }
+        withheld.values.extend(unnamed);
+        withheld.values.retain(|_, value| !scenario.has_node(value));
         withheld.values.extend(scenario.secrets_so_far());
         withheld
     }
@@ -86,11 +105,39 @@ impl Withheld {
         let values = self.values.iter().filter(|(source, value)| !is_long_file(source, value));
         for line in values.flat_map(|(_, value)| value.lines()) {
             let value = line.trim_matches(['"', ',', ' ']);
-            if !is_common(value) && !is_public(value) {
-                netsplit::mask::hide(value);
-            }
+            // Output can have the bytes that are no UTF-8 in any form.
+            let parts = value.split(char::REPLACEMENT_CHARACTER).chain([value]);
+            parts.filter(|part| !is_common(part) && !is_public(part)).for_each(netsplit::mask::hide);
         }
     }
+}
+
+/// Returns the beginning of a file in any encoding, unless it is binary.
+fn searched_text(path: &Path) -> Option<String> {
+    // A pipe can be read only once.
+    if !path.is_file() {
+        return None;
+    }
+    let mut bytes = Vec::new();
+    File::open(path).ok()?.take(SEARCHED).read_to_end(&mut bytes).ok()?;
+    let is_binary = bytes.contains(&0) && str::from_utf8(&bytes).is_err();
+    (!is_binary).then(|| String::from_utf8_lossy(&bytes).into_owned())
+}
+
+/// Returns what the user has written into the files of a scenario that are no secrets.
+fn public_texts(scenario: &Scenario, reads: &BTreeSet<Resource>) -> Vec<String> {
+    // Compose has put the variables into a project in JSON.
+    let written = scenario.inputs.iter().filter(|file| file.extension().is_none_or(|it| it != "json"));
+    let embedded = scenario.content.files.iter().map(|entry| scenario.directory.join(&entry.name));
+    let mut files = BTreeSet::from_iter(written.cloned().chain(embedded));
+    for read in reads {
+        if let Resource::File(path) = read {
+            files.insert(path.clone());
+        }
+    }
+
+    let texts = files.iter().filter(|file| !is_secret(file)).filter_map(|file| small_text(file));
+    texts.chain([scenario.stored_text.clone()]).collect()
 }
 
 /// Returns the variables of a file, except the empty ones.
@@ -109,10 +156,12 @@ fn variables(file: &str, text: &str) -> Values {
 
 /// Returns whether a file is a secret with something like a password or a key in it.
 pub fn has_credentials(file: &Path) -> bool {
-    let Some(text) = small_text(file).filter(|_| is_secret(file)) else { return false };
-    let values = credentials::in_file(&file.file_name().unwrap_or_default().to_string_lossy(), text.trim());
-    values
+    let Some(text) = searched_text(file).filter(|_| is_secret(file)) else { return false };
+    let found = Credentials::in_file(&file.file_name().unwrap_or_default().to_string_lossy(), text.trim());
+    found
+        .named
         .iter()
+        .chain(&found.unnamed)
         .any(|(source, value)| !matches!(source, Secret::File(_)) || !value.contains(char::is_whitespace))
 }
 
@@ -122,6 +171,19 @@ impl Scenario {
         // A failure file names its tables only then.
         let is_of_failure = self.inputs.is_empty();
         self.table_files.iter().any(|file| is_of_failure || is_secret(file))
+    }
+
+    /// Returns the name of its own file, unless Compose has read that.
+    fn own_name(&self) -> Option<String> {
+        self.inputs.first().filter(|_| !self.is_from_compose).map(|file| self.name_of(file))
+    }
+
+    /// Returns whether this is the name of a role, or of one of its nodes.
+    fn has_node(&self, name: &str) -> bool {
+        let numbered = name.rsplit_once('-').and_then(|(role, index)| Some((role, index.parse().ok()?)));
+        self.nodes().into_iter().any(|(own, node)| {
+            own == name || numbered.is_some_and(|(role, index)| role == own && Some(index) < node.count)
+        })
     }
 
     /// Returns the path of a file relative to the scenario, so that it also fits another checkout.

@@ -228,6 +228,82 @@ fn a_program_in_an_ignored_directory_is_no_secret_and_an_ignored_script_keeps_it
 }
 
 #[test]
+fn a_setting_that_a_shared_file_has_too_stays_as_it_is() {
+    let Some(place) = Place::new("secret-settings") else { return };
+    let place = place.ignoring(".env");
+    place.write(".env", &format!("{ENV}REGION=us-east-1\nZONE=zone-a-12\nAUTH=postgres-1\n"));
+    place.write("app.sh", "case us-east-1 in us-*) echo lost in us-east-1 $2;; esac");
+    let rest = "[nodes.postgres]\ncommand = ['sleep', '99']\ncount = 2";
+    let rest = format!("{LOST}\n{rest}\n{}", super::fault("crash = 'postgres-1'"));
+    place.write("s.toml", &scenario(&["sh", "app.sh", ".env", "zone-a-12"], &rest));
+
+    let file = place.failure("s.toml");
+    expect(place.netsplit(&format!("replay {file}")), 0, "lost in us-east-1 zone-a-12");
+    expect(place.other(&file).netsplit("replay f.json --trust"), 0, "lost in us-east-1 zone-a-12");
+}
+
+#[test]
+fn a_password_is_found_in_a_url_of_a_large_file_in_another_encoding() {
+    let Some(place) = Place::new("secret-url") else { return };
+    let place = place.ignoring(".env");
+    let text = format!("\n{}\nURL=db://shop:{TOKEN}@db/x", "#".repeat(300_000));
+    fs::write(place.0.join(".env"), [b"# caf\xe9", text.as_bytes()].concat()).expect("a file");
+    let rest = format!("{LOST}\nfiles = ['.env']\nenvironment.COPY = '{TOKEN}'");
+    place.write("s.toml", &shell("echo lost $COPY", &rest));
+
+    let file = place.failure("s.toml");
+    assert_lacks(&place.0.join(&file), TOKEN);
+    expect(place.netsplit(&format!("replay {file}")), 0, "lost ****************");
+}
+
+#[test]
+fn a_closed_directory_makes_secrets_only_inside_the_project_and_a_scenario_can_be_one() {
+    let Some(place) = Place::new("secret-closed") else { return };
+    let place = place.ignoring("s.toml");
+    for directory in ["", "below"] {
+        fs::set_permissions(place.0.join(directory), fs::Permissions::from_mode(0o700)).expect("a directory");
+    }
+    place.write("below/k", "text of k");
+    place.write("plain", "text of plain");
+    let rest = format!("{LOST}\nfiles = ['below/k', 'plain']\nenvironment={{DB_PASS='{TOKEN}'}}");
+    place.write("s.toml", &shell("echo lost $DB_PASS Order0017", &rest));
+
+    let file = place.failure("s.toml");
+    [TOKEN, "text of k"].iter().for_each(|value| assert_lacks(&place.0.join(&file), value));
+    assert!(place.read(&file).contains("text of plain"));
+    expect(place.netsplit(&format!("replay {file}")), 0, "lost **************** Order0017");
+}
+
+#[test]
+fn a_replay_in_another_directory_of_the_repository_reads_the_secret_of_its_scenario() {
+    let Some(place) = Place::new("secret-elsewhere") else { return };
+    let place = place.ignoring(".env");
+    let below = Place(place.0.join("below"));
+    place.write(".env", "PORT=1");
+    below.write(".env", ENV);
+    below.write("s.toml", &scenario(&["cat", ".env"], "never_prints = '8080'"));
+
+    let replay = format!("replay below/{}", below.failure("s.toml"));
+    expect(place.netsplit(&replay), 0, "same     digest");
+    fs::remove_file(below.0.join(".env")).expect("it was written");
+    expect(place.netsplit(&replay), 2, "below, a replay needs the original's secrets: cannot read .env");
+}
+
+#[test]
+fn the_log_of_syscalls_and_the_names_of_kept_files_have_no_secret() {
+    let Some(place) = Place::new("secret-calls") else { return };
+    let place = place.ignoring(".env");
+    place.write(".env", ENV);
+    place.write("s.toml", &shell(". ./.env; echo 1 > $API_TOKEN; exit 1", "files = ['.env']"));
+
+    let mut command = super::command(&place.0, &["run", "s.toml", "--out", "out"]);
+    assert!(command.env("NETSPLIT_CALLS", "below").output().is_ok());
+    assert_lacks(&place.0.join("below"), TOKEN);
+    assert!(place.read("below/node-1.log").contains("****************"));
+    assert_eq!(place.read("out/files/node/home/user/****************"), "1\n");
+}
+
+#[test]
 fn an_ignored_table_is_named_and_read_again() {
     let Some(place) = Place::new("secret-table") else { return };
     let place = place.ignoring("*.csv");
