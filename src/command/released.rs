@@ -12,6 +12,11 @@ pub(crate) fn has_new_deadline(scenario: &Scenario) -> bool {
             .contains(&scenario.name.as_str())
 }
 
+/// Returns whether a saved row is of a release in which a crashed node kept its gauges. None of these counted `fault_free`.
+pub(crate) fn keeps_gauges_in_crashes(row: &Json) -> bool {
+    row.get("fault_free").is_none()
+}
+
 /// Adds the number of seeds that have exercised each check, and returns whether it was missing.
 ///
 /// Earlier releases only counted the seeds in which a fault lasted to the end. The others count as exercised, except for a history

@@ -21,7 +21,8 @@ impl Environment {
         let path = compose.with_file_name(".env");
         let file = path.strip_prefix(directory).unwrap_or(&path).display().to_string();
         netsplit_scenario::file::inputs::record(&path);
-        Environment { file, text: std::fs::read_to_string(path).unwrap_or_default() }
+        let bytes = std::fs::read(path).unwrap_or_default();
+        Environment { file, text: String::from_utf8_lossy(&bytes).into_owned() }
     }
 
     /// Returns the source of a variable, if it is set.

@@ -489,6 +489,13 @@ fn files_of_outages_share_one_clock() {
 }
 
 #[test]
+fn a_misspelt_text_in_a_list_of_where_is_refused() {
+    let keys = format!("{OUTAGES}where.service = ['DB', 'Wbe']");
+    let error = report(&empty_directory("where-list"), &keys, "service,start,end\nWeb,0s,1s\nDB,2s,3s\n");
+    assert!(error.expect_err("a misspelt text").contains("no row where service is \"Wbe\""));
+}
+
+#[test]
 fn the_outages_of_a_service_hit_all_its_nodes() {
     let directory = empty_directory("service");
     let keys = format!("{OUTAGES}columns = ['began', 'duration']\nwhere.service = 'API'");

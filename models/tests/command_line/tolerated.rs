@@ -65,6 +65,7 @@ fn a_report_names_a_fault_that_the_model_assumes_away() {
         "run bully --fault 'isolate @leader at 2s for 3s'",
         "run lease --duration 60s --fault 'pause @leader at 5s for 30s'",
         "run heartbeat --loss 50%",
+        "sweep 3pc --loss 30% --seeds 10 --no-shrink",
         "sweep bully --nemesis pauses --seeds 4 --vary nodes=3,4",
     ] {
         netsplit_quoted(&directory, line).assert_code(1).assert_contains(OUTSIDE);

@@ -53,7 +53,9 @@ fn a_changed_scenario_is_titled_by_what_it_shows() {
         ("run", "--delay 3ms", "with delay=3ms"),
         ("run", "--set no_faults=true", "with no_faults=true"),
         ("run", "--fault 'crash replica-1 at 0s'", "with crash replica-1 at 0s"),
+        ("run", "--nemesis pauses", "with nemesis"),
         ("plot", "--seeds 1 --vary replicas=5,7", ""),
+        ("plot", "--seeds 1 --vary replicas=5,3", ""),
     ] {
         let [figure, page] = drawn("changed-title", command, flags);
         assert!(figure.contains("availability over time") && figure.contains(change), "{flags}: {figure}");
@@ -69,7 +71,7 @@ fn a_scenario_keeps_its_words_while_the_figure_shows_it() {
     for (command, flags) in [
         ("run", "--set replicas=3 --set pause=0.05s --duration 400ms"),
         ("run", "--set clients=2"),
-        ("plot", "--seeds 1 --vary replicas=5,3"),
+        ("plot", "--seeds 1 --vary clients=1,2"),
     ] {
         let [figure, page] = drawn("same-title", command, flags);
         assert!(figure.contains("Three replicas") && figure.contains("Served by three"), "{flags}");
@@ -79,6 +81,25 @@ fn a_scenario_keeps_its_words_while_the_figure_shows_it() {
     let [figure, _] =
         drawn("same-title", "run", "--set replicas=5 --set description=Five --plot y_label=Mine");
     assert!(figure.contains(">Five<") && figure.contains(">Mine<"), "{figure}");
+}
+
+#[test]
+fn a_figure_against_the_varied_key_keeps_its_words() {
+    let directory = empty_directory("written-for-sweeps");
+    fs::write(directory.join("own.toml"), WORDED.replace("x=time", "x=replicas,title=By size")).unwrap();
+    netsplit_line(&directory, "plot own.toml --seeds 1 --vary replicas=5,7 --out out").assert_code(0);
+    assert!(fs::read_to_string(directory.join("out/f.svg")).unwrap().contains(">By size<"));
+}
+
+#[test]
+fn the_lag_of_dead_consumers_grows_under_a_new_leader() {
+    let lag = |duration: &str| {
+        let faults = "--fault 'crash consumer at 1s' --fault 'crash broker at 2s for 1s'";
+        let line = format!("run kafka --duration {duration} --set checks=[] {faults} --json");
+        let json = netsplit_quoted(&empty_directory("lag"), &line).json();
+        json["metrics"]["gauges"]["consumer lag"]["max"].as_u64().expect("a count")
+    };
+    assert!(lag("40s") > 2 * lag("3s"));
 }
 
 #[test]

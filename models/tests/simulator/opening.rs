@@ -147,7 +147,7 @@ fn an_order_that_the_delays_rule_out_is_described() {
     let say = |remark: &str| said.borrow_mut().push_str(remark);
     assert!(experiment.beside_seeds(100, &(0..1), 1, &|| true, &say).is_none());
     let said = said.into_inner();
-    assert!(said.starts_with("`the order is kept` relies on the settings"), "{said}");
+    assert!(said.starts_with("these steps would break `the order is kept`"), "{said}");
     assert!(said.contains("they need other delays") && said.contains("\n    2  "), "{said}");
 }
 

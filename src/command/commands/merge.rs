@@ -75,13 +75,14 @@ pub(crate) fn merge(models: &Models, options: &Options) -> Result<Exit> {
     }
     figures::check_windows(plan, &rows, &options.report.plots)?;
     let is_missing = |part: &u64| !parts.get(part).is_some_and(|(_, progress)| progress.is_finished());
+    let finished = rows.iter().map(|row| row.tally.seeds).max().unwrap_or(0);
     let shared = Shared::new(plan, rows, directory);
     shared.lock().missing = ranges((1..=sample.part().of).filter(is_missing));
 
     let report = &options.report;
-    let searched = plan.seeds.start..plan.seeds.end.min(plan.seeds.start.saturating_add(SEARCHED_SEEDS));
+    let searched = plan.seeds.start..plan.seeds.start + finished.min(SEARCHED_SEEDS);
     let search_states = if plan.only_measures { 0 } else { report.search_states };
-    if searched != plan.seeds && search_states > 0 {
+    if finished > SEARCHED_SEEDS && search_states > 0 {
         say_aside(&format!(
             "netsplit: the other search strategies run for as long as {SEARCHED_SEEDS} of the seeds take"
         ));

@@ -49,9 +49,9 @@ pub(crate) fn lack_of_faults<'t>(tallies: impl IntoIterator<Item = &'t Tally>) -
     if tallies.into_iter().all(Tally::is_fault_free) { " without faults" } else { "" }
 }
 
-/// Returns those that leave the result undecided, for JSON.
+/// Returns those that prevent a pass without being a violation, for JSON.
 pub(crate) fn undecided(gaps: &[Gap<'_>]) -> Vec<String> {
-    gaps.iter().filter(|gap| gap.status() == Status::Undecided).map(describe).collect()
+    gaps.iter().filter(|gap| gap.status() != Status::Failed).map(describe).collect()
 }
 
 /// Warns of the keys that have had no effect in any of these runs.

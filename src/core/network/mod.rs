@@ -172,7 +172,6 @@ impl Network {
     }
 
     /// Returns whether any link loses messages.
-    #[cfg(feature = "explorer")]
     pub(crate) fn loses_messages(&self) -> bool {
         self.losses().any(Probability::may_hold)
     }

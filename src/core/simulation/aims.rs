@@ -162,6 +162,11 @@ impl Engine {
             .chain(self.cues.targets())
     }
 
+    /// Returns whether the network loses messages.
+    pub(crate) fn loses_messages(&self) -> bool {
+        self.network.loses_messages()
+    }
+
     /// Returns whether nothing has disturbed the run so far, and neither the schedule nor the network will.
     pub(crate) fn is_fault_free(&self) -> bool {
         let has_had_faults = self.faults.last_change > Time::ZERO || !self.resolved().is_empty();

@@ -17,11 +17,6 @@ use std::time::Duration;
 const SAMPLES: u64 = 1_000;
 
 impl Engine {
-    /// Returns whether the network loses messages.
-    pub(crate) fn loses_messages(&self) -> bool {
-        self.network.loses_messages()
-    }
-
     /// Returns whether the network loses messages of this link.
     pub(crate) fn is_lossy(&self, from: NodeId, to: NodeId) -> bool {
         self.network.fate(from, to, [0; 2], || [0; 2]) == Fate::Lost

@@ -25,7 +25,7 @@ impl fmt::Display for Way {
             Way::Search => "by exhaustive search",
             Way::Walk => "by a random walk",
             Way::Spread => "by delay perturbation",
-            Way::Tolerated => "under faults that the model tolerates",
+            Way::Tolerated => "under random faults",
         })
     }
 }

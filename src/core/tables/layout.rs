@@ -212,20 +212,24 @@ impl Table {
         }
 
         for (name, &(column, condition)) in keys.conditions.keys().zip(&conditions) {
-            self.check_any_matches(name, column, condition)?;
+            self.check_all_occur(name, column, condition)?;
             self.rows.retain(|row| condition.matches(row.cell(column)));
         }
         Ok(())
     }
 
-    fn check_any_matches(&self, name: &str, column: usize, condition: &Condition) -> Result<(), Flaw> {
-        if self.cells(column).any(|cell| condition.matches(cell)) {
-            return Ok(());
-        }
+    fn check_all_occur(&self, name: &str, column: usize, condition: &Condition) -> Result<(), Flaw> {
+        // A list may have further spellings of a text, which this table lacks.
+        let has_match = self.cells(column).any(|cell| condition.matches(cell));
+        let is_absent = |text: &&String| {
+            let wanted = Condition::Text(text.to_string());
+            !self.cells(column).any(|cell| wanted.matches(cell) || has_match && wanted.nearly_matches(cell))
+        };
+        let Some(text) = condition.texts().iter().find(is_absent) else { return Ok(()) };
+
         let known = BTreeSet::from_iter(self.cells(column));
         let more = if known.len() > MAX_LISTED { ", ..." } else { "" };
         let listed = Vec::from_iter(known.into_iter().take(MAX_LISTED)).join(", ");
-        let text = condition.texts().join("\" or \"");
         Err((self.header.line, format!("no row where {name} is \"{text}\": expected one of {listed}{more}")))
     }
 

@@ -82,7 +82,8 @@ impl Stated {
             return false;
         }
         let has = |sections: &[&str]| self.0.keys().any(|path| sections.contains(&section(path)));
-        let adds_fault = flag.to_string().starts_with(ADD_FAULT) && has(&["faults"]);
+        let is_fault = flag.to_string().starts_with(ADD_FAULT) || section(flag.key()) == "nemesis";
+        let adds_fault = is_fault && has(&["faults"]);
         let disables_faults = flag.key() == "no_faults"
             && flag.value().trim() == "true"
             && has(&["faults", "failures", "nemesis"]);
@@ -110,6 +111,12 @@ impl Text {
 }
 
 impl Scenario {
+    /// Returns whether one of its figures needs a varied key, so that its words were written for several values.
+    #[cfg(feature = "plot")]
+    pub fn is_written_for_sweeps(&self) -> bool {
+        self.plots.listed.iter().any(|(_, plot)| plot.check(&[]).is_err())
+    }
+
     /// Returns whether `--vary` has changed a value that the scenario states.
     pub fn is_varied(&self) -> bool {
         self.text.changes.iter().any(Setting::is_varied)

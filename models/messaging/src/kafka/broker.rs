@@ -88,7 +88,7 @@ impl Broker {
         let truncated = sum(|replica| replica.log().truncated());
         let [last_lag, last_truncated] = std::mem::replace(&mut self.gauges, [lag, truncated]);
 
-        // Only a leader knows the lag. After its crash, its successor counts the same records.
+        // Only a leader knows the lag. After its crash, its successor counts the same records, once a consumer asks it.
         if lag != last_lag {
             ctx.gauge(LAG, lag);
         }

@@ -71,9 +71,12 @@ impl Replica {
 
     /// Returns how many committed records no consumer has asked for, according to a leader.
     pub fn lag(&self) -> u64 {
-        let fetches = self.leadership.iter().flat_map(|leadership| leadership.fetches.values());
-        let last = fetches.filter(|fetch| !fetch.is_follower).map(|fetch| fetch.position.offset).max();
-        last.map_or(0, |last| self.high_watermark.saturating_sub(last))
+        let Some(leadership) = &self.leadership else { return 0 };
+        let of_consumers = leadership.fetches.values().filter(|fetch| !fetch.is_follower);
+        let last = of_consumers.map(|fetch| fetch.position.offset).max();
+
+        // Until a consumer asks it, a leader knows only that none has the records of its own epoch.
+        self.high_watermark.saturating_sub(last.unwrap_or(leadership.start))
     }
 
     /// Changes the log. Messages that are sent after this wait until the change is durable.

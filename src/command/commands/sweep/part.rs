@@ -220,6 +220,7 @@ impl Progress {
                 say_earlier(&TOLD, path, why);
             }
 
+            let keeps_gauges = released::keeps_gauges_in_crashes(&tally);
             let mut tally = Tally::deserialize(&tally).map_err(|error| invalid(path, &error))?;
             unmask_names(&mut tally, &row.tally);
             row.has_other_engine |= self.sweep.engine != netsplit::ENGINE;
@@ -233,6 +234,14 @@ impl Progress {
                     &TOLD,
                     path,
                     "so the warning start-bias cannot appear; sweep again to check the warm-up",
+                );
+            }
+            if keeps_gauges && !tally.faults.is_empty() && measured.runs.gauges().next().is_some() {
+                static TOLD: Once = Once::new();
+                say_earlier(
+                    &TOLD,
+                    path,
+                    "in which a crashed node kept its gauges; sweep again to correct them",
                 );
             }
             row.merge(&tally, &measured);

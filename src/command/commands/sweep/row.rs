@@ -103,9 +103,7 @@ impl Plan {
         let all = self.combinations()?;
         let inputs = comparison::inputs(self, models, &all)?;
 
-        // The words of a scenario fit a figure that compares it with other settings, but not one that lacks it.
-        let is_unvaried = |input: &RowInput| input.read(models).is_ok_and(|scenario| !scenario.is_varied());
-        let keeps_words = !has_figures || self.vary.is_empty() || inputs.iter().any(is_unvaried);
+        let keeps_words = !has_figures || self.vary.is_empty() || are_words_true(models, &inputs);
 
         // The first row has the figures of all.
         let is_over_time = OnceCell::new();
@@ -233,7 +231,7 @@ impl Row {
             Event::Remark(_) if self.runner.model.runs_programs() => {}
             Event::Remark(Remark::ReadsClock) => self.is_timed_only = true,
             Event::Remark(remark) => {
-                self.tally.add_remark(&remark);
+                remark.add_to(&mut self.tally);
                 say_aside(&format!("netsplit: {remark}"));
             }
         }
@@ -343,6 +341,19 @@ impl Failure {
             None => Some(row.input.run_line(program, seed?)),
         }
     }
+}
+
+/// Returns whether the title and the labels of a scenario are true of a figure with these rows.
+fn are_words_true(models: &Models, inputs: &[RowInput]) -> bool {
+    // Reading the rows themselves reports their errors.
+    let scenarios = || inputs.iter().flat_map(|input| input.read(models));
+    let Some(first) = scenarios().next() else { return true };
+
+    // The words of a built-in scenario are chosen to fit a comparison of it with other settings.
+    if first.is_built_in() {
+        return scenarios().any(|scenario| !scenario.is_varied());
+    }
+    first.is_written_for_sweeps() || scenarios().all(|scenario| !scenario.is_varied())
 }
 
 /// Returns the distinct models of the rows.

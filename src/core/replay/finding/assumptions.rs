@@ -3,7 +3,7 @@
 use super::Finding;
 use crate::faults::fault::{Change, FaultKind};
 use crate::faults::nemesis::{Assumption, Tolerance};
-use crate::run::case::Case;
+use crate::run::case::{Base, Case};
 
 impl Finding {
     /// Returns a sentence for each assumption of the protocol that the smallest run breaks.
@@ -22,6 +22,12 @@ impl Finding {
 
         // A shrunk case does not list the faults at events.
         if has_fault(smallest) || !self.cues.is_empty() && has_fault(&self.case) {
+            return true;
+        }
+
+        // A case lists the losses of the network only once it is shrunk.
+        if self.has_lossy_network && smallest.base == Base::Drawn && assumption.excludes_kind(FaultKind::Loss)
+        {
             return true;
         }
 

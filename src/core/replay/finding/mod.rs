@@ -57,6 +57,7 @@ pub struct Finding {
     /// Without one, only threads are perturbed.
     has_nemesis: bool,
     tolerance: Option<Tolerance>,
+    has_lossy_network: bool,
     /// The number of events, the digest and the caveats of the run that was [repeated](Self::repeat) last.
     pub(crate) events: u64,
     pub(crate) digest: Option<String>,
@@ -94,6 +95,7 @@ impl Finding {
             is_adopted: false,
             has_nemesis: experiment.faults.searched().is_some(),
             tolerance: experiment.faults.tolerance.clone(),
+            has_lossy_network: sim.as_ref().is_some_and(Engine::loses_messages),
             caveats: Caveats::default(),
             cues: names.scope(|| sim.iter().flat_map(Engine::describe_cues).collect()),
             total_loss: sim.as_ref().and_then(Engine::describe_total_loss),

@@ -72,7 +72,7 @@ impl Outcome {
             }
             Event::Walked(coverage) => self.tally.add_walked(&coverage),
             Event::Remark(remark) => {
-                self.tally.add_remark(&remark);
+                remark.add_to(&mut self.tally);
                 self.remarks.push(remark);
             }
             Event::LeftOut(remark) => self.left_out = Some(remark),

@@ -332,7 +332,7 @@ fn possible(
 ) -> Result<Seen, Untimed> {
     let allowed = experiment.faults.allowed(sim.world());
     if let Some(spell) = case.faults.iter().find(|spell| !allowed.permits(&spell.fault)) {
-        return Err(Untimed::RuledOut(format!("a fault: {}", Names::of(sim.world()).show(&spell.fault))));
+        return Err(Untimed::RuledOut(format!("the fault `{}`", Names::of(sim.world()).show(&spell.fault))));
     }
 
     // Default delays are no claim about the user's network.

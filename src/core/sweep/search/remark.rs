@@ -1,5 +1,6 @@
 //! The remarks of the search strategies: what they leave out, and the violations that do not count.
 
+use crate::sweep::tally::Tally;
 use std::fmt;
 
 /// A limit of a search. The first line of its text is a summary.
@@ -46,6 +47,15 @@ pub enum Remark {
     },
 }
 
+impl Remark {
+    /// Leaves a check of the tally undecided, if it is about a violation that nothing confirms or rules out.
+    pub fn add_to(&self, tally: &mut Tally) {
+        if let Remark::NoTimedRun { check, why, .. } = self {
+            tally.add_unconfirmed(check, why);
+        }
+    }
+}
+
 impl fmt::Display for Remark {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -64,7 +74,7 @@ impl fmt::Display for Remark {
             Remark::RuledOut { check, needs, steps } => {
                 write!(
                     f,
-                    "`{check}` relies on the settings and assumptions, which rule out these steps; they need {needs}"
+                    "these steps would break `{check}`, but they need {needs}, which your settings or the model's assumptions rule out"
                 )?;
                 write_steps(f, steps)
             }

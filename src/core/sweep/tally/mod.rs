@@ -23,7 +23,6 @@ use crate::properties::promise::Promise;
 use crate::properties::property::When;
 use crate::run::experiment::{Experiment, is_built_in};
 use crate::simulation::Caveats;
-use crate::sweep::search::Remark;
 use std::collections::BTreeMap;
 
 /// The sum of some runs. The files of parts store it, so its serialized form is released.
@@ -178,11 +177,9 @@ impl Tally {
         *self.events.entry(key.to_string()).or_default() |= has_occurred;
     }
 
-    /// Adds a remark of the search, which may leave a check undecided.
-    pub fn add_remark(&mut self, remark: &Remark) {
-        if let Remark::NoTimedRun { check, why, .. } = remark {
-            self.check(check, When::Always.word(), 0).unconfirmed = Some(why.clone());
-        }
+    /// Adds why no timed run confirms a violation that exhaustive search has found.
+    pub(crate) fn add_unconfirmed(&mut self, check: &str, why: &str) {
+        self.check(check, When::Always.word(), 0).unconfirmed = Some(why.to_string());
     }
 
     /// Adds a violation that a search strategy has found.

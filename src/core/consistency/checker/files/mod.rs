@@ -35,6 +35,7 @@ mod drain;
 mod final_reads;
 #[cfg(feature = "files")]
 mod initial;
+mod isolation;
 mod meaning;
 #[cfg(feature = "files")]
 mod names;

@@ -1,47 +1,10 @@
-//! Parses and checks transactions.
+//! Parses transactions.
 
 use super::calls;
-use super::names::{CannotCheck, CheckedFile, Consistency};
-use crate::consistency::checker::transactions::{self, Action, Isolation, Step, TransactionHistory};
-use crate::consistency::checker::{Budget, Verdict};
+use crate::consistency::checker::transactions::{Action, Step, TransactionHistory};
 use crate::consistency::history::recorded::{HistoryError, Kind, RecordedHistory};
 use crate::consistency::history::{Datum, History};
 use crate::nodes::process::Outcome;
-
-impl CheckedFile<'_> {
-    pub(super) fn check_transactions(&self, budget: &Budget<'_>) -> Result<Verdict, CannotCheck> {
-        let Consistency::Isolation(isolation) = self.consistency else {
-            let names = Isolation::ALL.map(Isolation::name).join(", ");
-            let name = self.consistency.name();
-            return Err(CannotCheck::Asked(format!(
-                "{name} does not apply to transactions: expected one of {names}"
-            )));
-        };
-        let mut history = read_transactions(self.file)?;
-
-        if let Some(initial) = &self.initial {
-            let no_lists =
-                || CannotCheck::Asked("lists are empty at first, and have no other initial value".into());
-            if isolation == Isolation::StrictSerializable {
-                return transactions::registers::check(&history, initial.clone(), budget)
-                    .ok_or_else(no_lists);
-            }
-
-            // The weaker levels tell versions apart by their values, and call the first one nil.
-            let mut steps = history.operations().iter().flat_map(|transaction| &transaction.operation);
-            if steps.clone().any(|step| step.action == Action::Append) {
-                return Err(no_lists());
-            }
-            if steps.any(|step| step.action == Action::Write && step.value == *initial) {
-                return Err(CannotCheck::Asked(format!(
-                    "a transaction writes the initial value {initial} again: only strict-serializable allows that"
-                )));
-            }
-            history = read_with_nil_for(initial, self.file)?;
-        }
-        transactions::check_within(&history, isolation, budget).map_err(CannotCheck::Asked)
-    }
-}
 
 /// Returns the history of transactions in a file.
 pub(super) fn read_transactions(file: &RecordedHistory) -> Result<TransactionHistory, HistoryError> {
@@ -49,7 +12,10 @@ pub(super) fn read_transactions(file: &RecordedHistory) -> Result<TransactionHis
 }
 
 /// Like [`read_transactions`], but a read of the `initial` value returns nil.
-fn read_with_nil_for(initial: &Datum, file: &RecordedHistory) -> Result<TransactionHistory, HistoryError> {
+pub(super) fn read_with_nil_for(
+    initial: &Datum,
+    file: &RecordedHistory,
+) -> Result<TransactionHistory, HistoryError> {
     let mut history = History::new();
     for (event, (client, index)) in file.events().iter().zip(calls(file)) {
         let error = |what| HistoryError { line: event.line, what };
