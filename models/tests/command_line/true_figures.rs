@@ -103,6 +103,13 @@ fn the_lag_of_dead_consumers_grows_under_a_new_leader() {
 }
 
 #[test]
+fn a_topic_without_consumers_has_no_lag() {
+    let json = netsplit_line(&empty_directory("no-lag"), "run kafka_acks --json").json();
+    let gauges = json["metrics"]["gauges"].as_object().expect("gauges");
+    assert_eq!(Vec::from_iter(gauges.keys()), ["truncated"]);
+}
+
+#[test]
 fn a_varied_key_without_an_effect_is_refused() {
     let directory = empty_directory("idle-key");
     let scenario = "model = 'mm1'\nduration = '1s'\nvariables.disk = '1ms'\nstorage.sync_latency = '= disk'

@@ -56,6 +56,8 @@ pub struct Broker {
     incarnation: u64,
     replicas: Vec<Replica>,
     sockets: Sockets<Message>,
+    /// Whether the topic can have consumers. Without any, there is no lag to report.
+    has_consumers: bool,
     /// The gauges as last reported.
     gauges: [u64; 2],
 }
@@ -64,8 +66,14 @@ impl Broker {
     /// Creates a broker with a replica of each partition.
     pub fn new(partitions: u64, options: BrokerOptions) -> Self {
         let replicas = (0..partitions).map(|partition| Replica::new(partition, options)).collect();
-        let broker =
-            Broker { options, incarnation: 0, replicas, sockets: Sockets::default(), gauges: [0; 2] };
+        let broker = Broker {
+            options,
+            incarnation: 0,
+            replicas,
+            sockets: Sockets::default(),
+            has_consumers: true,
+            gauges: [0; 2],
+        };
         broker.with_timeouts(REQUEST_TIMEOUT, SESSION_TIMEOUT)
     }
 
@@ -77,6 +85,10 @@ impl Broker {
         self
     }
 
+    pub(super) fn without_consumers(self) -> Self {
+        Broker { has_consumers: false, ..self }
+    }
+
     /// Returns its replica of each partition.
     pub fn replicas(&self) -> &[Replica] {
         &self.replicas
@@ -84,7 +96,7 @@ impl Broker {
 
     fn report_gauges(&mut self, ctx: &mut Context<Self>) {
         let sum = |count: fn(&Replica) -> u64| self.replicas.iter().map(count).sum();
-        let lag = sum(Replica::lag);
+        let lag = if self.has_consumers { sum(Replica::lag) } else { 0 };
         let truncated = sum(|replica| replica.log().truncated());
         let [last_lag, last_truncated] = std::mem::replace(&mut self.gauges, [lag, truncated]);
 

@@ -6,7 +6,7 @@ use super::checks::{
 };
 use super::consumer::ConsumerOptions;
 use super::producer::ProducerOptions;
-use super::{Acks, Consumer, GroupCoordinator, Kafka, Message, Mistake, Parameters, Producer};
+use super::{Acks, Broker, Consumer, GroupCoordinator, Kafka, Message, Mistake, Parameters, Producer};
 use netsplit::prelude::*;
 use netsplit::property::Property;
 use netsplit::simulation::Target;
@@ -56,7 +56,8 @@ impl Model for Kafka {
     ) -> Result<Simulation<Message>, String> {
         parameters.validate()?;
         let mut sim = setup.simulation(seed);
-        let brokers = parameters.add_brokers(&mut sim, "broker", "controller", |broker| broker);
+        let adapt = if parameters.consumers == 0 { Broker::without_consumers } else { |broker| broker };
+        let brokers = parameters.add_brokers(&mut sim, "broker", "controller", adapt);
         let partitions = parameters.partitions;
         if parameters.consumers > 0 {
             let mut coordinator = GroupCoordinator::new(partitions, parameters.consumer_session_timeout);
