@@ -6,7 +6,8 @@ use std::path::{Path, PathBuf};
 /// Returns `.env`, and all files that the compose files name, also through `include` and `extends`. Some of these have no variables,
 /// which does no harm: a value counts only where it occurs. `lookup` returns a variable of the project.
 pub(crate) fn env_files(compose: &[PathBuf], lookup: &dyn Fn(&str) -> Option<String>) -> Vec<PathBuf> {
-    let (mut found, mut pending) = (Vec::new(), compose.to_vec());
+    let mut found = Vec::new();
+    let mut pending = compose.to_vec();
     while let Some(file) = pending.pop() {
         let text = read_text(&file, "the compose file").unwrap_or_default();
         let names = names(&text).filter_map(|name| dotenv::expand(name, lookup)).chain([".env".into()]);

@@ -494,7 +494,8 @@ fn a_search_fails_a_test_in_one_call() {
 
 #[test]
 fn a_search_keeps_the_order_of_the_ordered_links_and_of_no_others() {
-    let (server, client) = (NodeId::new(0), NodeId::new(1));
+    let server = NodeId::new(0);
+    let client = NodeId::new(1);
     let ordered = |from, to| {
         let mut sim = session(0);
         sim.keep_order_of(from, to);

@@ -43,7 +43,7 @@ const MAX_CHECKED_OUT: u64 = 100 << 20;
 /// The fingerprint of a file, and its name.
 pub(crate) type Entry = (String, String);
 
-/// What a command writes into a directory.
+/// The kind of results that a command writes into a directory.
 #[derive(Clone, Copy, Default, PartialEq)]
 pub(super) enum Results {
     /// Single files, which join the earlier results.
@@ -242,7 +242,7 @@ impl Written {
             BTreeSet::from_iter(last.filter(|name| !self.kept.contains(name) && self.is_unchanged(name)));
         let left = Vec::from_iter(last.iter().filter(|name| !has(new, name)).cloned());
 
-        // What an author has withdrawn must not stay published. Runs and sweeps have a summary, and sites have none.
+        // A withdrawn lesson must not stay published. Runs and sweeps have a summary, and sites have none.
         if results == Results::Site && self.lists(PAGE) && !self.lists("summary.json") {
             return Ok(left);
         }

@@ -428,7 +428,8 @@ impl Saved {
             origin.as_ref().map_or(format!("{name}, in its scenario"), |origin| format!("{name} {origin}"))
         };
 
-        let (mut boundary, stored) = (Boundary::default(), file.clone());
+        let stored = file.clone();
+        let mut boundary = Boundary::default();
         let mut admit = |reads: BTreeSet<Resource>| -> Result<()> {
             if let Err(Refusal::Outside(outside)) = boundary.check(&reads) {
                 consent(&stored, &outside).with_context(|| name.clone())?;

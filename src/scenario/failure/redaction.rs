@@ -102,7 +102,8 @@ impl<'a> Redaction<'a> {
         let mut values = self.values.clone();
         values.retain(|(_, value)| text.contains(value) && applies(value));
 
-        let (mut result, mut rest) = (String::new(), text);
+        let mut result = String::new();
+        let mut rest = text;
         while let Some(next) = rest.chars().next() {
             let Some((source, value)) = values.iter().find(|(_, value)| rest.starts_with(value)) else {
                 result.push(next);

@@ -140,7 +140,8 @@ impl Credentials {
         let mut previous = "";
         for (number, line) in (1..).zip(text.lines().map(str::trim)) {
             let of = || Box::new(Secret::Line { of: Box::new(whole.clone()), number });
-            let (words, has_sign) = (words(line), line.contains(['=', ':', '>']));
+            let words = words(line);
+            let has_sign = line.contains(['=', ':', '>']);
             if words == [line] && whole.file().is_some_and(is_telling) && !is_ordinary(line) {
                 self.add(*of(), line, true);
             }

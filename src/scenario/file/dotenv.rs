@@ -10,7 +10,8 @@ pub fn variables(text: &str) -> BTreeMap<&str, Option<String>> {
     let mut all = BTreeMap::<&str, Option<String>>::new();
     let mut rest = text.trim_start_matches('\u{feff}');
     for line in rest.split_inclusive('\n') {
-        if let Some(at) = line.find(['=', ':']).filter(|_| !line.trim_start().starts_with('#')) {
+        let is_comment = line.trim_start().starts_with('#');
+        if !is_comment && let Some(at) = line.find(['=', ':']) {
             let name = line[..at].trim();
             // A value in quotes can have several lines.
             let value =
@@ -36,7 +37,8 @@ fn value(text: &str, lookup: Lookup<'_>) -> Option<String> {
         return expand(line.split(" #").next()?.trim_end(), lookup);
     };
 
-    let (mut value, mut characters) = (String::new(), quoted.chars());
+    let mut value = String::new();
+    let mut characters = quoted.chars();
     loop {
         match characters.next()? {
             '"' => return expand(&value, lookup),
@@ -53,7 +55,8 @@ fn unescaped(escape: char) -> Option<&'static str> {
 
 /// Replaces `$NAME`, `${NAME}`, `${NAME:-default}` and `$$`. Returns `None` for unknown variables and other forms.
 pub fn expand(text: &str, lookup: Lookup<'_>) -> Option<String> {
-    let (mut result, mut rest) = (String::new(), text);
+    let mut result = String::new();
+    let mut rest = text;
     while let Some((before, after)) = rest.split_once('$') {
         result += before;
         if let Some(after) = after.strip_prefix('$') {

@@ -42,7 +42,8 @@ impl Withheld {
             withheld.files.extend(files.map(|file| scenario.name_of(&file)));
         }
         for entry in &scenario.content.files {
-            let (path, text) = (scenario.directory.join(&entry.name), entry.text.trim());
+            let path = scenario.directory.join(&entry.name);
+            let text = entry.text.trim();
             if !text.is_empty()
                 && small_text(&path).is_some_and(|real| real.trim() == text)
                 && is_secret(&path)
@@ -59,7 +60,8 @@ impl Withheld {
         let sources = BTreeSet::from_iter(sources.map(|file| scenario.name_of(file)));
         let known = scenario.secrets.keys().chain(scenario.restored.keys()).filter_map(Secret::file);
 
-        let (own, mut unnamed) = (scenario.own_name(), Values::new());
+        let own = scenario.own_name();
+        let mut unnamed = Values::new();
         for file in
             withheld.files.iter().chain(&sources).map(String::as_str).chain(known).collect::<BTreeSet<_>>()
         {
@@ -156,7 +158,11 @@ fn variables(file: &str, text: &str) -> Values {
 
 /// Returns whether a file is a secret with something like a password or a key in it.
 pub fn has_credentials(file: &Path) -> bool {
-    let Some(text) = searched_text(file).filter(|_| is_secret(file)) else { return false };
+    let Some(text) = searched_text(file) else { return false };
+    if !is_secret(file) {
+        return false;
+    }
+
     let found = Credentials::in_file(&file.file_name().unwrap_or_default().to_string_lossy(), text.trim());
     found
         .named
@@ -175,7 +181,10 @@ impl Scenario {
 
     /// Returns the name of its own file, unless Compose has read that.
     fn own_name(&self) -> Option<String> {
-        self.inputs.first().filter(|_| !self.is_from_compose).map(|file| self.name_of(file))
+        if self.is_from_compose {
+            return None;
+        }
+        self.inputs.first().map(|file| self.name_of(file))
     }
 
     /// Returns whether this is the name of a role, or of one of its nodes.

@@ -41,6 +41,15 @@ fn validate(nodes: usize, spans: &[(&str, Duration)]) -> Result<(), String> {
     Ok(())
 }
 
+/// The assumptions of an election that detects crashes by timeouts.
+fn synchronous() -> Tolerance {
+    let delays = nemesis::pauses().and(nemesis::slow_links());
+    let cuts = nemesis::partitions().and(nemesis::losses());
+    Tolerance::all()
+        .without(delays, "a node that does not answer in time counts as down")
+        .without(cuts, "each side elects a leader")
+}
+
 fn properties<E: Elector>() -> Vec<Property<'static>> {
     let leads = |node: &E| node.leads().then_some(());
     crate::with_optional_liveness([
@@ -77,14 +86,7 @@ impl Model for BullyElection {
     }
 
     fn tolerance(&self, _: &BullyParameters) -> Option<Tolerance> {
-        Some(
-            Tolerance::all()
-                .without(
-                    nemesis::pauses().and(nemesis::slow_links()),
-                    "a node that does not answer in time counts as down",
-                )
-                .without(nemesis::partitions().and(nemesis::losses()), "each side elects a leader"),
-        )
+        Some(synchronous())
     }
 
     fn properties(&self) -> Vec<Property<'static>> {
@@ -139,14 +141,7 @@ impl Model for RingElection {
     }
 
     fn tolerance(&self, _: &RingParameters) -> Option<Tolerance> {
-        Some(
-            Tolerance::all()
-                .without(
-                    nemesis::pauses().and(nemesis::slow_links()),
-                    "a node that does not answer in time counts as down",
-                )
-                .without(nemesis::partitions().and(nemesis::losses()), "each side elects a leader"),
-        )
+        Some(synchronous())
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

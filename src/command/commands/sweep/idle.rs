@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 
 /// Checks the varied keys by all that is known: the scenarios of the rows, and the runs that they have.
 pub(super) fn check(plan: &Plan, rows: &[Row]) -> Result<()> {
-    // What an earlier release has saved must open, and a violation must be reported.
+    // A saved sweep must still open, and a violation must be reported.
     if plan.input.is_saved || plan.vary.is_empty() || rows.iter().any(|row| !row.failures.is_empty()) {
         return Ok(());
     }

@@ -167,7 +167,9 @@ impl<'e> Spread<'e> {
     fn case(&self, seed: u64, goal: Goal, goes_on: GoesOn<'_>) -> Option<Case> {
         let faults = &self.experiment.faults;
         let (random, mut plan) = (Random::new(seed), faults.plan.clone());
-        if let Some(nemesis) = faults.searched().filter(|_| table::perturbs_under_faults(seed)) {
+        if table::perturbs_under_faults(seed)
+            && let Some(nemesis) = faults.searched()
+        {
             plan.extend(&nemesis.draw(&random, &self.habits.nodes).plan);
         }
 

@@ -26,7 +26,7 @@ pub enum Remark {
     RuledOut {
         /// The name of the violated check.
         check: String,
-        /// What the violation needs, and the sweep lacks.
+        /// The faults or delays that the violation needs, and the sweep lacks.
         needs: String,
         /// The steps to the violation.
         steps: Vec<String>,

@@ -77,7 +77,7 @@ impl<'e> Rounds<'e> {
         goes_on: &(dyn Fn() -> bool + Sync),
     ) -> Self {
         let tolerated = Tolerated::new(experiment, goes_on);
-        let nemesis = experiment.faults.searched().filter(|_| !seeds.is_empty());
+        let nemesis = if seeds.is_empty() { None } else { experiment.faults.searched() };
         let sim = nemesis.and_then(|_| caught(|| (experiment.scenario)(seeds.start)).ok());
         // No strategy suits such programs, and the runs that plan one take as long as five seeds.
         let spares_start_up =
