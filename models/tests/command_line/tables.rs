@@ -249,7 +249,9 @@ fn doubtful_outages_are_refused_until_a_key_decides() {
 
     let placeholders = [("missing = [9999]", "to 4 s"), ("missing = []", "to 2 h 46 min 39 s")];
     settles("unit = 's'", "start,end\n1,2\n4,9999\n", "3: `9999` looks like a placeholder", &placeholders);
-    for end in ["9999-12-31", "31.12.9999", "1970-01-01 01:00:00"] {
+    let table = "start,duration_min\n2026-12-02 10:00,9999\n2026-12-24 10:00,15\n";
+    settles("", table, "2: `9999` looks like a placeholder", &[("missing = []", "2 rows")]);
+    for end in ["9999-12-31", "2099-12-31 23:59:59", "31.12.9999", "1970-01-01 01:00:00"] {
         let table = format!("start,end\n2026-12-24 10:00,2026-12-24 10:05\n2026-12-24 10:10,{end}\n");
         settles("", &table, "3: `", &[(&format!("missing = ['{end}']"), "from 0 ms to 10 min")]);
     }

@@ -126,11 +126,15 @@ pub(crate) fn not_a_time(cell: &str, expected: &str) -> String {
     format!("`{cell}` is not a time: expected {expected}")
 }
 
+/// Dates from this one on stand for "never".
+const YEAR_2099: i128 = 47_117 * DAY;
+
 /// Returns whether programs write this value when they have none.
 fn is_placeholder(cell: &str, value: f64) -> bool {
     // Time zero is on another hour in each zone.
     let is_zero = value <= 0.0 || (value < DAY as f64 && cell.contains("1970"));
-    if (is_zero || cell.contains("9999")) && is_date(cell) {
+    let is_never = value >= YEAR_2099 as f64;
+    if (is_zero || is_never) && is_date(cell) {
         return true;
     }
     let (sign, digits, _) = parts(cell);

@@ -76,7 +76,7 @@ impl Times {
         reading.rows = table.rows.len();
 
         let times = Times::in_either_order(table, &formats)?;
-        times.report_placeholders(table, columns, keys, reading);
+        times.report_placeholders(table, &formats, keys, reading);
         times.report_gaps(table, columns, reading);
         doubts::report(table, columns, times.origin, keys, reading);
         Ok(times)
@@ -150,19 +150,26 @@ impl Times {
         Ok(())
     }
 
-    fn report_placeholders(&self, table: &Table, columns: &[usize], keys: &Keys, reading: &mut Reading) {
-        let mut placeholders = Placeholders::default();
+    fn report_placeholders(&self, table: &Table, formats: &[Format], keys: &Keys, reading: &mut Reading) {
+        let mut instants = Placeholders::default();
+        let mut durations = Placeholders::default();
         let mut missing = Vec::new();
-        let cells =
-            table.rows.iter().flat_map(|row| columns.iter().map(|column| (row.line, row.cell(*column))));
-        for ((line, cell), time) in cells.zip(&self.nanoseconds) {
-            match time {
-                Some(time) => placeholders.add(line, cell, *time as f64),
-                None if cell.is_empty() || keys.skips_open.is_some() => {}
-                None => missing.push((line, cell)),
+        for (row, times) in table.rows.iter().zip(self.nanoseconds.chunks(formats.len())) {
+            for (format, time) in formats.iter().zip(times) {
+                let cell = row.cell(format.column);
+                match (*time, times[0]) {
+                    // A duration is far from other durations, although its end is near the other times.
+                    (Some(end), Some(start)) if format.is_duration && !is_date(cell) => {
+                        durations.add(row.line, cell, (end - start) as f64);
+                    }
+                    (Some(time), _) => instants.add(row.line, cell, time as f64),
+                    (None, _) if cell.is_empty() || keys.skips_open.is_some() => {}
+                    (None, _) => missing.push((row.line, cell)),
+                }
             }
         }
-        placeholders.report(keys, reading);
+        instants.report(keys, reading);
+        durations.report(keys, reading);
         reading.warn_of(&missing, "is a missing value, so the outage lasts to the end of the run");
     }
 
