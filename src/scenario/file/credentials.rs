@@ -6,7 +6,7 @@ use super::dotenv;
 use super::secrets::{SHORTEST, Secret, Values, fields, words};
 
 /// The endings of the names of credentials.
-const NAMES: [&str; 12] = [
+const NAMES: [&str; 13] = [
     "pass",
     "passwd",
     "passphrase",
@@ -16,6 +16,7 @@ const NAMES: [&str; 12] = [
     "token",
     "key",
     "auth",
+    "bearer",
     "salt",
     "credential",
     "credentials",
@@ -146,13 +147,14 @@ impl Credentials {
                 self.add(*of(), line, true);
             }
 
+            let last = if line.starts_with('#') { None } else { words.last().copied() };
             for (number, word) in (1..).zip(words) {
                 // The name is that of a pair, as in `name: DB_PASSWORD, value: walrus`.
                 if word.trim_end_matches('=').eq_ignore_ascii_case("value") {
                     continue;
                 }
-                // In prose, any word can follow `token`.
-                let is_value = number > 1 && (has_sign || !is_ordinary(word));
+                // In prose, any word can follow `token`. In a setting, the value ends the line.
+                let is_value = number > 1 && (has_sign || !is_ordinary(word) || last == Some(word));
                 let is_code = || is_computed(line, word) || line.contains(&format!("${previous} "));
                 let is_named = is_value && is_named(previous, word) && !is_code();
                 let source = || Secret::Word { of: of(), number };
@@ -165,7 +167,7 @@ impl Credentials {
         }
     }
 
-    /// Adds the password of a URL, and the fields that look random.
+    /// Adds the credentials in the login and the query of a URL, and the fields that look random.
     fn add_fields(&mut self, source: &dyn Fn() -> Secret, word: &str) {
         let password =
             login(word).and_then(|login| login.split_once(':')).map_or("", |(_, password)| password);
@@ -173,8 +175,16 @@ impl Credentials {
             // In `postgres://postgres:postgres@db`, it is a name, too.
             let is_password =
                 password.contains(field) && !is_common(field) && word.matches(field).count() == 1;
+            let source = || Secret::Field { of: Box::new(source()), number };
             if is_password || is_random(field) {
-                self.add(Secret::Field { of: Box::new(source()), number }, field, is_password);
+                self.add(source(), field, is_password);
+            }
+
+            if field.contains('=')
+                && let [name, value] = words(field)[..]
+                && is_named(name, value)
+            {
+                self.add(Secret::Word { of: Box::new(source()), number: 2 }, value, true);
             }
         }
     }
@@ -215,6 +225,10 @@ mod tests {
             ("a.csv", "user,password\nshop,Dummy123", "Dummy123"),
             (".pgpass", "db:5432:shop:shop:Dummy123", "Dummy123"),
             ("a", "postgres://shop:walrus@db/x", "walrus"),
+            ("a.conf", "url=db://db/x?user=shop&password=walrus&ssl=true", "walrus"),
+            ("a.php", "<?php\ndefine('DB_PASSWORD', 'walrus');", "walrus"),
+            ("netrc", "machine db login shop password walrus", "walrus"),
+            ("a.json", r#"{"Authorization": "Bearer walrus"}"#, "walrus"),
             ("passwords", "dummy-value\nother", "dummy-value"),
         ] {
             assert_eq!(parts(file, text), [expected], "{text}");
