@@ -82,6 +82,14 @@ fn a_history_that_only_contradicts_the_default_initial_value_is_undecided() {
     let file = in_turn("assumed.edn", &["read 4, :key 1", "read nil, :key 2", "read 7, :key 3"]);
     let (status, out, _) = check(&file, &["--spec", "register"]);
     assert!(status == 3 && out.contains("if key 1 begins with 4 and key 3 begins with 7;"), "{out}");
+    let (status, _, error) = check(&file, &["--spec", "register", "--initial", "{1 4, 3 7}"]);
+    assert!(status == 2 && error.contains("expected one value for all keys"), "{error}");
+
+    let transfer = ["txn [[:r :x 100] [:r :y 50] [:w :x 90] [:w :y 60]]", "txn [[:r :x 90] [:r :y 60]]"];
+    for level in ["strict-serializable", "read-committed"] {
+        let (status, out, _) = check(&in_turn("assumed.edn", &transfer), &["--consistency", level]);
+        assert!(status == 3 && out.contains("key :x begins with 100 and key :y begins with 50;"), "{out}");
+    }
 }
 
 #[test]
@@ -97,6 +105,8 @@ fn no_initial_value_excuses_an_anomaly() {
         ("counter", &["add 2", "add 2", "read 2"]),
         ("counter", &["read 10", "add 1", "read 10"]),
         ("transactions", &["txn [[:r :x 9] [:w :x 1]]", "txn [[:r :x 9]]"]),
+        ("transactions", &["txn [[:r :x 9] [:r :y 8]]", "txn [[:r :x 7]]"]),
+        ("transactions", &["txn [[:r :x 9] [:r :y 8] [:w :y 1]]", "txn [[:r :y 8]]"]),
     ] {
         let (status, out, _) = check(&in_turn("anomaly.edn", operations), &["--spec", specification]);
         assert_eq!(status, 1, "{operations:?}: {out}");

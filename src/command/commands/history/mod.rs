@@ -48,7 +48,7 @@ pub(crate) struct Options {
     /// read-uncommitted, read-committed, snapshot-isolation, serializable or strict-serializable (the default)
     #[arg(long, value_name = "NAME")]
     consistency: Option<String>,
-    /// The initial value as EDN: 0, nil, "x", {0 10, 1 10}. A register begins with nil; a bank with what the first read shows
+    /// The initial value as EDN: 0, nil, "x", or {0 10, 1 10} for a bank. A register begins with nil; a bank with what the first read shows
     #[arg(long, value_name = "VALUE", allow_hyphen_values = true)]
     initial: Option<String>,
     /// Treat :fail as an answer, such as a failed comparison (etcd). Otherwise the operation had no effect (Knossos)

@@ -2,9 +2,9 @@
 
 use super::names::{CheckedFile, Consistency};
 use super::read;
-use super::transactions::read_transactions;
+use super::transactions::{read_transactions, read_with_nil_for};
 use crate::consistency::checker::specifications::{Counter, CounterOperation, CounterResponse};
-use crate::consistency::checker::transactions::{Action, Isolation};
+use crate::consistency::checker::transactions::{self, Action, Isolation, Step};
 use crate::consistency::checker::{Budget, Witness};
 use crate::consistency::history::Datum;
 use crate::consistency::history::recorded::{Kind, Recorded};
@@ -42,7 +42,12 @@ impl CheckedFile<'_> {
         if let Some(value) = self.common_initial(budget) {
             return Some(Initial::Common(value));
         }
-        self.initial_by_key(budget).map(Initial::ByKey)
+        let by_key = match self.consistency {
+            Consistency::Linearizable => self.initial_of_objects(budget),
+            Consistency::Isolation(isolation) => self.initial_of_transactions(isolation, budget),
+            _ => None,
+        };
+        by_key.map(Initial::ByKey)
     }
 
     fn holds(&self, budget: &Budget<'_>) -> bool {
@@ -64,10 +69,7 @@ impl CheckedFile<'_> {
     }
 
     /// Only linearizability holds for a history whenever it holds for each key.
-    fn initial_by_key(&self, budget: &Budget<'_>) -> Option<BTreeMap<Datum, Datum>> {
-        if self.consistency != Consistency::Linearizable {
-            return None;
-        }
+    fn initial_of_objects(&self, budget: &Budget<'_>) -> Option<BTreeMap<Datum, Datum>> {
         let mut by_key: BTreeMap<&Datum, Vec<Recorded>> = BTreeMap::new();
         for event in self.file.events() {
             by_key.entry(event.key.as_ref()?).or_default().push(event.clone());
@@ -82,6 +84,41 @@ impl CheckedFile<'_> {
             }
         }
         if initial.is_empty() { None } else { Some(initial) }
+    }
+
+    /// Tries the value of each register that is read but never written.
+    fn initial_of_transactions(
+        &self,
+        isolation: Isolation,
+        budget: &Budget<'_>,
+    ) -> Option<BTreeMap<Datum, Datum>> {
+        let history = read_transactions(self.file).ok()?;
+        let invoked = history.operations().iter().flat_map(|it| &it.operation);
+        if invoked.clone().any(|step| step.action == Action::Append) {
+            return None;
+        }
+        let writes = invoked.filter(|step| step.action == Action::Write);
+        let written = BTreeSet::from_iter(writes.map(|step| (&step.key, &step.value)));
+
+        let answered = history.operations().iter().filter_map(|it| it.response.as_ref()).flatten();
+        let mut initial = BTreeMap::new();
+        let mut empty_keys = BTreeSet::new();
+        for read in answered.filter(|step| step.action == Action::Read) {
+            if read.value == Datum::Nil {
+                empty_keys.insert(&read.key);
+            } else if !written.contains(&(&read.key, &read.value)) {
+                initial.insert(read.key.clone(), read.value.clone());
+            }
+        }
+        // A read of nil shows the default.
+        if initial.is_empty() || initial.keys().any(|key| empty_keys.contains(key)) {
+            return None;
+        }
+
+        let is_initial = |step: &Step| initial.get(&step.key) == Some(&step.value);
+        let history = read_with_nil_for(&is_initial, self.file).ok()?;
+        let verdict = transactions::check_within(&history, isolation, budget).ok()?;
+        if verdict.holds() == Some(true) { Some(initial) } else { None }
     }
 
     /// Returns the values that reads and comparisons have seen, if they may have come before all writes.

@@ -34,7 +34,7 @@ impl CheckedFile<'_> {
                     "a transaction writes the initial value {initial} again: only strict-serializable allows that"
                 )));
             }
-            history = read_with_nil_for(initial, self.file)?;
+            history = read_with_nil_for(&|step| step.value == *initial, self.file)?;
         }
         transactions::check_within(&history, isolation, budget).map_err(CannotCheck::Asked)
     }

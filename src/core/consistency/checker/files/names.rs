@@ -157,6 +157,15 @@ impl CheckedFile<'_> {
                 format!("the file has responses but no invocations: {model} needs both; {weaker} does not");
             return Err(HistoryError { line: event.line, what }.into());
         }
+        if let Some(initial @ Datum::Map(_)) = &self.initial
+            && self.specification != "bank"
+            && !self.file.events().iter().any(|event| occurs_in(&event.value, initial))
+        {
+            return Err(CannotCheck::Asked(format!(
+                "the initial value {initial} is a map, and no operation has it: expected one value for all keys. \
+                 To give each key its own, record writes of them first"
+            )));
+        }
         match self.specification {
             "register" | "cas-register" => self.check_register(budget),
             "kv" => {
@@ -274,4 +283,9 @@ impl CheckedFile<'_> {
             ))),
         }
     }
+}
+
+/// Returns whether an operation's `value` is or contains `part`.
+fn occurs_in(value: &Datum, part: &Datum) -> bool {
+    value == part || value.list().is_some_and(|items| items.iter().any(|item| occurs_in(item, part)))
 }

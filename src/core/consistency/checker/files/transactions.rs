@@ -8,26 +8,31 @@ use crate::nodes::process::Outcome;
 
 /// Returns the history of transactions in a file.
 pub(super) fn read_transactions(file: &RecordedHistory) -> Result<TransactionHistory, HistoryError> {
-    read_with_nil_for(&Datum::Nil, file)
+    read_with_nil_for(&|_| false, file)
 }
 
-/// Like [`read_transactions`], but a read of the `initial` value returns nil.
+/// Like [`read_transactions`], but with nil in place of the initial values.
 pub(super) fn read_with_nil_for(
-    initial: &Datum,
+    is_initial: &dyn Fn(&Step) -> bool,
     file: &RecordedHistory,
 ) -> Result<TransactionHistory, HistoryError> {
+    let read = |transaction: &Datum| {
+        let mut steps = steps(transaction)?;
+        for step in steps.iter_mut().filter(|step| is_initial(step)) {
+            step.value = Datum::Nil;
+        }
+        Ok(steps)
+    };
+
     let mut history = History::new();
     for (event, (client, index)) in file.events().iter().zip(calls(file)) {
         let error = |what| HistoryError { line: event.line, what };
         match event.kind {
             Kind::Invoke => {
-                history.invoke(client, steps(&event.value).map_err(error)?, event.time);
+                history.invoke(client, read(&event.value).map_err(error)?, event.time);
             }
             Kind::Ok => {
-                let mut steps = steps(&event.value).map_err(error)?;
-                for step in steps.iter_mut().filter(|step| step.value == *initial) {
-                    step.value = Datum::Nil;
-                }
+                let steps = read(&event.value).map_err(error)?;
                 history.respond(index, Outcome::Ok, Some(steps), event.time);
             }
             Kind::Fail => history.respond(index, Outcome::Failed, None, event.time),
