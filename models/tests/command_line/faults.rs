@@ -90,14 +90,20 @@ at = "12s"
 for = "2s"
 isolate = "@leader"
 
-# Nothing comes of this: it violates the run.
 [[faults]]
 at = "15s"
 clock = { node = "@leader", jump = "5s" }
+
+# No protocol survives this, so the run saves a failure file.
+[[faults]]
+at = "17s"
+for = "0.5s"
+kill = "replica"
+wipe = true
 "#;
     fs::write(folder.join("scenario.toml"), format!("{HEAD}{entries}")).expect("a file");
     let output = netsplit(&folder, &["run", "scenario.toml", "--out", "out", "--no-shrink"]);
-    output.assert_code(1).assert_contains("clock @leader at 15s had no effect");
+    output.assert_code(1).assert_contains("is violated");
     let saved = fs::read_dir(folder.join("out")).expect("the folder").filter_map(Result::ok);
     let saved = saved.map(|entry| entry.path()).find(|path| path.to_string_lossy().contains("seed-3"));
     let saved = saved.expect("a failure file");
@@ -131,7 +137,7 @@ until = "8s"
     // No replica reads its clock, so the sweep reports that jumps affect nothing.
     let jumps = "nemesis.kinds=[\"clock_jumps\"]";
     let output = netsplit(&folder, &["sweep", "scenario.toml", "--seeds", "0..3", "--set", jumps]);
-    output.assert_code(1).assert_contains("clock");
+    output.assert_code(3).assert_contains("clock_jumps had no effect");
 }
 
 #[test]

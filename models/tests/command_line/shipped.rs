@@ -10,7 +10,7 @@ fn scenarios_run_by_name_and_by_path_with_their_tables() {
     for name in ["paxos_aws", "paxos_aws.toml", "models/scenarios/paxos_aws.toml"] {
         let (status, printed) =
             netsplit_line(&folder, &format!("run {name} --set no_faults=true")).code_and_text();
-        assert!(status == 0 && printed.starts_with("paxos_aws  (multi-paxos, seed 5,"), "{name}: {printed}");
+        assert!(status == 0 && printed.starts_with("paxos_aws  (multi-paxos, seed 5 "), "{name}: {printed}");
     }
     let (status, printed) =
         netsplit_line(&folder, "run zoo/lock_no_fencing --seed 7 --no-shrink").code_and_text();
