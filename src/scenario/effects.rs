@@ -42,18 +42,21 @@ impl Effects {
         let is_allowed = self.scenario.content.allow.contains(&Allowed::InertFaults);
         let mut inert = Vec::new();
         for entry in &entries {
+            let needs_effect = !is_allowed && !entry.may_be_inert && !entry.is_empty();
+            if needs_effect && entry.cue.is_some() {
+                tally.add_event(&entry.label, entry.missed.is_none());
+            }
+
+            // The observer of unused keys has counted the repairs.
             let Some(name) = &entry.counted_as else { continue };
             let (has_occurred, had_effect) = entry.effect(&run.plan, impact);
             // Unlike a kind of the nemesis, an event has its chance under every seed.
             tally.add_fault(name, (has_occurred || entry.cue.is_some(), had_effect));
 
-            if !is_allowed && !entry.may_be_inert && !entry.is_empty() {
+            if needs_effect {
                 let why = entry.missed.as_deref().unwrap_or("it touches nothing");
                 if !entry.is_zero {
                     tally.add_key(&entry.label, (!had_effect).then(|| why.to_string()));
-                }
-                if entry.cue.is_some() {
-                    tally.add_event(&entry.label, entry.missed.is_none());
                 }
                 if !had_effect {
                     inert.push(entry.label.clone());
@@ -63,12 +66,9 @@ impl Effects {
         inert
     }
 
-    /// Returns the key and the kind of each fault.
-    pub(crate) fn written(&self) -> Vec<(String, String)> {
-        self.faults
-            .iter()
-            .filter_map(|entry| Some((entry.label.clone(), entry.counted_as.clone()?)))
-            .collect()
+    /// Returns the key of each entry, and its kind unless it is a repair.
+    pub(crate) fn written(&self) -> Vec<(String, Option<String>)> {
+        self.faults.iter().map(|entry| (entry.label.clone(), entry.counted_as.clone())).collect()
     }
 }
 

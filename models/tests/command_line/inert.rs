@@ -31,6 +31,13 @@ fn a_fault_without_an_effect_is_undecided_although_another_of_its_kind_has_one()
 }
 
 #[test]
+fn a_repair_with_nothing_to_repair_is_undecided() {
+    let entries = r#"{ restart = "coordinator", at = "200ms" }"#;
+    let text = "undecided restart coordinator at 200ms has no effect: there is nothing to repair";
+    assert_verdict("repair", "restart coordinator at 200ms", entries, 3, text);
+}
+
+#[test]
 fn a_fault_whose_event_never_occurs_is_an_error() {
     let flag = "crash coordinator when coordinator receives Vote #3 for 200ms";
     let entries = r#"{ crash = "coordinator", when = "coordinator receives Vote #3", for = "200ms" }"#;

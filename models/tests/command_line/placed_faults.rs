@@ -152,7 +152,7 @@ fn keys_without_an_effect_are_reported() {
             "[[files]] has no effect",
             "restart coordinator at 1s has no effect",
         ];
-        place.expect(command, &unused, 0, &warnings);
+        place.expect(command, &unused, 3, &warnings);
         assert!(!place.expect(command, &used, 0, &[]).contains("has no effect"));
     }
     place.expect(
@@ -169,9 +169,11 @@ fn a_heal_needs_a_fault_of_links_in_force() {
     let heal = "[[faults]]\nat = '2s'\nheal = true\n";
     let isolate = "[[faults]]\nat = '1s'\nisolate = 'coordinator'\n";
     for (fault, is_idle) in [("", true), (&format!("{isolate}for = '0.5s'"), true), (isolate, false)] {
-        let said = place.expect("run s.toml", &format!("{COMMIT}{heal}{fault}"), 0, &[]);
+        let status = if is_idle { 3 } else { 0 };
+        let said = place.expect("run s.toml", &format!("{COMMIT}{heal}{fault}"), status, &[]);
         assert_eq!(said.contains("at 2s has no effect"), is_idle, "{said}");
     }
+    place.expect("run s.toml", &format!("{COMMIT}{heal}inert = 'allowed'"), 0, &[]);
 }
 
 #[test]

@@ -16,8 +16,9 @@ pub struct Policy {
     pub named: Vec<String>,
     /// The checks that may stay inconclusive because a fault is not repaired.
     pub optional_without_repair: Vec<String>,
-    /// The faults that the user has written: the key of each, and its kind. Each needs an effect of its own, and its kind none.
-    pub faults: Vec<(String, String)>,
+    /// The faults that the user has written: the key of each, and its kind unless it is a repair. Each needs an effect of its own,
+    /// and its kind none.
+    pub faults: Vec<(String, Option<String>)>,
     /// With fewer seeds, a test passes although its random faults have missed, or have cost the answers to some requests.
     pub min_seeds: u64,
     /// Returns the call with which a test accepts a gap.

@@ -156,7 +156,8 @@ impl Tally {
         gaps.extend(self.unmatched_targets().map(|target| Gap::UnmatchedTarget { target }));
         let has_effect = self.faults.keys().any(|kind| self.has_had_effect(kind));
         let inert = self.inert_kinds().filter(|kind| !(has_effect && self.optional.contains(*kind)));
-        let inert = inert.filter(|kind| policy.faults.iter().all(|(_, written)| written != kind));
+        let inert =
+            inert.filter(|kind| policy.faults.iter().all(|(_, written)| written.as_deref() != Some(kind)));
         gaps.extend(inert.map(|kind| Gap::InertFaults { kind }));
 
         for (fault, why) in self.keys.iter().filter(|(key, _)| policy.faults.iter().any(|it| it.0 == **key)) {
