@@ -147,7 +147,7 @@ impl Parameters {
         if (1..self.servers).contains(&self.capacity) {
             let Parameters { capacity, servers, .. } = self;
             return Err(format!(
-                "capacity is {capacity}: expected at least {servers}, since it includes the jobs that are served"
+                "capacity is {capacity}: expected at least {servers}, since it includes the jobs at the servers"
             ));
         }
         if self.patience().is_some() && self.order == Order::ProcessorSharing {
