@@ -271,7 +271,9 @@ const tests = {
   },
 
   async "mouse, touch and keyboard lead to runs"() {
-    shell(`${netsplit} sweep ${SMALL} --vary model=abd,dynamo --plot name=bars,y=p99,kind=bars --out bars`);
+    // A sweep that varies the model has a title of its own, unless a flag gives one.
+    const flags = "--vary model=abd,dynamo --set 'description=</script><b>split'";
+    shell(`${netsplit} sweep ${SMALL} ${flags} --plot name=bars,y=p99,kind=bars --out bars`);
     const page = await open("bars");
     assert.match(await page.locator("#about").textContent(), /The checks of dynamo allow stale reads/);
     assert.equal(await page.locator("h1").textContent(), "</script><b>split");
