@@ -35,6 +35,7 @@ mod drain;
 mod final_reads;
 #[cfg(feature = "files")]
 mod initial;
+#[cfg(feature = "files")]
 mod isolation;
 mod meaning;
 #[cfg(feature = "files")]

@@ -159,10 +159,10 @@ impl CheckedFile<'_> {
         }
         if let Some(initial @ Datum::Map(_)) = &self.initial
             && self.specification != "bank"
-            && !self.file.events().iter().any(|event| occurs_in(&event.value, initial))
+            && !self.file.events().iter().any(|event| has_map(&event.value))
         {
             return Err(CannotCheck::Asked(format!(
-                "the initial value {initial} is a map, and no operation has it: expected one value for all keys. \
+                "the initial value {initial} is a map, but the values in the history are not: expected one value for all keys. \
                  To give each key its own, record writes of them first"
             )));
         }
@@ -285,7 +285,6 @@ impl CheckedFile<'_> {
     }
 }
 
-/// Returns whether an operation's `value` is or contains `part`.
-fn occurs_in(value: &Datum, part: &Datum) -> bool {
-    value == part || value.list().is_some_and(|items| items.iter().any(|item| occurs_in(item, part)))
+fn has_map(value: &Datum) -> bool {
+    matches!(value, Datum::Map(_)) || value.list().is_some_and(|items| items.iter().any(has_map))
 }
