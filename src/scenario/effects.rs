@@ -42,21 +42,18 @@ impl Effects {
         let is_allowed = self.scenario.content.allow.contains(&Allowed::InertFaults);
         let mut inert = Vec::new();
         for entry in &entries {
-            let needs_effect = !is_allowed && !entry.may_be_inert && !entry.is_empty();
-            if needs_effect && entry.cue.is_some() {
-                tally.add_event(&entry.label, entry.missed.is_none());
-            }
-
-            // The observer of unused keys has counted the repairs.
             let Some(name) = &entry.counted_as else { continue };
             let (has_occurred, had_effect) = entry.effect(&run.plan, impact);
             // Unlike a kind of the nemesis, an event has its chance under every seed.
             tally.add_fault(name, (has_occurred || entry.cue.is_some(), had_effect));
 
-            if needs_effect {
+            if !is_allowed && !entry.may_be_inert && !entry.is_empty() {
                 let why = entry.missed.as_deref().unwrap_or("it touches nothing");
                 if !entry.is_zero {
                     tally.add_key(&entry.label, (!had_effect).then(|| why.to_string()));
+                }
+                if entry.cue.is_some() {
+                    tally.add_event(&entry.label, entry.missed.is_none());
                 }
                 if !had_effect {
                     inert.push(entry.label.clone());
@@ -66,9 +63,12 @@ impl Effects {
         inert
     }
 
-    /// Returns the key of each entry, and its kind unless it is a repair.
+    /// Returns the key of each entry that needs an effect, and its kind unless it is a repair.
     pub(crate) fn written(&self) -> Vec<(String, Option<String>)> {
-        self.faults.iter().map(|entry| (entry.label.clone(), entry.counted_as.clone())).collect()
+        // Beside a fault, an idle repair is only redundant. Without one, it was mistaken for a fault.
+        let has_only_repairs = self.scenario.has_only_repairs();
+        let entries = self.faults.iter().filter(|entry| has_only_repairs || entry.counted_as.is_some());
+        entries.map(|entry| (entry.label.clone(), entry.counted_as.clone())).collect()
     }
 }
 

@@ -169,11 +169,10 @@ fn a_heal_needs_a_fault_of_links_in_force() {
     let heal = "[[faults]]\nat = '2s'\nheal = true\n";
     let isolate = "[[faults]]\nat = '1s'\nisolate = 'coordinator'\n";
     for (fault, is_idle) in [("", true), (&format!("{isolate}for = '0.5s'"), true), (isolate, false)] {
-        let status = if is_idle { 3 } else { 0 };
+        let status = if fault.is_empty() { 3 } else { 0 };
         let said = place.expect("run s.toml", &format!("{COMMIT}{heal}{fault}"), status, &[]);
         assert_eq!(said.contains("at 2s has no effect"), is_idle, "{said}");
     }
-    place.expect("run s.toml", &format!("{COMMIT}{heal}inert = 'allowed'"), 0, &[]);
 }
 
 #[test]

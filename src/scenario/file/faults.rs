@@ -90,8 +90,10 @@ impl Scenario {
         let fault = entry.get_ref();
         let (at, until) = self.times(entry)?;
         let kind = fault.kind();
-        if until.is_some() && kind.is_none() {
-            return Err(self.error(entry.span(), "`for` needs a fault, and this is a repair"));
+        for (word, is_there) in [("for", until.is_some()), ("inert", fault.inert.is_some())] {
+            if is_there && kind.is_none() {
+                return Err(self.error(entry.span(), format!("`{word}` needs a fault, and this is a repair")));
+            }
         }
         if let (Some(_), Some(kind @ (FaultKind::Reset | FaultKind::Silence | FaultKind::Readdress))) =
             (until, kind)
@@ -126,7 +128,7 @@ impl Scenario {
             label: fault.label(),
             kind,
             counted_as: fault.counted_as(),
-            may_be_inert: fault.may_be_inert(),
+            may_be_inert: fault.may_be_inert() || kind.is_none(),
             is_zero: fault.is_zero(),
             at,
             until,

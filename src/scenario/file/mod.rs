@@ -460,6 +460,11 @@ impl Scenario {
         !faults.is_empty() || !failures.is_empty() || nemesis.is_some()
     }
 
+    pub(crate) fn has_only_repairs(&self) -> bool {
+        let Content { faults, failures, nemesis, .. } = &self.content;
+        faults.iter().all(|entry| entry.get_ref().is_repair()) && failures.is_empty() && nemesis.is_none()
+    }
+
     /// Returns the file of `topology.round_trip_times`, as the scenario names it.
     pub(crate) fn matrix_name(&self) -> Option<&str> {
         Some(self.content.topology.as_ref()?.round_trip_times.get_ref())

@@ -153,7 +153,7 @@ impl UnusedKeys {
             tally.add_key(key, need.as_ref().map(|_| why.to_string()));
         }
 
-        for entry in entries.iter().filter(|entry| entry.kind.is_none() && !entry.may_be_inert) {
+        for entry in entries.iter().filter(|entry| entry.kind.is_none()) {
             let why =
                 entry.missed.as_deref().unwrap_or("there is nothing to repair, or another fault outlasts it");
             let has_effect = self.repairs.iter().any(|(at, repair)| entry.includes(*at, repair));
