@@ -7,7 +7,7 @@ use netsplit::check::{Report, Sweep, Violation};
 use netsplit::fault::{Fault, FaultPlan};
 use netsplit::nemesis;
 use netsplit::prelude::*;
-use netsplit::time::Time;
+use netsplit::simulation::time::Time;
 use std::ops::Range;
 use std::process::Command;
 

@@ -2,7 +2,7 @@
 //! `NETSPLIT_REGENERATE=1 cargo test --release --test growth`.
 
 use netsplit::plot::{self, Figure};
-use netsplit::time::Duration;
+use netsplit::simulation::time::Duration;
 use netsplit_tests::root;
 use std::fs;
 use std::path::PathBuf;

@@ -456,7 +456,7 @@ fn a_file_of_the_first_release_runs_with_neighbours_and_can_be_rewritten() {
 #[test]
 #[ignore = "it must be replayed although it is ignored"]
 fn generated() {
-    use netsplit::strategies::{crashes, fault_plans};
+    use netsplit::check::strategies::{crashes, fault_plans};
     use proptest::prelude::*;
 
     let Ok(edits) = env::var("NETSPLIT_TEST_EDITS") else { return };

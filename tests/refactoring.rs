@@ -5,7 +5,7 @@
 
 use netsplit::fault::{Fault, FaultPlan};
 use netsplit::prelude::*;
-use netsplit::time::Time;
+use netsplit::simulation::time::Time;
 use netsplit_tests::root;
 use std::fs;
 use std::path::PathBuf;

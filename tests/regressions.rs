@@ -1,10 +1,10 @@
 //! A failure that was saved is run first, and passes when the bug is gone.
 
+use netsplit::check::Promise;
+use netsplit::checker::history::History;
 use netsplit::checker::{Progress, Spent, Verdict};
 use netsplit::client::{Client, ClientOptions, Protocol, Reply, RequestId};
-use netsplit::history::History;
 use netsplit::prelude::*;
-use netsplit::promise::Promise;
 use netsplit_tests::root;
 use std::fs;
 

@@ -4,7 +4,7 @@
 //! Linearizability", 2017; Horn and Kroening, "Faster Linearizability Checking via P-Compositionality", 2015.)
 
 use netsplit::checker::Specification;
-use netsplit::history::{History, Operation};
+use netsplit::checker::history::{History, Operation};
 use netsplit::process::Outcome;
 use std::collections::BTreeMap;
 use std::collections::hash_map::DefaultHasher;

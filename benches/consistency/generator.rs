@@ -2,7 +2,7 @@
 //! They resemble the recorded histories in `tests/histories`. The benchmark and `tests/library/checker.rs` share this file.
 
 use netsplit::checker::Specification;
-use netsplit::history::{ClientId, History};
+use netsplit::checker::history::{ClientId, History};
 use netsplit::process::Outcome;
 
 /// A random number generator (SplitMix64).

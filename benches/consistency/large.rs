@@ -4,11 +4,11 @@
 use crate::generator::{Numbers, Shape, interleave};
 use crate::stores::Store;
 use crate::transactions;
+use netsplit::checker::history::{Datum, History};
 use netsplit::checker::sessions::{self, Access, Guarantee};
 use netsplit::checker::specifications::*;
 use netsplit::checker::transactions::{Isolation, check};
 use netsplit::checker::{Budget, Specification, Verdict, linearizable};
-use netsplit::history::{Datum, History};
 use netsplit::process::Outcome;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fs::{read_to_string, write};

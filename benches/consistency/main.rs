@@ -19,12 +19,12 @@ mod transactions;
 
 use generator::{Numbers, Shape, altered, generate};
 use netsplit::checker::files::{Fail, read};
+use netsplit::checker::history::{Datum, History, RecordedHistory};
 use netsplit::checker::specifications::{
     Cell, CellOperation, CellResponse, Keyed, OnKey, Queue, QueueOperation, QueueResponse, Register,
     RegisterOperation, RegisterResponse,
 };
 use netsplit::checker::{Budget, Specification, is_linearizable};
-use netsplit::history::{Datum, History, RecordedHistory};
 use std::collections::VecDeque;
 use std::hint::black_box;
 use std::time::{Duration, Instant};

@@ -1,8 +1,8 @@
 //! Generates histories of transactions from a store of each isolation level. The benchmark and
 //! `tests/library/transactions.rs` share this file.
 
+use netsplit::checker::history::Datum;
 use netsplit::checker::transactions::{Action, Isolation, Step, TransactionHistory};
-use netsplit::history::Datum;
 use netsplit::process::Outcome;
 
 /// A store and its workload.

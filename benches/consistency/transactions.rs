@@ -2,8 +2,8 @@
 //! of up to 32 elements.
 
 use crate::generator::Numbers;
+use netsplit::checker::history::{Datum, History};
 use netsplit::checker::transactions::{Step, TransactionHistory};
-use netsplit::history::{Datum, History};
 use netsplit::process::Outcome;
 
 const CLIENTS: u64 = 10;

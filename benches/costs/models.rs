@@ -2,7 +2,7 @@
 //! faults and observers.
 
 use crate::{REPETITIONS, median, seconds_of};
-use netsplit::metrics::Metrics;
+use netsplit::observe::metrics::Metrics;
 use netsplit::prelude::*;
 use netsplit_models::multi_paxos::MultiPaxos;
 use netsplit_models::paxos::Paxos;

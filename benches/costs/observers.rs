@@ -3,9 +3,9 @@
 use crate::workloads::{Forwarder, Token, forwarders, run};
 use crate::{ratio, workloads};
 use netsplit::check::Sweep;
-use netsplit::metrics::Metrics;
+use netsplit::observe::metrics::Metrics;
+use netsplit::observe::story::Story;
 use netsplit::prelude::*;
-use netsplit::story::Story;
 
 /// Attaches an observer to a simulation, or does nothing.
 type Attach = fn(&mut Simulation<Token>);

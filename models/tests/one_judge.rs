@@ -4,15 +4,14 @@
 
 mod support;
 
-use netsplit::check::Way;
-use netsplit::check::experiment::Trial;
+use netsplit::check::{Property, Way};
+use netsplit::internal::experiment::Trial;
 use netsplit::prelude::*;
-use netsplit::property::Property;
 use netsplit_command::Models;
 use netsplit_command::model::{Model, Setup};
-use netsplit_scenario::failure::Counterexample;
-use netsplit_scenario::file::Scenario;
-use netsplit_scenario::runner::{Observe, Runner};
+use netsplit_scenario::internal::failure::Counterexample;
+use netsplit_scenario::internal::file::Scenario;
+use netsplit_scenario::internal::runner::{Observe, Runner};
 use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};

@@ -11,13 +11,13 @@ mod theory;
 
 use measure::{Estimate, LOGARITHM_OF_A_HUNDRED, Measured, System, markovian};
 use netsplit::distribution::{constant, exponential, uniform};
-use netsplit::metrics::{Gauge, Metrics};
 use netsplit::network::{Link, Probability};
-use netsplit::node::NodeId;
+use netsplit::observe::metrics::{Gauge, Metrics};
+use netsplit::observe::record::{Observer, Record, What};
 use netsplit::prelude::*;
 use netsplit::process::Outcome;
-use netsplit::record::{Observer, Record, What};
-use netsplit::time::{Duration, Time};
+use netsplit::simulation::NodeId;
+use netsplit::simulation::time::{Duration, Time};
 use netsplit_models::queue::{Durability, HANDED_OUT, LINE, Message, Parameters, add_cluster};
 use netsplit_tests::sample;
 use std::collections::BTreeMap;

@@ -1,12 +1,12 @@
 //! Tests of shrinking: how small failures become, that the result is always the same, and that saved failures
 //! are run again or reported as stale.
 
-use netsplit::check::experiment::{End, Experiment, Trial};
+use netsplit::check::Property;
+use netsplit::check::shrink::{Base, Case};
+use netsplit::internal::experiment::{End, Experiment, Trial};
+use netsplit::observe::record::{Observer, Record, What};
 use netsplit::prelude::*;
-use netsplit::property::Property;
-use netsplit::record::{Observer, Record, What};
-use netsplit::shrink::{Base, Case};
-use netsplit::time::Time;
+use netsplit::simulation::time::Time;
 use netsplit::{check::Sweep, nemesis};
 use netsplit_models::queue;
 use netsplit_models::store::{Abd, AbdParameters, Message, Replica};
@@ -116,7 +116,7 @@ fn operations_that_are_written_down_are_all_that_is_invoked_and_ask_for_what_the
     };
     let all = requests(None);
     let (third, seventh) = (all[2].clone(), all[6].clone());
-    let span = |time: netsplit::time::Time| time.since(netsplit::time::Time::ZERO);
+    let span = |time: netsplit::simulation::time::Time| time.since(netsplit::simulation::time::Time::ZERO);
     let some = requests(Some(&[(3, span(third.2)), (7, span(seventh.2))]));
     assert_eq!(some, [third, seventh]);
     assert_eq!(requests(Some(&[])), []);
@@ -141,7 +141,7 @@ fn a_producer_publishes_what_is_written_down_and_nothing_else() {
     let all = published(None);
     assert_eq!(all.len(), 10);
     let some = [all[2], all[7]];
-    let spans = some.map(|(message, at)| (message, at.since(netsplit::time::Time::ZERO)));
+    let spans = some.map(|(message, at)| (message, at.since(netsplit::simulation::time::Time::ZERO)));
     assert_eq!(published(Some(&spans)), some);
     assert_eq!(published(Some(&[])), []);
 }

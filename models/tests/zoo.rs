@@ -6,12 +6,12 @@ mod faulty_step;
 mod support;
 
 use faulty_step::Events;
-use netsplit::check::experiment::Trial;
-use netsplit::shrink::Case;
+use netsplit::check::shrink::Case;
+use netsplit::internal::experiment::Trial;
 use netsplit_models::paxos::Paxos;
 use netsplit_models::zoo::KNOWN_BUGS;
 use netsplit_scenario::KnownBug;
-use netsplit_scenario::runner::Runner;
+use netsplit_scenario::internal::runner::Runner;
 use netsplit_tests::{root, sample, sized};
 use serde_json::Value as Json;
 use std::fs;
@@ -358,7 +358,7 @@ fn the_page_of_a_failure_has_the_rows_of_its_report_with_each_named_node_and_eac
         }
 
         let case: Case = run["case"].as_str().expect("a case").parse().expect("a case");
-        let node = |node: netsplit::node::NodeId| &names[node.index()];
+        let node = |node: netsplit::simulation::NodeId| &names[node.index()];
         for spell in &case.faults {
             let sentence = run["caseSentences"][spell.fault.to_string()].as_str().expect("a sentence");
             let is_it = |row: &String| {

@@ -45,9 +45,9 @@ use commands::{
 };
 #[cfg(not(target_family = "wasm"))]
 use commands::{guide, lab};
-use netsplit::check::tally::Status;
-use netsplit_scenario::file::shipped;
-use netsplit_scenario::runner::or_aborted;
+use netsplit::internal::tally::Status;
+use netsplit_scenario::internal::file::shipped;
+use netsplit_scenario::internal::runner::or_aborted;
 use programs::with_programs;
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -233,7 +233,7 @@ impl From<Status> for Exit {
 /// would ask.
 pub fn check_failure(models: &Models, text: &str) -> Result<()> {
     let models = &with_programs(models);
-    netsplit_scenario::failure::file::check(models, text, &|file, needed| {
+    netsplit_scenario::internal::failure::file::check(models, text, &|file, needed| {
         consent::refuse(models, file, needed)
     })
 }

@@ -1,7 +1,7 @@
 //! Reads the parts of earlier releases.
 
-use netsplit::promise::Promise;
-use netsplit_scenario::file::Scenario;
+use netsplit::check::Promise;
+use netsplit_scenario::internal::file::Scenario;
 use serde_json::{Value as Json, json};
 
 /// Returns whether this built-in scenario has got its `deadline` after version 0.1.3. Its saved runs keep their own.

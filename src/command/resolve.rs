@@ -6,12 +6,12 @@ use crate::results::lessons::Lesson;
 use crate::system::terminal::{is_new, say_aside, warn_once};
 use anyhow::{Result, anyhow};
 use netsplit_scenario::Models;
-use netsplit_scenario::did_you_mean::{closest, unknown_for};
-use netsplit_scenario::failure::file::is_failure;
-use netsplit_scenario::file::overrides::Setting;
-use netsplit_scenario::file::{Scenario, shipped};
-use netsplit_scenario::following::with_following_times;
-use netsplit_scenario::short_forms::{of_model, with_short_keys, with_short_keys_as_written};
+use netsplit_scenario::internal::did_you_mean::{closest, unknown_for};
+use netsplit_scenario::internal::failure::file::is_failure;
+use netsplit_scenario::internal::file::overrides::Setting;
+use netsplit_scenario::internal::file::{Scenario, shipped};
+use netsplit_scenario::internal::following::with_following_times;
+use netsplit_scenario::internal::short_forms::{of_model, with_short_keys, with_short_keys_as_written};
 use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
 

@@ -3,10 +3,10 @@
 use crate::system::terminal::{is_new, quoted, say_aside, warn_once};
 use clap::error::ErrorKind;
 use clap::{ArgMatches, Args, Command, Error, FromArgMatches};
-use netsplit_scenario::file::changes::is_same;
-use netsplit_scenario::file::overrides::{ADD_FAULT, Text, path_of};
-use netsplit_scenario::file::{Content, Scenario};
-use netsplit_scenario::models::AnyModel;
+use netsplit_scenario::internal::file::changes::is_same;
+use netsplit_scenario::internal::file::overrides::{ADD_FAULT, Text, path_of};
+use netsplit_scenario::internal::file::{Content, Scenario};
+use netsplit_scenario::internal::models::AnyModel;
 use serde::{Deserialize, Serialize};
 
 #[derive(Args)]

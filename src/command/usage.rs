@@ -4,10 +4,10 @@ use crate::resolve::{Named, resolve};
 use crate::system::terminal::{program_name, quoted, say_aside};
 use clap::Command;
 use clap::error::{ContextKind, ErrorKind};
-use netsplit::page::Parameter;
+use netsplit::simulation::page::Parameter;
 use netsplit_scenario::Models;
-use netsplit_scenario::did_you_mean::{closest, unknown_for};
-use netsplit_scenario::file::{Scenario, settable};
+use netsplit_scenario::internal::did_you_mean::{closest, unknown_for};
+use netsplit_scenario::internal::file::{Scenario, settable};
 use std::path::Path;
 
 /// Commands, and other words for them.

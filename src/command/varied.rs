@@ -1,7 +1,7 @@
 //! Parses a key with its values, as `--vary` and a slider have it.
 
-use netsplit::plot::sweep::Key;
-use netsplit::time::parse_span;
+use netsplit::internal::figures::Key;
+use netsplit::simulation::time::parse_span;
 
 pub(crate) const EXPECTED_VALUES: &str = "expected KEY=A,B,C, such as replicas=3,5,7";
 

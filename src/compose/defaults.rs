@@ -1,6 +1,6 @@
 //! The keys that a scenario with a compose file gets unless it sets them: its duration, and the checks of its nodes.
 
-use netsplit::time::parse_span;
+use netsplit::simulation::time::parse_span;
 use std::collections::BTreeMap;
 use std::time::Duration;
 use toml::{Table, Value};

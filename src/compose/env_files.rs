@@ -1,6 +1,6 @@
 //! Finds the files from which Compose takes variables. Its output does not name them.
 
-use netsplit_scenario::file::{dotenv, read_text};
+use netsplit_scenario::internal::file::{dotenv, read_text};
 use std::path::{Path, PathBuf};
 
 /// Returns `.env`, and all files that the compose files name, also through `include` and `extends`. Some of these have no variables,

@@ -1,7 +1,7 @@
 //! Finds the test templates of a harness for Antithesis.
 
 use crate::image;
-use netsplit_scenario::file::volumes::Mount;
+use netsplit_scenario::internal::file::volumes::Mount;
 use serde_json::Value;
 use std::path::Path;
 use toml::Table;

@@ -2,7 +2,7 @@
 
 use crate::service::{Service, nonempty, set};
 use anyhow::{Result, bail};
-use netsplit::time::format_span;
+use netsplit::simulation::time::format_span;
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::time::Duration;

@@ -1,9 +1,8 @@
 //! Lets Compose resolve compose files: variables, anchors, `extends`, `include`, `env_file` and profiles.
 
 use anyhow::{Context, Result, bail};
-use netsplit_scenario::did_you_mean::closest;
-use netsplit_scenario::file::Content;
-use netsplit_scenario::file::{LARGEST_SCENARIO, read_text_up_to};
+use netsplit_scenario::internal::did_you_mean::closest;
+use netsplit_scenario::internal::file::{Content, LARGEST_SCENARIO, read_text_up_to};
 use serde_json::Value;
 use std::io::Write;
 use std::path::{Path, PathBuf};

@@ -2,8 +2,8 @@
 
 use crate::resolve::{call_compose, is_resolved, value_of};
 use anyhow::{Context, Result};
-use netsplit_scenario::file::secrets::{Secret, Values};
-use netsplit_scenario::file::{credentials, dotenv};
+use netsplit_scenario::internal::file::secrets::{Secret, Values};
+use netsplit_scenario::internal::file::{credentials, dotenv};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -20,7 +20,7 @@ impl Environment {
     pub(crate) fn read(compose: &Path, directory: &Path) -> Environment {
         let path = compose.with_file_name(".env");
         let file = path.strip_prefix(directory).unwrap_or(&path).display().to_string();
-        netsplit_scenario::file::inputs::record(&path);
+        netsplit_scenario::internal::file::inputs::record(&path);
         let bytes = std::fs::read(path).unwrap_or_default();
         Environment { file, text: String::from_utf8_lossy(&bytes).into_owned() }
     }

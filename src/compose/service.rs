@@ -1,7 +1,7 @@
 //! Translates a service, as `docker compose config` prints it, into the keys of a node.
 
 use anyhow::{Context, Result, anyhow, bail};
-use netsplit::time::{format_span, parse_span};
+use netsplit::simulation::time::{format_span, parse_span};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use std::collections::BTreeMap;

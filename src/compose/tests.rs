@@ -1,8 +1,8 @@
 //! Compose's JSON as scenarios. These tests need neither Compose nor images.
 
 use crate::{project, read};
-use netsplit_scenario::file::Scenario;
-use netsplit_scenario::file::overrides::Setting;
+use netsplit_scenario::internal::file::Scenario;
+use netsplit_scenario::internal::file::overrides::Setting;
 use serde_json::{Value, json};
 use std::fs;
 use std::path::Path;

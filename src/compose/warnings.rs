@@ -1,6 +1,6 @@
 //! Warnings about compose files: what a verdict does not cover.
 
-use netsplit_scenario::file::Scenario;
+use netsplit_scenario::internal::file::Scenario;
 
 /// Says what a verdict of "holds" would not cover.
 pub(crate) fn blind_spots(scenario: &Scenario) -> Vec<String> {

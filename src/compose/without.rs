@@ -1,7 +1,7 @@
 //! The key `without`, which leaves services out of a project.
 
 use anyhow::{Context, Result, ensure};
-use netsplit_scenario::did_you_mean::unknown;
+use netsplit_scenario::internal::did_you_mean::unknown;
 use serde_json::{Map, Value, json};
 
 /// Takes the services that a scenario lists out of the project, and their sections out of the scenario.

@@ -86,6 +86,8 @@ mod consistency;
 pub mod explorer;
 mod faults;
 pub mod guide;
+#[doc(hidden)]
+pub mod internal;
 #[cfg(feature = "plot")]
 mod measure;
 pub mod network;
@@ -102,10 +104,7 @@ mod sweep;
 mod tables;
 mod testing;
 mod viewer;
-
-// `simulation` shows its items.
-#[doc(hidden)]
-pub mod world;
+mod world;
 
 // The rest of this file has the public paths that differ from the directories. The crate itself imports from the directories.
 
@@ -119,66 +118,6 @@ pub use nodes::{client, service};
 pub use simulation::Simulation;
 pub use testing::check;
 
-// Released paths of modules that are internal, or are documented under another path.
-#[cfg(feature = "formulas")]
-#[doc(hidden)]
-pub use base::variables;
-#[cfg(feature = "checker")]
-#[doc(hidden)]
-pub use consistency::history;
-#[cfg(feature = "explorer")]
-#[doc(hidden)]
-pub use sweep::timed;
-#[cfg(feature = "proptest")]
-#[doc(hidden)]
-pub use testing::strategies;
-#[doc(hidden)]
-pub use {
-    base::{clock, fingerprint, mask, node, random, sorted, time, units},
-    check::shrink,
-    network::{links, topology},
-    nodes::{driver, foreign, storage},
-    observe::{digest, impact, metrics, record, staleness, story},
-    properties::{judge, promise},
-};
-
-#[doc(hidden)]
-pub mod property {
-    pub use crate::properties::programs::ending;
-    pub use crate::properties::property::*;
-}
-
-#[doc(hidden)]
-pub mod table {
-    pub use crate::tables::*;
-}
-
-pub mod page {
-    //! The page of a run: one HTML file with everything that happened, to step through, filter and share.
-    //!
-    //! ```
-    //! use netsplit::prelude::*;
-    //! use netsplit::simulation::page::{Page, Recording, Run};
-    //!
-    //! let mut sim = Simulation::<()>::new(7);
-    //! let recording = sim.observe(Recording::default());
-    //! sim.add_mailbox("client");
-    //! sim.run();
-    //! let run = Run { seed: 7, recording: sim.observer(recording).clone(), ..Run::default() };
-    //! let page = Page { title: "My run".to_string(), runs: vec![run], ..Page::default() };
-    //! assert!(page.to_html().starts_with("<!doctype html>"));
-    //! ```
-    //!
-    //! The page holds the runs as JSON and needs no server. A program can also
-    //! [write a run](Run::to_json) for a page that is already open.
-    //!
-    #![doc = include_str!("viewer/format.md")]
-    // `simulation` shows its items, as it does those of `world`.
-    #![doc(hidden)]
-
-    pub use crate::viewer::*;
-}
-
 pub mod check {
     //! Sweeps: one scenario under many seeds.
     //!
@@ -190,8 +129,8 @@ pub mod check {
 
     pub use crate::properties::promise::Promise;
     pub use crate::properties::property::{Answer, Phase, Property, When};
+    pub use crate::replay::explain;
     pub use crate::replay::scene::Scene;
-    pub use crate::replay::{explain, scene};
     pub use crate::run::script::{Applied, Script};
     pub use crate::sweep::Way;
     pub use crate::testing::released::{Report, Small, Violation};
@@ -200,28 +139,10 @@ pub mod check {
     pub use crate::testing::sweep::script::Played;
     pub use crate::testing::{Sweep, check};
 
-    #[cfg(feature = "explorer")]
-    #[doc(hidden)]
-    pub use crate::sweep::timed;
-    #[allow(deprecated)]
-    #[doc(hidden)]
-    pub use crate::{
-        base::caught::catch_abort,
-        properties::programs::assertions,
-        replay::{finding, regressions, report},
-        run::{experiment, faults, script::Steps, twice},
-        sweep::{driver, search, seeds, tally},
-        testing::{Check, budgets::Budgets, sweep::expected::MustRun},
-    };
+    pub mod seeds {
+        //! Dividing the seeds of a sweep among machines.
 
-    #[doc(hidden)]
-    pub mod opening {
-        pub use crate::sweep::search::rounds::Found;
-    }
-
-    #[doc(hidden)]
-    pub mod spread {
-        pub use crate::sweep::search::perturbation::Spread;
+        pub use crate::sweep::seeds::Part;
     }
 
     pub mod shrink {
@@ -253,6 +174,7 @@ pub mod process {
     //! A process does no I/O and reads no clock of its own. It sees its surroundings only through [`Context`], so
     //! the same process runs in timed simulation and under exhaustive search.
 
+    pub use crate::base::fingerprint::fingerprint;
     pub use crate::base::sorted;
     pub use crate::nodes::process::*;
     pub use crate::nodes::{driver, foreign, station, storage};

@@ -4,7 +4,7 @@ use crate::executable::reads;
 use crate::language::Language;
 use anyhow::{Context, Result, ensure};
 use netsplit_host::Host;
-use netsplit_scenario::trust::{Boundary, Resource};
+use netsplit_scenario::internal::trust::{Boundary, Resource};
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitStatus, Stdio};

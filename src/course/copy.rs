@@ -4,7 +4,7 @@ use crate::language::{BUILT, Language};
 use crate::solution::{self, PROGRAM};
 use crate::{executable, submission};
 use anyhow::{Context, Result};
-use netsplit_scenario::trust::{Boundary, Resource};
+use netsplit_scenario::internal::trust::{Boundary, Resource};
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 

@@ -2,7 +2,7 @@
 
 use anyhow::{Context, Result, bail};
 use netsplit_host::Host;
-use netsplit_scenario::trust::Resource;
+use netsplit_scenario::internal::trust::Resource;
 use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::{self, ErrorKind, Read};
@@ -45,7 +45,7 @@ pub fn check(file: &Path, named: &str) -> Result<()> {
     }
     #[cfg(unix)]
     {
-        use netsplit_scenario::shell::quoted_path;
+        use netsplit::internal::report::shell::quoted_path;
         use std::os::unix::fs::PermissionsExt;
         if file.metadata()?.permissions().mode() & 0o111 == 0 {
             let file = quoted_path(file);

@@ -3,7 +3,7 @@
 use crate::executable::reads;
 use anyhow::{Context, Result, bail};
 use netsplit_host::Host;
-use netsplit_scenario::trust::Boundary;
+use netsplit_scenario::internal::trust::Boundary;
 use std::path::{Path, PathBuf};
 
 /// The hidden tests and the submissions of a whole class.

@@ -4,7 +4,7 @@ use crate::compiler::{self, CannotStart, Failed};
 use crate::executable::{check, first_line, is_command, start_of};
 use crate::language::{BUILT, Language};
 use anyhow::{Context, Result, bail};
-use netsplit_scenario::trust::Boundary;
+use netsplit_scenario::internal::trust::Boundary;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 use std::{fs, io};

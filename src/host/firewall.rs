@@ -4,8 +4,8 @@
 
 use crate::packet::{Packet, Purpose};
 use netsplit::fault::Fault;
-use netsplit::node::NodeId;
 use netsplit::process::sorted::Map;
+use netsplit::simulation::NodeId;
 use std::net::SocketAddrV4;
 
 #[derive(Clone, Default)]

@@ -6,11 +6,11 @@
 //! ```
 
 use crate::message::shortened;
+use netsplit::check::Promise;
 use netsplit::checker::files::{CannotCheck, CheckedFile, Consistency, Fail};
+use netsplit::checker::history::{ClientId, Datum, History, Kind, Moment, Recorded, RecordedHistory};
 use netsplit::checker::{Budget, Verdict};
-use netsplit::history::{ClientId, Datum, History, Kind, Moment, Recorded, RecordedHistory};
 use netsplit::process::Outcome;
-use netsplit::promise::Promise;
 use std::fmt::{self, Debug};
 use std::hash::{Hash, Hasher};
 

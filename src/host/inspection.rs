@@ -3,8 +3,8 @@
 pub use crate::memo::Machine;
 use crate::memo::Running;
 use crate::startup::PROBES;
-use netsplit::node::NodeId;
-use netsplit::time::Time;
+use netsplit::simulation::NodeId;
+use netsplit::simulation::time::Time;
 pub use netsplit_linux::Snapshot;
 use netsplit_linux::internal::Input;
 pub use netsplit_linux::internal::Turn;

@@ -1,8 +1,8 @@
 //! The addresses and the names of the nodes of a run.
 
 use netsplit::fault::Fault;
-use netsplit::node::NodeId;
 use netsplit::process::sorted::{LargeSet, Map};
+use netsplit::simulation::NodeId;
 use netsplit_linux::internal::Hosts;
 use std::net::{IpAddr, Ipv4Addr};
 

@@ -4,10 +4,10 @@ use crate::history::ClientEvent;
 use crate::message::shortened;
 use crate::wire::{Derived, Id, Label};
 use netsplit::client::RequestId;
+use netsplit::internal::programs::{Contact, Reach};
+use netsplit::process::sorted::{LargeMap, Map, Set};
 use netsplit::process::{Caveat, Context, Mark, Outcome, Process};
-use netsplit::simulation::programs::{Contact, Reach};
-use netsplit::sorted::{LargeMap, Map, Set};
-use netsplit::time::Time;
+use netsplit::simulation::time::Time;
 
 /// The fact that a derived operation has failed.
 #[derive(Clone, Debug, Hash)]

@@ -2,8 +2,8 @@
 
 use crate::message;
 use crate::wire::describe;
-use netsplit::node::NodeId;
-use netsplit::simulation::programs::Moment;
+use netsplit::internal::programs::Moment;
+use netsplit::simulation::NodeId;
 use netsplit_linux::internal::Event;
 use netsplit_linux::{self as linux, Payload};
 use serde::{Deserialize, Serialize};
@@ -156,7 +156,7 @@ impl Packet {
 }
 
 /// Prints the kind, the ports, and the first line or the size of the content: `Data 40001>6379 "PING"`. A line is printed as the message that
-/// it contains: `broadcast message=7`. Handshakes and ACKs are [minor](netsplit::record::is_minor).
+/// it contains: `broadcast message=7`. Handshakes and ACKs are [minor](netsplit::observe::record::is_minor).
 ///
 /// In the records of a run, a segment with data prints as the requests or responses that begin in it.
 impl Debug for Packet {

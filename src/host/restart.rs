@@ -1,6 +1,6 @@
 //! Restart policies, with the delays of Docker.
 
-use netsplit::time::{Time, seconds};
+use netsplit::simulation::time::{Time, seconds};
 use std::str::FromStr;
 use std::time::Duration;
 

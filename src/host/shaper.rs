@@ -2,9 +2,9 @@
 
 use crate::packet::{Content, Packet};
 use crate::wire::Label;
-use netsplit::node::NodeId;
 use netsplit::process::sorted::Map;
-use netsplit::time::{Time, nanoseconds};
+use netsplit::simulation::NodeId;
+use netsplit::simulation::time::{Time, nanoseconds};
 use std::collections::VecDeque;
 use std::num::NonZeroU32;
 

@@ -2,7 +2,7 @@
 
 use crate::message::read;
 use crate::packet::{Content, Packet};
-use netsplit::time::Time;
+use netsplit::simulation::time::Time;
 use serde_json::Value;
 use std::collections::VecDeque;
 use std::sync::Arc;

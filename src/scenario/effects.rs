@@ -3,9 +3,9 @@
 use crate::file::Scenario;
 use crate::file::file_fault::{FileFault, place};
 use crate::file::unused::UnusedKeys;
-use netsplit::check::experiment::Run;
-use netsplit::check::tally::{Allowed, Count, Counter, Tally};
-use netsplit::impact::Impact;
+use netsplit::internal::experiment::Run;
+use netsplit::internal::tally::{Allowed, Count, Counter, Tally};
+use netsplit::observe::impact::Impact;
 use netsplit::simulation::{Engine, Observed};
 use std::sync::Arc;
 

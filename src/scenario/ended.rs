@@ -1,11 +1,9 @@
 //! A run at its end, for a model to describe.
 
-use netsplit::check::experiment::{Experiment, Trial};
-use netsplit::metrics::Metrics;
-use netsplit::node::NodeId;
-use netsplit::property::Property;
-use netsplit::simulation::Engine;
-use netsplit::world::World;
+use netsplit::check::Property;
+use netsplit::internal::experiment::{Experiment, Trial};
+use netsplit::observe::metrics::Metrics;
+use netsplit::simulation::{Engine, NodeId, World};
 use std::fmt;
 use std::sync::Mutex;
 use std::time::Duration;

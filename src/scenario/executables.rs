@@ -69,7 +69,7 @@ impl Executables {
         }
         let hash = |(name, file)| {
             let content = std::fs::read(file).ok()?;
-            Some((name, format!("{:032x}", netsplit::fingerprint::fingerprint(&content))))
+            Some((name, format!("{:032x}", netsplit::process::fingerprint(&content))))
         };
         Executables {
             kernel,

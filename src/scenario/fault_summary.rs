@@ -3,9 +3,9 @@
 use crate::file::file_fault::{FileFault, ends};
 use crate::file::{FaultLine, format_time};
 use netsplit::fault::{Fault, FaultPlan, PlannedFault};
-use netsplit::metrics::Metrics;
-use netsplit::node::Names;
-use netsplit::time::Time;
+use netsplit::observe::metrics::Metrics;
+use netsplit::simulation::Names;
+use netsplit::simulation::time::Time;
 use std::collections::{BTreeMap, BTreeSet};
 
 struct Line {

@@ -10,7 +10,7 @@ use crate::model::Timer;
 use crate::models::{AnyModel, Models};
 use crate::short_forms::with_short_keys;
 use anyhow::Result;
-use netsplit::metrics::Metrics;
+use netsplit::observe::metrics::Metrics;
 use std::collections::BTreeMap;
 use std::time::Duration;
 

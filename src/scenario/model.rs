@@ -8,18 +8,16 @@ pub use crate::timer::Timer;
 pub use netsplit::nemesis::Tolerance;
 
 use crate::parameters::{Field, Parameters};
+use netsplit::check::{Promise, Property};
 use netsplit::client::ClientOptions;
 use netsplit::distribution::{Distribution, constant};
 use netsplit::explorer::Exploration;
-use netsplit::metrics::Prediction;
+use netsplit::network::topology::Topology;
 use netsplit::network::{Link, Network};
+use netsplit::observe::metrics::Prediction;
 use netsplit::process::Value;
-use netsplit::promise::Promise;
-use netsplit::property::Property;
-use netsplit::simulation::{Engine, Simulation, Target};
-use netsplit::time::milliseconds;
-use netsplit::topology::Topology;
-use netsplit::world::World;
+use netsplit::simulation::time::milliseconds;
+use netsplit::simulation::{Engine, Simulation, Target, World};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -163,7 +161,7 @@ pub trait Model: Clone + Send + Sync + 'static {
 
 /// The table `client`, for a model whose released struct of parameters cannot get another field. It needs [`MoreParameters`].
 #[doc(hidden)]
-#[allow(missing_debug_implementations, reason = "internal")]
+#[allow(missing_docs, missing_debug_implementations, reason = "internal")]
 pub struct ClientTable<M: Model> {
     /// The keys of `client` that a parameter sets, too, each with that parameter.
     pub synonyms: &'static [(&'static str, &'static str)],

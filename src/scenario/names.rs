@@ -1,6 +1,6 @@
 //! Reads the names of nodes in the lines of a case that a user has typed.
 
-use netsplit::node::{Names, NodeId};
+use netsplit::simulation::{Names, NodeId};
 
 /// Turns `crash server` into `crash n0`.
 pub(crate) fn with_ids(text: &str, names: &Names) -> String {

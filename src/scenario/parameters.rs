@@ -2,8 +2,8 @@
 
 use netsplit::client::{Arrivals, ClientOptions, KeyValueOptions};
 use netsplit::distribution::{Decimal, Distribution};
-use netsplit::page::Parameter;
-use netsplit::time::{format_span, span};
+use netsplit::simulation::page::Parameter;
+use netsplit::simulation::time::{format_span, span};
 use serde::{Serialize, de::DeserializeOwned};
 use std::fmt;
 use std::marker::PhantomData;

@@ -6,13 +6,13 @@ use crate::model::Model;
 use crate::models::AnyModel;
 use crate::runner::{Runner, reason};
 use anyhow::{Result, anyhow, ensure};
-use netsplit::check::experiment::{NO_PANIC, Stop, Trial};
-use netsplit::check::finding::headline;
-use netsplit::check::scene::Scene;
+use netsplit::check::Scene;
 use netsplit::check::shrink::Failure;
-use netsplit::judge::Checked;
+use netsplit::internal::experiment::{NO_PANIC, Stop, Trial};
+use netsplit::internal::finding::headline;
+use netsplit::internal::judge::Checked;
 use netsplit::simulation::Engine;
-use netsplit::time::Time;
+use netsplit::simulation::time::Time;
 use std::sync::Arc;
 use std::time::Duration;
 

@@ -16,28 +16,23 @@ use crate::models::{AnyModel, Models};
 #[cfg(not(feature = "plot"))]
 use crate::unfolded::{Folded, Folding, Wanted};
 use anyhow::{Result, anyhow, bail, ensure};
-use netsplit::check::assertions;
-use netsplit::check::experiment::{End, Experiment, Faults, NO_PANIC, Reporting, Run, Stop, Trial};
-use netsplit::check::faults::FaultSchedule;
-use netsplit::check::finding::Trace;
-use netsplit::check::search;
 use netsplit::check::shrink::{Case, Heard, Listener};
-use netsplit::check::tally::{Allowed, CheckTally, Counter, Extent, Policy, Tally, Verdict, Verdicts};
-use netsplit::check::{Budgets, Sweep};
+use netsplit::check::{Promise, Property, Sweep, When};
 use netsplit::fault::{Edit, FaultKind, FaultPlan};
-use netsplit::impact::Impact;
-use netsplit::judge::{Checked, first_violated};
-use netsplit::metrics::Metrics;
-use netsplit::node::{Names, NodeId};
-use netsplit::page::Recording;
+use netsplit::internal::experiment::{End, Experiment, Faults, NO_PANIC, Reporting, Run, Stop, Trial};
+use netsplit::internal::faults::FaultSchedule;
 #[cfg(feature = "plot")]
-use netsplit::plot::sweep::{Folded, Folding, Wanted};
-use netsplit::promise::Promise;
-use netsplit::property::{Property, When};
-use netsplit::simulation::programs::NO_CRASH_LOOP;
-use netsplit::simulation::{Engine, Observed};
-use netsplit::time::Time;
-use netsplit::world::World;
+use netsplit::internal::figures::{Folded, Folding, Wanted};
+use netsplit::internal::finding::Trace;
+use netsplit::internal::judge::{Checked, first_violated};
+use netsplit::internal::programs::NO_CRASH_LOOP;
+use netsplit::internal::tally::{Allowed, CheckTally, Counter, Extent, Policy, Tally, Verdict, Verdicts};
+use netsplit::internal::{Budgets, assertions, search};
+use netsplit::observe::impact::Impact;
+use netsplit::observe::metrics::Metrics;
+use netsplit::simulation::page::Recording;
+use netsplit::simulation::time::Time;
+use netsplit::simulation::{Engine, Names, NodeId, Observed, World};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
@@ -676,7 +671,7 @@ pub fn names(properties: &[Property<'_>], promises: &[Promise<'_>]) -> Vec<(Stri
 
 /// Runs `work`, and turns a failure of the simulator into an error.
 pub fn or_aborted<T>(work: impl FnOnce() -> Result<T>) -> Result<T> {
-    netsplit::check::catch_abort(work).map_err(anyhow::Error::msg)?
+    netsplit::internal::catch_abort(work).map_err(anyhow::Error::msg)?
 }
 
 /// Refuses a run of this `duration` if its operations cannot fit into memory, at `load` in a second and so many `bytes` each.

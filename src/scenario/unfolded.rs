@@ -1,6 +1,6 @@
 //! Takes the place of the core's fold without the feature `plot`. No sums can then be wanted, so a run only has its metrics.
 
-use netsplit::metrics::Metrics;
+use netsplit::observe::metrics::Metrics;
 use netsplit::simulation::{Engine, Observed};
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;

@@ -1,8 +1,8 @@
 //! The oracle of reports. The faulty step of an injected bug is the first event that differs between two runs of a case, one with the bug
 //! and one without. A report must draw it, with all its changes. `benches/mutants` and the tests of the zoo share this file.
 
-use netsplit::node::NodeId;
 use netsplit::observe::record::{Observer, Record, What, kind_of};
+use netsplit::simulation::NodeId;
 use netsplit::simulation::time::Time;
 use std::collections::BTreeMap;
 use std::fmt::Debug;

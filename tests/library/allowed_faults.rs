@@ -1,14 +1,14 @@
 //! Every search strategy keeps to the nodes and links to which a nemesis is limited.
 
-use netsplit::check::experiment::{End, Experiment, Trial};
-use netsplit::check::faults::FaultSchedule;
+use netsplit::check::Property;
+use netsplit::check::shrink::{Case, Options};
 use netsplit::fault::{Change, Fault};
+use netsplit::internal::experiment::{End, Experiment, Trial};
+use netsplit::internal::faults::FaultSchedule;
 use netsplit::nemesis::{self, Kind, Nemesis};
 use netsplit::prelude::*;
-use netsplit::property::Property;
-use netsplit::shrink::{Case, Options};
 use netsplit::simulation::Engine;
-use netsplit::time::Time;
+use netsplit::simulation::time::Time;
 use netsplit_tests::sized;
 use proptest::prelude::*;
 use proptest::sample::{select, subsequence};

@@ -1,6 +1,6 @@
 //! Limits and failures of the simulator itself.
 
-use netsplit::check::catch_abort;
+use netsplit::internal::catch_abort;
 use netsplit::prelude::*;
 use netsplit::process::Caveat;
 use std::sync::atomic::{AtomicU64, Ordering::SeqCst};

@@ -14,6 +14,7 @@ use brute_force::{Order, Version, breaks_a_session, has_an_order};
 use generator::{Numbers, Shape, altered, generate, interleave};
 use netsplit::checker::convergence::{Convergence, converges};
 use netsplit::checker::files::{CheckedFile, Consistency, Fail, read};
+use netsplit::checker::history::{ClientId, Datum, History, RecordedHistory};
 use netsplit::checker::sessions::{self, Access, Guarantee};
 use netsplit::checker::specifications::{
     Counter, CounterOperation, CounterResponse, Register, RegisterOperation, RegisterResponse,
@@ -21,9 +22,8 @@ use netsplit::checker::specifications::{
 use netsplit::checker::{
     Budget, Entry, Specification, Spent, Verdict, is_linearizable, linearizable, sequentially_consistent,
 };
-use netsplit::history::{ClientId, Datum, History, RecordedHistory};
 use netsplit::process::Outcome;
-use netsplit::time::{Time, seconds};
+use netsplit::simulation::time::{Time, seconds};
 use objects::{Object, each_object};
 
 /// A specification with only the required methods.

@@ -3,9 +3,9 @@
 mod common {
     //! A server with scripted behaviour, so that each test is about the client.
     use netsplit::client::{KeyValueOperation, Protocol, Reply, RequestId};
+    use netsplit::observe::record::{Observer, Record, What};
     use netsplit::prelude::*;
     use netsplit::process::Outcome;
-    use netsplit::record::{Observer, Record, What};
     use std::time::Duration;
 
     #[derive(Clone, Debug, Hash, PartialEq)]
@@ -104,11 +104,10 @@ use netsplit::client::{
     RequestId,
 };
 use netsplit::distribution::{Decimal, Distribution, constant, exponential};
-use netsplit::metrics::{Metrics, Operation};
-use netsplit::node::Handle;
+use netsplit::observe::metrics::{Metrics, Operation};
 use netsplit::prelude::*;
 use netsplit::process::Outcome;
-use netsplit::simulation::Observed;
+use netsplit::simulation::{Handle, Observed};
 use std::collections::BTreeMap;
 
 type User = Client<Store, KeyValueWorkload>;

@@ -1,14 +1,13 @@
 //! Tests of clocks: a process reads its wall clock, and its timers run on its monotonic clock.
 
-use netsplit::clock::Offset;
 use netsplit::fault::{Fault, FaultKind};
-use netsplit::impact::Impact;
-use netsplit::links::Links;
-use netsplit::metrics::Metrics;
-use netsplit::node::Handle;
+use netsplit::network::links::Links;
+use netsplit::observe::impact::Impact;
+use netsplit::observe::metrics::Metrics;
 use netsplit::prelude::*;
-use netsplit::simulation::{Mailbox, Observed};
-use netsplit::time::{Duration, Time};
+use netsplit::simulation::clock::Offset;
+use netsplit::simulation::time::{Duration, Time};
+use netsplit::simulation::{Handle, Mailbox, Observed};
 
 #[derive(Clone, Debug, Hash, PartialEq, Eq)]
 enum Message {

@@ -5,8 +5,8 @@
 mod nodes;
 
 use netsplit::check::Sweep;
-use netsplit::check::tally::Tally;
 use netsplit::fault::Fault;
+use netsplit::internal::tally::Tally;
 use netsplit::{nemesis, prelude::*};
 use netsplit_tests::sample;
 use nodes::{Jobs, add_nodes, jobs};

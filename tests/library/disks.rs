@@ -1,12 +1,12 @@
 //! Slow, faulty and full disks.
 
+use netsplit::check::shrink::Case;
 use netsplit::fault::{DiskFault, Fault, FaultPlan};
-use netsplit::impact::Impact;
 use netsplit::nemesis;
+use netsplit::observe::impact::Impact;
 use netsplit::prelude::*;
 use netsplit::process::{Disk, DiskEvent};
-use netsplit::shrink::Case;
-use netsplit::time::Time;
+use netsplit::simulation::time::Time;
 
 /// Keeps files of its own, and writes and syncs them every second.
 #[derive(Clone, Debug, Default, Hash)]

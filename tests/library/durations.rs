@@ -1,9 +1,8 @@
 //! Tests of named durations, and of the writes that stores report.
 
 use netsplit::client::RequestId;
-use netsplit::metrics::{Measures, Metrics};
-use netsplit::plot::sweep::Runs;
-use netsplit::plot::{Measure, Plot};
+use netsplit::observe::metrics::{Measures, Metrics};
+use netsplit::plot::{Measure, Plot, Runs};
 use netsplit::prelude::*;
 use netsplit::simulation::Observed;
 

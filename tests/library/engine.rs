@@ -1,11 +1,11 @@
 //! Tests of timers, storage, pauses and edits, one rule at a time.
 
 use netsplit::fault::{Edit, Fault};
-use netsplit::links::Links;
-use netsplit::metrics::Metrics;
+use netsplit::network::links::Links;
+use netsplit::observe::metrics::Metrics;
+use netsplit::observe::record::{DropReason, Observer, Record, What};
 use netsplit::prelude::*;
-use netsplit::record::{DropReason, Observer, Record, What};
-use netsplit::time::Time;
+use netsplit::simulation::time::Time;
 use std::collections::BTreeMap;
 
 #[derive(Clone, Debug, Hash, PartialEq)]
@@ -61,8 +61,8 @@ impl Process for Node {
     }
 }
 
-type Client = netsplit::node::Handle<netsplit::simulation::Mailbox<Message>>;
-type Server = netsplit::node::Handle<Node>;
+type Client = netsplit::simulation::Handle<netsplit::simulation::Mailbox<Message>>;
+type Server = netsplit::simulation::Handle<Node>;
 
 /// Returns a simulation with one node and one client, without message delay.
 fn stage(seed: u64) -> (Simulation<Message>, Server, Client) {

@@ -139,12 +139,13 @@ fn a_wipe_erases_synced_data_and_restarts_only_a_node_that_was_up() {
 
 #[test]
 fn a_case_does_not_repeat_the_fault_of_an_event() {
-    let jump = Fault::JumpClock { node: counter(), by: netsplit::clock::Offset::ahead(seconds(100)) };
+    let jump =
+        Fault::JumpClock { node: counter(), by: netsplit::simulation::clock::Offset::ahead(seconds(100)) };
     let set_up = || election(1, |sim| sim.schedule_at_event("voter sends", Some(seconds(5)), jump.clone()));
     let (mut first, mut again) = (set_up(), set_up());
     first.run_for(seconds(2));
 
-    netsplit::shrink::Case::new(1, &first.resolved(), &[]).apply(&mut again).unwrap();
+    netsplit::check::shrink::Case::new(1, &first.resolved(), &[]).apply(&mut again).unwrap();
     again.run_for(seconds(2));
     assert_eq!(again.clock(counter()), first.clock(counter()));
 }

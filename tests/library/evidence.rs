@@ -1,18 +1,16 @@
 //! A sweep in Rust passes only with evidence, names nondeterminism, and replays each finding directly.
 
-use netsplit::check::Sweep;
-use netsplit::check::driver::{Driver, FailFast};
-use netsplit::check::experiment::{End, Experiment, Reporting, Trial};
-use netsplit::check::tally::Tally;
+use netsplit::check::{Promise, Property, Sweep};
+use netsplit::checker::history::History;
 use netsplit::checker::{Progress, Spent, Verdict};
 use netsplit::fault::Fault;
-use netsplit::history::History;
+use netsplit::internal::driver::{Driver, FailFast};
+use netsplit::internal::experiment::{End, Experiment, Reporting, Trial};
+use netsplit::internal::tally::Tally;
 use netsplit::nemesis;
 use netsplit::prelude::*;
-use netsplit::promise::Promise;
-use netsplit::property::Property;
 use netsplit::service::{Async, Request};
-use netsplit::time::Time;
+use netsplit::simulation::time::Time;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::process::Command;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};

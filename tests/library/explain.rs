@@ -5,7 +5,7 @@ use netsplit::check::explain::{Explained, Explanation, SingleFault, Suspect};
 use netsplit::check::shrink::Failure;
 use netsplit::nemesis;
 use netsplit::prelude::*;
-use netsplit::time::Time;
+use netsplit::simulation::time::Time;
 
 /// Draws a number from ten at one second. If it is 3, it breaks a second later.
 #[derive(Clone, Debug, Default, Hash)]

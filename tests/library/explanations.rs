@@ -2,14 +2,14 @@
 
 use super::specifications::check;
 use netsplit::checker::files::Consistency;
+use netsplit::checker::history::{History, Moment};
 use netsplit::checker::sessions::Guarantee;
 use netsplit::checker::specifications::{Sequence, Store};
 use netsplit::checker::transactions::Isolation;
 use netsplit::checker::{Bar, Budget, Verdict, Witness, linearizable};
 use netsplit::client::{KeyValueOperation, KeyValueResponse, RequestId};
-use netsplit::history::{History, Moment};
-use netsplit::node::NodeId;
 use netsplit::process::Outcome;
+use netsplit::simulation::NodeId;
 
 #[track_caller]
 fn witness(specification: &str, text: &str, consistency: Consistency) -> Witness {

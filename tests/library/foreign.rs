@@ -1,8 +1,8 @@
 //! Nodes of other crates, which cannot be cloned or hashed, behave like any process.
 
 use netsplit::explorer::Explored;
-use netsplit::foreign::{Foreign, Replayed};
 use netsplit::prelude::*;
+use netsplit::process::foreign::{Foreign, Replayed};
 use std::fmt::Debug;
 use std::hash::Hash;
 use std::sync::atomic::{AtomicU32, Ordering};

@@ -1,10 +1,10 @@
 //! Tests of gauges: how they are recorded, what a crash does to them, and that they do not change a run.
 
 use netsplit::fault::Fault;
-use netsplit::metrics::{Gauge, Metrics};
+use netsplit::observe::metrics::{Gauge, Metrics};
+use netsplit::observe::record::{Observer, Record, What};
 use netsplit::prelude::*;
-use netsplit::record::{Observer, Record, What};
-use netsplit::time::Time;
+use netsplit::simulation::time::Time;
 
 /// A process that stores how many messages it has received, and sets a gauge once the count is durable.
 #[derive(Clone, Debug, Default, Hash)]

@@ -3,8 +3,8 @@
 mod objects;
 
 use netsplit::checker::files::{CannotCheck, CheckedFile, Consistency, Fail, proposals};
+use netsplit::checker::history::{Datum, RecordedHistory};
 use netsplit::checker::{Budget, Verdict};
-use netsplit::history::{Datum, RecordedHistory};
 
 fn file(text: &str) -> RecordedHistory {
     RecordedHistory::parse(text).unwrap_or_else(|error| panic!("{text}: {error}"))

@@ -1,7 +1,7 @@
 //! Tests of which faults count as having made a difference.
 
 use netsplit::fault::{Fault, FaultKind};
-use netsplit::impact::Impact;
+use netsplit::observe::impact::Impact;
 use netsplit::prelude::*;
 use netsplit::simulation::Observed;
 

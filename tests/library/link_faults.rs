@@ -1,10 +1,10 @@
 //! Links that lose, duplicate and keep order, compared with probability theory.
 
+use netsplit::check::shrink::Case;
 use netsplit::fault::{Fault, LinkFault};
-use netsplit::links::Links;
 use netsplit::nemesis;
+use netsplit::network::links::Links;
 use netsplit::prelude::*;
-use netsplit::shrink::Case;
 use std::collections::BTreeSet;
 
 /// Sends a number every millisecond.

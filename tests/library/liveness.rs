@@ -1,10 +1,9 @@
 //! The three kinds of liveness, on systems that are correct, slow, stuck or idle.
 
-use netsplit::check::Sweep;
-use netsplit::check::experiment::{End, Experiment, Trial};
+use netsplit::check::{Property, Sweep};
 use netsplit::fault::Fault;
-use netsplit::property::Property;
-use netsplit::time::{Duration, Time};
+use netsplit::internal::experiment::{End, Experiment, Trial};
+use netsplit::simulation::time::{Duration, Time};
 use netsplit::{nemesis, prelude::*, service::*};
 use netsplit_tests::sample;
 use proptest::prelude::*;

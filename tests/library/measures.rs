@@ -3,12 +3,12 @@
 use netsplit::client::{Arrivals, Client, ClientOptions, Same};
 use netsplit::distribution::exponential;
 use netsplit::fault::Fault;
-use netsplit::metrics::{Measures, Metrics};
-use netsplit::plot::sweep::Warning;
+use netsplit::internal::figures::Warning;
+use netsplit::observe::metrics::{Measures, Metrics};
 use netsplit::plot::{Measure, Sweep};
 use netsplit::prelude::*;
 use netsplit::service::*;
-use netsplit::time::Duration;
+use netsplit::simulation::time::Duration;
 
 /// A request that takes so many milliseconds.
 #[derive(Clone, Debug, Hash)]

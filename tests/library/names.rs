@@ -1,9 +1,9 @@
 //! Reports call nodes by their names, which change neither verdicts nor users' values.
 
+use netsplit::check::shrink::Case;
 use netsplit::check::{Sweep, Violation};
-use netsplit::node::Names;
 use netsplit::prelude::*;
-use netsplit::shrink::Case;
+use netsplit::simulation::Names;
 
 /// Greets its peer, and remembers who has greeted it.
 #[derive(Clone, Debug, Default, Hash)]

@@ -1,9 +1,9 @@
 //! Overlapping faults of a node, compared with the union of their intervals.
 
+use netsplit::check::shrink::{Case, Spell};
 use netsplit::fault::{Fault, FaultPlan};
 use netsplit::prelude::*;
-use netsplit::shrink::{Case, Spell};
-use netsplit::time::Time;
+use netsplit::simulation::time::Time;
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 

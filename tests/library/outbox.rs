@@ -3,8 +3,8 @@
 pub mod model;
 
 use model::{Bug, all_are_charged, charged_at_most_once, outbox};
-use netsplit::check::report::Document;
 use netsplit::check::{Sweep, Violation};
+use netsplit::internal::report::Document;
 use netsplit::nemesis::{self, Nemesis};
 use netsplit::prelude::*;
 

@@ -9,15 +9,15 @@ mod over_seeds;
 
 use netsplit::client::RequestId;
 use netsplit::fault::Fault;
-use netsplit::links::Links;
-use netsplit::metrics::{Limit, Metrics};
-use netsplit::node::NodeId;
-use netsplit::plot::sweep::{Runs, SweepData};
-use netsplit::plot::{Drawing, NAMES, Plot, PlotError};
+use netsplit::internal::figures::SweepData;
+use netsplit::network::links::Links;
+use netsplit::observe::metrics::{Limit, Metrics};
+use netsplit::observe::record::{Observer, Record, What};
+use netsplit::plot::{Drawing, NAMES, Plot, PlotError, Runs};
 use netsplit::prelude::*;
 use netsplit::process::{Mark, Outcome};
-use netsplit::record::{Observer, Record, What};
-use netsplit::time::{Duration, Time};
+use netsplit::simulation::NodeId;
+use netsplit::simulation::time::{Duration, Time};
 use netsplit_tests::sized;
 
 const CLIENT: usize = 3;

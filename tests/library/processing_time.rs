@@ -1,11 +1,10 @@
 //! Tests of processing time: messages queue up at a busy node.
 
 use netsplit::distribution::exponential;
-use netsplit::node::Handle;
+use netsplit::observe::record::{DropReason, Observer, Record, What};
 use netsplit::prelude::*;
-use netsplit::record::{DropReason, Observer, Record, What};
-use netsplit::simulation::Mailbox;
-use netsplit::time::{Duration, Time};
+use netsplit::simulation::time::{Duration, Time};
+use netsplit::simulation::{Handle, Mailbox};
 use std::collections::VecDeque;
 
 /// A process that sets a timer for each number it receives, due at once.
@@ -131,7 +130,7 @@ fn processing_time_makes_a_queue_as_theory_has_it() {
     let arrivals = exponential(milliseconds(2));
     for number in 0..100_000u64 {
         sim.send(client, server, 0);
-        sim.run_for(arrivals.sample(netsplit::fingerprint::fingerprint(&number) as u64));
+        sim.run_for(arrivals.sample(netsplit::process::fingerprint(&number) as u64));
     }
     sim.run();
     let Sojourns { total, count, .. } = sim.observer(seen);

@@ -1,10 +1,10 @@
 //! Properties that say why they are violated, and properties that remember, in sweeps and in exhaustive search.
 
+use netsplit::check::Property;
 use netsplit::explorer::{Order, Verdict};
 use netsplit::nemesis;
 use netsplit::prelude::*;
-use netsplit::property::Property;
-use netsplit::world::Checkpoint;
+use netsplit::simulation::Checkpoint;
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 

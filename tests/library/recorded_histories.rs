@@ -1,8 +1,8 @@
 //! Recorded histories that a checker can easily misjudge: unusual notation, large numbers, and many operations at once.
 
 use netsplit::checker::files::{CheckedFile, Consistency, Fail};
+use netsplit::checker::history::RecordedHistory;
 use netsplit::checker::{Budget, Verdict};
-use netsplit::history::RecordedHistory;
 use std::cell::Cell;
 use std::fmt::Write;
 

@@ -95,30 +95,3 @@ fn sweep() {
     })
     .run();
 }
-
-#[test]
-#[allow(deprecated, reason = "the former names")]
-fn the_names_of_the_first_release_work() {
-    let check: netsplit::check::Check<'_> = netsplit::check(|seed| {
-        let mut sim = Simulation::new(seed);
-        sim.add("counter", Counter::default());
-        sim.add_client("client");
-        sim
-    });
-    check
-        .seeds(0..1)
-        .opening_states(0)
-        .lasting(seconds(1))
-        .always("there is a counter", |world| world.each::<Counter>().count() == 1)
-        .run();
-    let sweep = netsplit::plot::sweep::Sweep { title: "Title", keys: &[], settings: Vec::new() };
-    assert_eq!(sweep.title, "Title");
-    let figure = netsplit::plot::sweep::figure("availability", &sweep).expect("a figure");
-    assert_eq!((figure.name, figure.why_empty()), ("availability", Some("no operations finished")));
-    let figure = netsplit::plot::latency_cdf(&Default::default(), "Title").expect("a figure");
-    assert!(
-        figure.svg.contains("Title")
-            && figure.png.starts_with(b"\x89PNG")
-            && figure.csv == "latency_ms,share\n"
-    );
-}

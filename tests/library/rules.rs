@@ -4,7 +4,7 @@ use netsplit::check::{Property, Sweep, Way};
 use netsplit::explorer::{Exploration, Messages, Verdict};
 use netsplit::fault::{Edit, Fault, FaultPlan};
 use netsplit::process::Outcome;
-use netsplit::time::{Duration, Time};
+use netsplit::simulation::time::{Duration, Time};
 use netsplit::{nemesis, prelude::*, service::*};
 use std::collections::BTreeSet;
 use std::process::Command;

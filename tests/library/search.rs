@@ -3,7 +3,7 @@
 use netsplit::check::{Sweep, Way};
 use netsplit::nemesis;
 use netsplit::prelude::*;
-use netsplit::time::Duration;
+use netsplit::simulation::time::Duration;
 
 /// Ticks often, and once moves a coin from one record to another.
 #[derive(Clone, Debug, Hash)]

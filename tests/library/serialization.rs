@@ -1,11 +1,11 @@
 //! Distributions and fault plans as TOML. Among the unit tests, their parsers would be optimized, which takes long.
 
-use netsplit::clock::Offset;
 use netsplit::distribution::*;
 use netsplit::fault::{DiskFault, Fault, FaultPlan};
-use netsplit::links::Links;
+use netsplit::network::links::Links;
 use netsplit::prelude::*;
-use netsplit::time::Time;
+use netsplit::simulation::clock::Offset;
+use netsplit::simulation::time::Time;
 
 #[derive(Debug, PartialEq, serde::Serialize, serde::Deserialize)]
 struct Data {

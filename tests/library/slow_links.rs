@@ -1,13 +1,12 @@
 //! Tests of slow links.
 
 use netsplit::fault::{Edit, Fault, FaultKind};
-use netsplit::impact::Impact;
-use netsplit::links::Links;
-use netsplit::metrics::Metrics;
-use netsplit::node::Handle;
+use netsplit::network::links::Links;
+use netsplit::observe::impact::Impact;
+use netsplit::observe::metrics::Metrics;
 use netsplit::prelude::*;
-use netsplit::simulation::Mailbox;
-use netsplit::time::{Duration, Time};
+use netsplit::simulation::time::{Duration, Time};
+use netsplit::simulation::{Handle, Mailbox};
 
 /// Returns a simulation with three clients that are ten milliseconds apart.
 fn stage() -> (Simulation<u8>, [Handle<Mailbox<u8>>; 3]) {

@@ -6,11 +6,11 @@ mod decided;
 mod initial;
 
 use netsplit::checker::files::{Answer, CannotCheck, CheckedFile, Consistency, Fail, Recordable, Response};
+use netsplit::checker::history::{Datum, RecordedHistory};
 use netsplit::checker::sessions::Guarantee;
 use netsplit::checker::specifications::*;
 use netsplit::checker::transactions::Isolation;
 use netsplit::checker::{Budget, Verdict};
-use netsplit::history::{Datum, RecordedHistory};
 use std::collections::BTreeMap;
 
 /// Reads `f value = response`, where the response can also be `! value` for `:fail`, and names what was read.

@@ -1,9 +1,10 @@
 //! Users' nodes describe themselves to people who watch a run.
 
-use netsplit::metrics::Metrics;
-use netsplit::record::{Observer, Record, What};
-use netsplit::simulation::page::{Excerpts, Recording, Run};
-use netsplit::time::Time;
+use netsplit::internal::viewer::Excerpts;
+use netsplit::observe::metrics::Metrics;
+use netsplit::observe::record::{Observer, Record, What};
+use netsplit::simulation::page::{Recording, Run};
+use netsplit::simulation::time::Time;
 use netsplit::{prelude::*, service::*};
 
 #[derive(Default)]

@@ -5,17 +5,17 @@
 #[path = "../../examples/shrinking_with_proptest.rs"]
 mod example;
 
+use netsplit::check::strategies::{
+    client_options, crashes, fault_plans, key_value_options, key_value_scripts, partitions, pauses, scripts,
+};
 use netsplit::client::{
     Client, ClientOptions, KeyValueOperation, KeyValueWorkload, Protocol, Reply, RequestId, Script,
 };
 use netsplit::fault::{Fault, FaultPlan, PlannedFault};
-use netsplit::metrics::Metrics;
+use netsplit::observe::metrics::Metrics;
 use netsplit::prelude::*;
 use netsplit::process::Outcome;
-use netsplit::strategies::{
-    client_options, crashes, fault_plans, key_value_options, key_value_scripts, partitions, pauses, scripts,
-};
-use netsplit::time::Time;
+use netsplit::simulation::time::Time;
 use proptest::prelude::*;
 use proptest::strategy::ValueTree;
 use proptest::test_runner::{RngAlgorithm, TestError, TestRng, TestRunner};

@@ -1,8 +1,8 @@
 //! Properties about time.
 
+use netsplit::check::Property;
 use netsplit::prelude::*;
-use netsplit::property::Property;
-use netsplit::time::Time;
+use netsplit::simulation::time::Time;
 
 /// Counts seconds, and pauses for three of them after the fourth.
 #[derive(Clone, Debug, Default, Hash)]

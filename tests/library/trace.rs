@@ -3,7 +3,7 @@
 use netsplit::check::Sweep;
 use netsplit::fault::{Fault, FaultPlan};
 use netsplit::simulation::page::{Recording, Run};
-use netsplit::time::Time;
+use netsplit::simulation::time::Time;
 use netsplit::{prelude::*, service::*};
 
 #[derive(Clone, Debug, Hash)]
@@ -97,7 +97,7 @@ fn a_figure_has_the_declared_state_and_only_the_debugger_has_source_locations() 
     sim.run();
 
     let recording = sim.observer(recording).clone();
-    let svg = netsplit::plot::SpaceTime::new(&recording, None)
+    let svg = netsplit::internal::figures::SpaceTime::new(&recording, None)
         .draw(&(Time::ZERO..=Time::MAX))
         .expect("a diagram")
         .svg();

@@ -7,9 +7,9 @@ mod stores;
 
 use brute_force::is_possible;
 use netsplit::checker::files::{CheckedFile, Consistency, Fail};
+use netsplit::checker::history::{ClientId, Datum, History, RecordedHistory};
 use netsplit::checker::transactions::{Action, Isolation, Step, TransactionHistory, check, check_within};
 use netsplit::checker::{Budget, Spent, Verdict};
-use netsplit::history::{ClientId, Datum, History, RecordedHistory};
 use netsplit::process::Outcome;
 use netsplit_tests::sized;
 use proptest::prelude::*;

@@ -1,15 +1,14 @@
 //! The search strategies keep each violation that they see, and take neither an interruption nor their own limits for one.
 
-use netsplit::check::Way;
-use netsplit::check::experiment::{End, Experiment};
-use netsplit::check::faults::FaultSchedule;
-use netsplit::check::opening::Found;
+use netsplit::check::{Property, Way};
 use netsplit::explorer::Verdict;
+use netsplit::internal::experiment::{End, Experiment};
+use netsplit::internal::faults::FaultSchedule;
+use netsplit::internal::search::Found;
 use netsplit::nemesis;
 use netsplit::prelude::*;
-use netsplit::property::Property;
 use netsplit::service::{Async, Request};
-use netsplit::time::{Duration, Time};
+use netsplit::simulation::time::{Duration, Time};
 use std::cell::RefCell;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 

@@ -1,15 +1,13 @@
 //! A sweep fails if a check or a target tests nothing, unless that is intended.
 
 use super::outbox::model::{Billing, Bug, Order, Relay, Shop, outbox};
-use netsplit::check::Sweep;
+use netsplit::check::{Promise, Property, Sweep};
 use netsplit::checker::Verdict;
+use netsplit::checker::history::History;
 use netsplit::checker::specifications::Store;
 use netsplit::fault::Fault;
-use netsplit::history::History;
 use netsplit::nemesis;
 use netsplit::prelude::*;
-use netsplit::promise::Promise;
-use netsplit::property::Property;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::process::Command;
 
@@ -137,7 +135,7 @@ fn a_passing_sweep_says_what_it_covered_in_one_line() {
 #[cfg(feature = "proptest")]
 #[test]
 fn one_case_of_proptest_may_have_no_operations() {
-    let scripts = netsplit::strategies::scripts(proptest::strategy::Just(Order), 0..=0);
+    let scripts = netsplit::check::strategies::scripts(proptest::strategy::Just(Order), 0..=0);
     proptest::proptest!(proptest::test_runner::Config::with_cases(1), |(_ in scripts)| {
         sweep(|_| 1).seeds(0..1).linearizable(Store).run();
     });

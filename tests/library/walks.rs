@@ -1,10 +1,10 @@
 //! The faults that only random walks have, and the limits that they keep.
 
-use netsplit::check::experiment::{End, Experiment};
-use netsplit::check::faults::FaultSchedule;
 use netsplit::check::shrink::{Case, Spell};
 use netsplit::check::{Property, Sweep, Way};
 use netsplit::fault::{Change, Fault, FaultKind};
+use netsplit::internal::experiment::{End, Experiment};
+use netsplit::internal::faults::FaultSchedule;
 use netsplit::nemesis::{self, Nemesis};
 use netsplit::prelude::*;
 use std::collections::BTreeSet;
@@ -160,7 +160,7 @@ fn walks_of(bank: Bank, servers: usize, nemesis: Nemesis, property: Property<'st
         faults: FaultSchedule { nemesis: Some(nemesis), ..FaultSchedule::default() },
         properties: vec![property],
         promises: Vec::new(),
-        end: End::At(netsplit::time::Time::ZERO + seconds(10)),
+        end: End::At(netsplit::simulation::time::Time::ZERO + seconds(10)),
     };
     (0..200).filter_map(|walk| Some(experiment.walk(walk..walk + 1, 1, &|| true)?.0)).collect()
 }

@@ -1,11 +1,11 @@
 //! Work stands still while its node is paused, and timeouts go on.
 
-use netsplit::clock::Offset;
 use netsplit::fault::Fault;
-use netsplit::impact::Impact;
-use netsplit::node::Handle;
+use netsplit::observe::impact::Impact;
 use netsplit::process::station::Order;
-use netsplit::time::{Duration, Time};
+use netsplit::simulation::Handle;
+use netsplit::simulation::clock::Offset;
+use netsplit::simulation::time::{Duration, Time};
 use netsplit::{prelude::*, service::*};
 
 /// Starts 10 s of work and a timeout of 10 s. Keeps the true time and the clock of work at the end of each, in seconds.

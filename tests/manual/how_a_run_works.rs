@@ -6,7 +6,7 @@ use netsplit::fault::{DiskFault, Fault, LinkFault};
 use netsplit::prelude::*;
 use netsplit::simulation::Handle;
 use netsplit::simulation::clock::Offset;
-use netsplit::time::Time;
+use netsplit::simulation::time::Time;
 use std::collections::BTreeSet;
 use std::path::Path;
 

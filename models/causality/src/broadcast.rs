@@ -21,7 +21,7 @@ pub use parameters::{Broadcast, Guarantee, Mistake, Parameters};
 
 use crate::links::{Frame, Links, Resend};
 use netsplit::prelude::*;
-use netsplit::sorted::{Map, Set};
+use netsplit::process::sorted::{Map, Set};
 
 /// The gauge with the number of messages that a process has delivered before one that its sender had already delivered or sent.
 pub const TOO_EARLY: &str = "delivered before their causes";

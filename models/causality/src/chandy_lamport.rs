@@ -17,11 +17,11 @@
 //! A marker separates what was sent before the snapshot from what was sent after, so links must keep the order of messages.
 
 use crate::links::{Frame, Links, Resend};
+use netsplit::check::Property;
 use netsplit::distribution::{Distribution, exponential};
 use netsplit::nemesis;
 use netsplit::prelude::*;
-use netsplit::property::Property;
-use netsplit::sorted::{Map, Set};
+use netsplit::process::sorted::{Map, Set};
 use netsplit_scenario::model::{Model, Setup, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;

@@ -19,11 +19,11 @@
 //! Each message has the time of day, too. If the clocks on the wall differ by more than a message takes, it seems to arrive before it
 //! was sent.
 
+use netsplit::check::Property;
 use netsplit::distribution::{Distribution, exponential};
 use netsplit::prelude::*;
-use netsplit::property::Property;
-use netsplit::sorted::Map;
-use netsplit::world::Checkpoint;
+use netsplit::process::sorted::Map;
+use netsplit::simulation::Checkpoint;
 use netsplit_scenario::model::{Model, Setup, Tolerance};
 use serde::{Deserialize, Serialize};
 

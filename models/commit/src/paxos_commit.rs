@@ -31,7 +31,7 @@ pub use parameters::{Mistake, Parameters, PaxosCommit, add_nodes};
 
 use crate::two_phase_commit::{Ledger, Locks, LogEntry, Voter, status};
 use netsplit::prelude::*;
-use netsplit::sorted::{LargeMap, Map, Set};
+use netsplit::process::sorted::{LargeMap, Map, Set};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::time::Duration;

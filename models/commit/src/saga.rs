@@ -43,7 +43,7 @@ pub use parameters::{Mistake, Parameters, Payment, Saga};
 
 use netsplit::client::RequestId;
 use netsplit::prelude::*;
-use netsplit::sorted::Set;
+use netsplit::process::sorted::Set;
 use serde::{Deserialize, Serialize};
 
 /// The messages between clients, banks and the bus.

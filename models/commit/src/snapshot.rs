@@ -37,7 +37,7 @@ pub use parameters::{Parameters, SnapshotStore};
 
 use netsplit::client::RequestId;
 use netsplit::prelude::*;
-use netsplit::sorted::{LargeMap, Map};
+use netsplit::process::sorted::{LargeMap, Map};
 use serde::{Deserialize, Serialize};
 
 /// A key of the store.

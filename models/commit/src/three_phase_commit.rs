@@ -39,7 +39,7 @@ pub use parameters::{Parameters, ThreePhaseCommit};
 
 use crate::two_phase_commit::{Ledger, Locks, LogEntry, Voter, status};
 use netsplit::prelude::*;
-use netsplit::sorted::{LargeMap, Map, Set};
+use netsplit::process::sorted::{LargeMap, Map, Set};
 use std::time::Duration;
 
 /// The messages between clients and sites.

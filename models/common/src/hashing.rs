@@ -7,9 +7,9 @@
 //! | rendezvous | 1/n, evenly to all others | Thaler and Ravishankar, "Using Name-Based Mappings to Increase Hit Rates", 1998 |
 //! | jump | 1/n if it is the last one, and more otherwise | Lamping and Veach, "A Fast, Minimal Memory, Consistent Hash Algorithm", 2014 |
 
-use netsplit::fingerprint::fingerprint;
 use netsplit::prelude::*;
-use netsplit::sorted::Map;
+use netsplit::process::fingerprint;
+use netsplit::process::sorted::Map;
 use serde::{Deserialize, Serialize};
 
 /// A way to assign keys to servers.

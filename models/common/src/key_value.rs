@@ -11,7 +11,7 @@ use netsplit::client::{
     RequestId,
 };
 use netsplit::prelude::*;
-use netsplit::sorted::Map;
+use netsplit::process::sorted::Map;
 use serde::{Deserialize, Serialize};
 
 /// A client of a key-value store.
@@ -29,7 +29,7 @@ pub fn add_clients<P: Protocol<Operation = KeyValueOperation>>(
     count: usize,
     options: &ClientOptions,
     workload: &KeyValueOptions,
-) -> Vec<netsplit::node::Handle<StoreClient<P>>> {
+) -> Vec<netsplit::simulation::Handle<StoreClient<P>>> {
     add_clients_with(sim, protocol, servers, count, options, &KeyValueWorkload::new(workload))
 }
 
@@ -42,7 +42,7 @@ pub fn add_clients_with<P: Protocol<Operation = KeyValueOperation>>(
     count: usize,
     options: &ClientOptions,
     workload: &KeyValueWorkload,
-) -> Vec<netsplit::node::Handle<StoreClient<P>>> {
+) -> Vec<netsplit::simulation::Handle<StoreClient<P>>> {
     sim.number_operations("client", "");
     let mut place = 0;
     sim.add_clients("client", count, |_, _| {

@@ -10,7 +10,7 @@ pub mod transport;
 #[doc(hidden)]
 pub mod words;
 
-use netsplit::property::Property;
+use netsplit::check::Property;
 use std::time::Duration;
 
 #[cfg(feature = "models")]
@@ -73,7 +73,7 @@ pub fn majority(count: usize) -> usize {
 /// Returns what stands between a value and its term, epoch or version: `@`, or these words in a failure report.
 #[doc(hidden)]
 pub fn at(words: &str) -> &str {
-    if netsplit::node::prints_names() { words } else { "@" }
+    if netsplit::simulation::prints_names() { words } else { "@" }
 }
 
 /// Returns the properties of a model. As in the command, its liveness needs no verdict, since parameters may turn it off.

@@ -4,9 +4,9 @@ mod carrier;
 
 pub use carrier::{Carrier, Parcel, Relay};
 
-use netsplit::node::Group;
 use netsplit::prelude::*;
 use netsplit::process::Value;
+use netsplit::simulation::Group;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 

@@ -28,7 +28,7 @@ pub use sockets::Sockets;
 
 use netsplit::prelude::*;
 use netsplit::process::Value;
-use netsplit::sorted::Map;
+use netsplit::process::sorted::Map;
 use std::collections::VecDeque;
 use std::fmt;
 use std::time::Duration;

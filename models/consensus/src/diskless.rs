@@ -16,7 +16,7 @@ pub use parameters::{Diskless, Parameters};
 
 use crate::majority;
 use netsplit::prelude::*;
-use netsplit::sorted::Map;
+use netsplit::process::sorted::Map;
 use std::time::Duration;
 
 /// A value. The writer counts.

@@ -18,7 +18,7 @@ pub mod parameters;
 pub use parameters::{HotStuff, Parameters};
 
 use netsplit::prelude::*;
-use netsplit::sorted::{Map, Set};
+use netsplit::process::sorted::{Map, Set};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::time::Duration;

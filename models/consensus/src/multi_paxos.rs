@@ -40,7 +40,7 @@ pub use replica::{Options, Replica, Timer};
 use crate::paxos::Ballot;
 use netsplit::client::{KeyValueOperation, KeyValueResponse, RequestId};
 use netsplit::prelude::*;
-use netsplit::sorted::Map;
+use netsplit::process::sorted::Map;
 use serde::{Deserialize, Serialize};
 
 /// An index into the log, from zero.

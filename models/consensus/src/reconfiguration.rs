@@ -20,7 +20,7 @@ pub use parameters::{Mistake, Parameters, Reconfiguration};
 
 use crate::majority;
 use netsplit::prelude::*;
-use netsplit::sorted::{Map, Set};
+use netsplit::process::sorted::{Map, Set};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 

@@ -5,7 +5,7 @@ use crate::raft::{Message, Rpc, Server};
 use netsplit::check::Script;
 use netsplit::client::RequestId;
 use netsplit::prelude::*;
-use netsplit::time::Time;
+use netsplit::simulation::time::Time;
 use netsplit_models_common::key_value::StoredValue;
 
 /// A server whose term or ballot is too low loses its first election, and thereby learns a higher one.

@@ -29,7 +29,7 @@ pub use parameters::{Mistake, Parameters, Viewstamped};
 
 use crate::majority;
 use netsplit::prelude::*;
-use netsplit::sorted::{Map, Set};
+use netsplit::process::sorted::{Map, Set};
 use std::time::Duration;
 
 /// The number of a view.

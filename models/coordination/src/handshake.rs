@@ -16,7 +16,7 @@ pub mod parameters;
 pub use parameters::{Handshake, Parameters};
 
 use netsplit::prelude::*;
-use netsplit::sorted::{Map, Set};
+use netsplit::process::sorted::{Map, Set};
 use std::time::Duration;
 
 /// A random number: the agent that drew it, and its count there.

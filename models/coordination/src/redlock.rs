@@ -41,7 +41,7 @@ pub use store::{Key, Store};
 
 use netsplit::prelude::*;
 use netsplit::process::Outcome;
-use netsplit::sorted::{Map, Set};
+use netsplit::process::sorted::{Map, Set};
 use std::sync::Arc;
 use std::time::Duration;
 

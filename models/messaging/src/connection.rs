@@ -2,7 +2,7 @@
 
 #![allow(deprecated, reason = "it implements the deprecated types")]
 
-use netsplit::sorted::Map;
+use netsplit::process::sorted::Map;
 use std::fmt;
 
 /// A packet with its connection, and its number there.

@@ -93,7 +93,7 @@ pub use replica::Replica;
 pub use topic::{FetchCall, ProduceCall, Topic};
 
 use netsplit::prelude::*;
-use netsplit::sorted::{Map, Set};
+use netsplit::process::sorted::{Map, Set};
 use netsplit_models_common::transport::Frame;
 use serde::{Deserialize, Serialize};
 

@@ -60,7 +60,7 @@ pub use processor::{ProcessingGuarantee, Processor};
 use crate::kafka::{Offset, Partition};
 use netsplit::client::RequestId;
 use netsplit::prelude::*;
-use netsplit::sorted::{Map, Set};
+use netsplit::process::sorted::{Map, Set};
 use netsplit_models_common::transport::Frame;
 use serde::{Deserialize, Serialize};
 

@@ -1,7 +1,7 @@
 //! Messages that a script, a reader in the lab or a `request` fault asks for, on top of a producer's usual load.
 
 use netsplit::client::RequestId;
-use netsplit::sorted::Set;
+use netsplit::process::sorted::Set;
 use std::hash::{Hash, Hasher};
 
 /// The manual request of all producers.

@@ -55,7 +55,7 @@ pub use parameters::{Mistake, Mqtt, Parameters};
 pub use server::Server;
 pub use session::Session;
 
-use netsplit::node::NodeId;
+use netsplit::simulation::NodeId;
 use netsplit_models_common::transport;
 use serde::{Deserialize, Serialize};
 

@@ -27,7 +27,7 @@ use crate::calls::{Message, StatusCode};
 use crate::hashing::Placement;
 use netsplit::client::RequestId;
 use netsplit::prelude::*;
-use netsplit::sorted::{LargeMap, Map};
+use netsplit::process::sorted::{LargeMap, Map};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 

@@ -43,7 +43,7 @@
 pub mod parameters;
 mod stub;
 
-use netsplit::sorted::LargeMap;
+use netsplit::process::sorted::LargeMap;
 pub use parameters::{Calls, Cluster, Parameters, Rpc, add_cluster};
 pub use stub::{Call, Ended, Stub};
 

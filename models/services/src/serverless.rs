@@ -26,7 +26,7 @@ pub use parameters::{Mistake, Parameters, Serverless};
 use crate::calls::{Message, StatusCode};
 use netsplit::client::RequestId;
 use netsplit::prelude::*;
-use netsplit::sorted::Map;
+use netsplit::process::sorted::Map;
 use std::sync::Arc;
 
 /// The gauge with the number of instances: what the platform costs.

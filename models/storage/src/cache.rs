@@ -34,7 +34,7 @@ use crate::hashing::Placement;
 use crate::key_value::StateMachine;
 use netsplit::client::{KeyValueOperation, KeyValueResponse, RequestId};
 use netsplit::prelude::*;
-use netsplit::sorted::Map;
+use netsplit::process::sorted::Map;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 

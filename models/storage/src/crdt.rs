@@ -15,7 +15,7 @@
 
 use netsplit::client::RequestId;
 use netsplit::prelude::*;
-use netsplit::sorted::{Map, Set};
+use netsplit::process::sorted::{Map, Set};
 use serde::{Deserialize, Serialize};
 
 /// A change: the replica that made it, and its number there, from 1.

@@ -19,7 +19,7 @@ pub use parameters::{Editing, Mistake, Parameters};
 
 use crate::crdt;
 use netsplit::prelude::*;
-use netsplit::sorted::Map;
+use netsplit::process::sorted::Map;
 use std::time::Duration;
 
 /// A character: who wrote it, the number of the word there, and the number of the letter in the word.

@@ -17,7 +17,7 @@ pub mod parameters;
 pub use parameters::{Mistake, Parameters, Scuttlebutt};
 
 use netsplit::prelude::*;
-use netsplit::sorted::Map;
+use netsplit::process::sorted::Map;
 use std::time::Duration;
 
 /// The number of a change by a peer.

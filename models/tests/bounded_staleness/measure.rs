@@ -11,9 +11,9 @@
 use netsplit::client::{KeyValueOperation, KeyValueResponse, RequestId};
 use netsplit::distribution::{Distribution, constant, exponential, mixture, pareto};
 use netsplit::network::Link;
-use netsplit::node::Handle;
 use netsplit::prelude::*;
-use netsplit::time::{Duration, Time};
+use netsplit::simulation::Handle;
+use netsplit::simulation::time::{Duration, Time};
 use netsplit_models::store::{AfterRead, Contact, Message, Mistake, Numbers, Options, Replica, add_replicas};
 use std::collections::BTreeMap;
 
@@ -240,5 +240,5 @@ impl Measured {
 }
 
 fn percentile(sorted: &[Duration]) -> f64 {
-    netsplit::metrics::percentile(sorted, 0.999).expect("there are latencies").as_secs_f64() * 1e3
+    netsplit::observe::metrics::percentile(sorted, 0.999).expect("there are latencies").as_secs_f64() * 1e3
 }

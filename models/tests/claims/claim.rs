@@ -1,10 +1,10 @@
 //! The claims of the models, and the runs of their scenarios.
 
-use netsplit::check::experiment::{Reporting, Trial};
+use netsplit::internal::experiment::{Reporting, Trial};
 use netsplit::nemesis;
 use netsplit::simulation::Engine;
-use netsplit_scenario::file::Scenario;
-use netsplit_scenario::runner::{Finished, Observe, Runner};
+use netsplit_scenario::internal::file::Scenario;
+use netsplit_scenario::internal::runner::{Finished, Observe, Runner};
 use netsplit_tests::sample;
 use serde::Deserialize;
 use std::collections::BTreeMap;

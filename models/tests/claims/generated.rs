@@ -1,10 +1,10 @@
 //! Random valid scenarios, with the faults that their model tolerates. No check may be violated.
 
 use crate::claim::{Claim, each_model, from_environment, run, runner};
-use netsplit::page::Parameter;
-use netsplit::property::When;
-use netsplit::time::{format_span, parse_span};
-use netsplit_scenario::file::roles_of;
+use netsplit::check::When;
+use netsplit::simulation::page::Parameter;
+use netsplit::simulation::time::{format_span, parse_span};
+use netsplit_scenario::internal::file::roles_of;
 use proptest::option::weighted;
 use proptest::prelude::*;
 use proptest::sample::select;

@@ -9,8 +9,8 @@ mod generated;
 mod sabotage;
 
 use claim::{each_model, from_environment, run, runner};
-use netsplit::check::tally::{Lack, Unjudged, Verdict};
-use netsplit::property::When;
+use netsplit::check::When;
+use netsplit::internal::tally::{Lack, Unjudged, Verdict};
 
 #[test]
 fn no_liveness_check_holds_in_a_nanosecond() {

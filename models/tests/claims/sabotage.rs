@@ -1,9 +1,9 @@
 //! Loses all messages of one kind, for each kind in turn. Some check must notice.
 
 use crate::claim::{each_model, run, runner};
-use netsplit::check::tally::{Tally, Verdict};
-use netsplit::record::kind_of;
-use netsplit_scenario::runner::Runner;
+use netsplit::internal::tally::{Tally, Verdict};
+use netsplit::observe::record::kind_of;
+use netsplit_scenario::internal::runner::Runner;
 use netsplit_tests::is_full;
 use std::cell::RefCell;
 use std::collections::BTreeSet;

@@ -2,9 +2,9 @@
 
 use crate::support::{Capture, empty_directory, netsplit_line};
 use netsplit::fault::Fault;
-use netsplit::metrics::{Metrics, percentile};
+use netsplit::observe::metrics::{Metrics, percentile};
 use netsplit::prelude::*;
-use netsplit::time::Duration;
+use netsplit::simulation::time::Duration;
 use netsplit_models::{multi_paxos, queue, store, two_phase_commit};
 use netsplit_scenario::model::{Model, Setup};
 use netsplit_tests::root;

@@ -3,10 +3,10 @@
 use super::inputs::write;
 use crate::support::{empty_directory, netsplit, netsplit_line};
 use netsplit::client::RequestId;
+use netsplit::observe::record::{Observer, Record, What};
 use netsplit::process::{Mark, Outcome};
-use netsplit::record::{Observer, Record, What};
-use netsplit::time::{Time, seconds};
-use netsplit_scenario::file::Scenario;
+use netsplit::simulation::time::{Time, seconds};
+use netsplit_scenario::internal::file::Scenario;
 use serde_json::Value;
 use std::collections::BTreeSet;
 

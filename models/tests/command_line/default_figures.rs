@@ -1,7 +1,7 @@
 //! The figures that a sweep chooses itself show what was varied, and its output says why a row fails.
 
 use crate::support::{Output, empty_directory, netsplit, netsplit_line};
-use netsplit::time::{format_span, milliseconds, parse_span};
+use netsplit::simulation::time::{format_span, milliseconds, parse_span};
 use netsplit_tests::sample;
 use std::fs;
 use std::path::{Path, PathBuf};

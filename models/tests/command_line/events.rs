@@ -1,13 +1,13 @@
 //! Lists the events of each model for the manual, from runs of its scenarios.
 
-use netsplit::check::experiment::Trial;
-use netsplit::node::{NodeId, role_of};
+use netsplit::internal::experiment::Trial;
 use netsplit::observe::record::{Observer, Record, What, kind_of};
-use netsplit::time::Time;
-use netsplit_scenario::file::overrides::Setting;
-use netsplit_scenario::file::{Scenario, shipped};
-use netsplit_scenario::runner::Runner;
-use netsplit_scenario::short_forms::of_model;
+use netsplit::simulation::time::Time;
+use netsplit::simulation::{NodeId, role_of};
+use netsplit_scenario::internal::file::overrides::Setting;
+use netsplit_scenario::internal::file::{Scenario, shipped};
+use netsplit_scenario::internal::runner::Runner;
+use netsplit_scenario::internal::short_forms::of_model;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
@@ -46,7 +46,7 @@ fn add_events(names: &mut Names, mut runner: Runner) {
     let seeds = if runner.experiment.faults.nemesis.is_some() { 0..4 } else { 0..1 };
     for seed in seeds {
         let mut events = None;
-        let trial = Trial { limit: Time::ZERO + netsplit::time::minutes(1), ..Trial::of(seed) };
+        let trial = Trial { limit: Time::ZERO + netsplit::simulation::time::minutes(1), ..Trial::of(seed) };
         let run =
             runner.experiment.run(&trial, &mut |sim| events = Some(sim.observe(Events::default()))).unwrap();
         for (node, verb, name) in run.sim.observer(events.unwrap()).0.iter().filter(|it| !it.2.is_empty()) {

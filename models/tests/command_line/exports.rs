@@ -1,12 +1,12 @@
 //! Each kind of fault in the page of a run, and in the formats of other tools.
 
-use netsplit::clock::Offset;
 use netsplit::fault::{DiskFault, DnsFault, Fault};
-use netsplit::links::Links;
-use netsplit::page::{Format, Recording, Run};
+use netsplit::network::links::Links;
+use netsplit::observe::record::{Observer, Record, What};
 use netsplit::prelude::*;
-use netsplit::record::{Observer, Record, What};
-use netsplit::time::Time;
+use netsplit::simulation::clock::Offset;
+use netsplit::simulation::page::{Format, Recording, Run};
+use netsplit::simulation::time::Time;
 use serde_json::Value;
 
 fn each_kind() -> Vec<Fault> {

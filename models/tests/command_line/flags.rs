@@ -1,11 +1,11 @@
 //! Names, flags and values as people type them.
 
 use crate::support::{Capture, command, empty_directory};
-use netsplit::clock::Offset;
 use netsplit::fault::{DiskFault, Fault, LinkFault};
-use netsplit::links::Links;
-use netsplit::node::NodeId;
-use netsplit::time::milliseconds;
+use netsplit::network::links::Links;
+use netsplit::simulation::NodeId;
+use netsplit::simulation::clock::Offset;
+use netsplit::simulation::time::milliseconds;
 use std::fs;
 use std::path::Path;
 

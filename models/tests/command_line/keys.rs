@@ -1,10 +1,10 @@
 //! A key changes the effective value that it names, and nothing else.
 
 use crate::support::{empty_directory, netsplit};
-use netsplit_scenario::file::overrides::Setting;
-use netsplit_scenario::file::{Scenario, shipped};
-use netsplit_scenario::models::Models;
-use netsplit_scenario::short_forms::{of_model, with_short_keys, with_short_keys_as_written};
+use netsplit_scenario::Models;
+use netsplit_scenario::internal::file::overrides::Setting;
+use netsplit_scenario::internal::file::{Scenario, shipped};
+use netsplit_scenario::internal::short_forms::{of_model, with_short_keys, with_short_keys_as_written};
 use netsplit_tests::sample;
 use std::path::Path;
 use toml::{Table, Value};
@@ -177,7 +177,7 @@ fn a_list_of_sections_can_be_replaced() {
     assert!(scenario.content.faults.is_empty());
     assert_eq!(
         scenario.setup.link.delay,
-        netsplit::distribution::exponential(netsplit::time::milliseconds(5))
+        netsplit::distribution::exponential(netsplit::simulation::time::milliseconds(5))
     );
 }
 

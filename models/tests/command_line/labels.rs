@@ -1,9 +1,9 @@
 //! Names and labels reach every output as they were typed. PNG and PDF draw the same canvas as SVG.
 
 use crate::support::{empty_directory, netsplit, netsplit_line};
-use netsplit::plot::Plot;
-use netsplit::plot::sweep::{Key, Runs, SweepData};
-use netsplit::time::seconds;
+use netsplit::internal::figures::{Key, SweepData};
+use netsplit::plot::{Plot, Runs};
+use netsplit::simulation::time::seconds;
 use rand::SeedableRng;
 use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;

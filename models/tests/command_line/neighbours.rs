@@ -5,8 +5,8 @@ mod subject;
 
 use crate::support::{Output, empty_directory, netsplit};
 use change::{Duty, Neighbour};
-use netsplit::check::seeds::in_parallel;
-use netsplit::fingerprint::fingerprint;
+use netsplit::internal::seeds::in_parallel;
+use netsplit::process::fingerprint;
 use netsplit_tests::{sample, sized};
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;

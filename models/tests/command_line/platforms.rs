@@ -125,7 +125,7 @@ fn a_failure_file_that_is_open_is_named() {
     run().assert_code(1);
 
     let mut files = fs::read_dir(directory.join("out")).unwrap().map(|entry| entry.unwrap().path());
-    let failure = files.find(|file| netsplit_scenario::failure::file::is_failure(file)).unwrap();
+    let failure = files.find(|file| netsplit_scenario::internal::failure::file::is_failure(file)).unwrap();
     let _open = fs::File::options().read(true).share_mode(SHARE_READ).open(failure).unwrap();
     run().assert_contains(".json is open in another program; close it");
 }

@@ -1,10 +1,10 @@
 //! `--fault` takes faults as reports print them, and gives the same run.
 
 use crate::support::{Capture, command, empty_directory};
+use netsplit::check::shrink::Case;
 use netsplit::fault::{Edit, FaultPlan};
-use netsplit::node::Names;
-use netsplit::shrink::Case;
-use netsplit::time::milliseconds;
+use netsplit::simulation::Names;
+use netsplit::simulation::time::milliseconds;
 use netsplit_tests::sized;
 use std::fs;
 use std::path::Path;

@@ -1,7 +1,7 @@
 //! Generates the reference pages of the manual, and checks that they are current. `NETSPLIT_BLESS=1` rewrites them.
 
 use crate::support::netsplit;
-use netsplit_scenario::file::SECTIONS;
+use netsplit_scenario::internal::file::SECTIONS;
 use netsplit_tests::root;
 use std::fs;
 use std::path::{Path, PathBuf};

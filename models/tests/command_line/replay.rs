@@ -150,7 +150,7 @@ fn a_failure_without_a_digest_replaces_no_other_case() {
         file["shrunk"]["case"][1] = edit.into();
         file.to_string()
     };
-    let file: netsplit_scenario::failure::file::FailureFile =
+    let file: netsplit_scenario::internal::failure::file::FailureFile =
         serde_json::from_str(&text("drop n0>n1#1")).expect("a failure");
     let taken = file.name(&|_| None);
 

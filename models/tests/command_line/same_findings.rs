@@ -1,7 +1,7 @@
 //! The command, `run` and `expect_violation` find the same case for each bug of the zoo in the four subjects and Raft.
 
 use crate::support::{empty_directory, netsplit, words};
-use netsplit::time::milliseconds;
+use netsplit::simulation::time::milliseconds;
 use netsplit_models::prelude::{Scenario, scenario};
 use netsplit_models::zoo::KNOWN_BUGS;
 use netsplit_tests::sized;

@@ -1,9 +1,9 @@
 //! Rust and the command give the same digest, verdicts and measures.
 
 use crate::support::{empty_directory, netsplit};
-use netsplit::check::experiment::Trial;
+use netsplit::internal::experiment::Trial;
 use netsplit_models::prelude::{Measure, scenario};
-use netsplit_scenario::runner::Observe;
+use netsplit_scenario::internal::runner::Observe;
 use netsplit_tests::sample;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 

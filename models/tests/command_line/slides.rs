@@ -1,11 +1,11 @@
 //! The first figure of `netsplit plot` is fit for a slide: it and its table show what was asked, in English.
 
 use crate::support::{Output, empty_directory, netsplit_line, netsplit_quoted};
-use netsplit::metrics::Words;
-use netsplit::plot::sweep::{Key, Runs, SweepData, Table};
-use netsplit::plot::{Measure, Plot};
-use netsplit::time::seconds;
-use netsplit_scenario::file::Content;
+use netsplit::internal::figures::{Key, SweepData, Table};
+use netsplit::observe::metrics::Words;
+use netsplit::plot::{Measure, Plot, Runs};
+use netsplit::simulation::time::seconds;
+use netsplit_scenario::internal::file::Content;
 use std::fs;
 use std::path::PathBuf;
 

@@ -154,7 +154,7 @@ fn trace(directory: &Path, command: &str, name: &str) -> Vec<u8> {
 /// Draws an interval, checks its messages, and returns the SVG.
 fn checked(directory: &Path, command: &str, interval: &str) -> String {
     let text = |command: &str, name| String::from_utf8(trace(directory, command, name)).expect("UTF-8");
-    let time = |text| netsplit::time::parse_span(text).expect("a time").as_nanos() as f64 / 1e6;
+    let time = |text| netsplit::simulation::time::parse_span(text).expect("a time").as_nanos() as f64 / 1e6;
     let (from, to) = interval.split_once("..").expect("an interval");
 
     println!("{command} --between {interval}");

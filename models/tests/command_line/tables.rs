@@ -1,8 +1,8 @@
 //! Round-trip times, requests, outages and reference curves have one reader, so each variant of a table is tried on all.
 
 use crate::support::{empty_directory, netsplit_line};
-use netsplit::metrics::Metrics;
-use netsplit_scenario::file::{Matrix, Scenario};
+use netsplit::observe::metrics::Metrics;
+use netsplit_scenario::internal::file::{Matrix, Scenario};
 use std::fs;
 use std::path::Path;
 

@@ -1,10 +1,10 @@
 //! Every way to sweep counts the same: Rust, the command, a resumed sweep, and merged parts.
 
 use crate::support::{empty_directory, netsplit_line};
-use netsplit::check::tally::Tally;
+use netsplit::check::{Property, When};
+use netsplit::internal::tally::Tally;
 use netsplit::nemesis::{self, Nemesis};
 use netsplit::prelude::*;
-use netsplit::property::{Property, When};
 use netsplit_command::model::{Model, Setup};
 use netsplit_models::paxos::{Mistake, Parameters, Paxos};
 use netsplit_tests::sized;

@@ -2,8 +2,8 @@
 
 use crate::support::{Output, TEMPORARY, empty_directory, netsplit, netsplit_line};
 use netsplit_models::prelude::*;
-use netsplit_scenario::file::shipped;
-use netsplit_scenario::following::with_following_times;
+use netsplit_scenario::internal::file::shipped;
+use netsplit_scenario::internal::following::with_following_times;
 use serde_json::Value as Json;
 use std::fs;
 use std::mem::ManuallyDrop;
@@ -47,7 +47,7 @@ fn no_built_in_scenario_has_a_factor_of_its_own() {
     shipped::provide(models.scenarios());
     for (name, _) in models.scenarios().iter().filter(|(name, _)| name.ends_with(".toml")) {
         let file = Path::new(shipped::DIRECTORY).join(name);
-        let read = |settings: &[_]| netsplit_scenario::file::Scenario::read(&file, settings);
+        let read = |settings: &[_]| netsplit_scenario::internal::file::Scenario::read(&file, settings);
         let scenario = with_following_times(&models, &[], &read).expect(name);
         assert_eq!(scenario.text.time_scale.settings, [], "{name}");
     }

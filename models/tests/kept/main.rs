@@ -2,14 +2,14 @@
 
 mod services;
 
-use netsplit::check::experiment::{Experiment, Stop, Trial};
-use netsplit::check::regressions::{EVENTS, Kept};
-use netsplit::shrink::{Case, Options};
+use netsplit::check::shrink::{Case, Options};
+use netsplit::internal::experiment::{Experiment, Stop, Trial};
+use netsplit::internal::regressions::{EVENTS, Kept};
 use netsplit::simulation::Engine;
-use netsplit::time::{format_span, milliseconds, parse_span};
+use netsplit::simulation::time::{format_span, milliseconds, parse_span};
 use netsplit_models::zoo::KNOWN_BUGS;
 use netsplit_scenario::KnownBug;
-use netsplit_scenario::runner::Runner;
+use netsplit_scenario::internal::runner::Runner;
 use services::{EDITS, SERVICES, Version};
 use std::collections::BTreeMap;
 

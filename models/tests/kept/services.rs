@@ -1,12 +1,11 @@
 //! Three services with a known bug each, and harmless edits of their code.
 
-use netsplit::check::experiment::{End, Experiment};
-use netsplit::check::faults::FaultSchedule;
+use netsplit::check::{Promise, Property};
 use netsplit::distribution::exponential;
-use netsplit::promise::Promise;
-use netsplit::property::Property;
+use netsplit::internal::experiment::{End, Experiment};
+use netsplit::internal::faults::FaultSchedule;
 use netsplit::service::map::{Delete, Get, Put};
-use netsplit::time::{Duration, Time};
+use netsplit::simulation::time::{Duration, Time};
 use netsplit::{nemesis, prelude::*, service::*};
 use netsplit_models_consensus::raft::{self, Store};
 use netsplit_models_messaging::queue::MessageQueue;

@@ -10,11 +10,11 @@
 #![allow(dead_code, reason = "the test and the example use different parts")]
 
 use netsplit::distribution::Distribution;
-use netsplit::node::NodeId;
+use netsplit::observe::record::{Observer, Record, What};
 use netsplit::prelude::*;
 use netsplit::process::Outcome;
-use netsplit::record::{Observer, Record, What};
-use netsplit::time::{Duration, Time};
+use netsplit::simulation::NodeId;
+use netsplit::simulation::time::{Duration, Time};
 use netsplit_models::queue::{Confirm, Durability, Message, Parameters, add_cluster};
 use std::collections::BTreeMap;
 

@@ -6,7 +6,7 @@ use netsplit::client::{Client, ClientOptions};
 use netsplit::fault::FaultPlan;
 use netsplit::nemesis;
 use netsplit::service::{Async, Request, Rpc};
-use netsplit::time::Time;
+use netsplit::simulation::time::Time;
 use netsplit_models::prelude::*;
 
 #[derive(Clone, Debug, Default, Hash)]

@@ -56,17 +56,17 @@ fn the_next_leader_crashes_as_soon_as_it_leads_and_the_plan_gives_the_same_run()
     sim.run_for(seconds(10));
     let mut plan = sim.resolved();
     let [next] = crashed(&plan)[..] else { panic!("{plan}") };
-    let elected = plan.iter().next().expect("a crash").at - netsplit::time::Time::ZERO;
+    let elected = plan.iter().next().expect("a crash").at - netsplit::simulation::time::Time::ZERO;
     assert!(next != first && elected > seconds(2) && elected < seconds(4), "{plan}");
     let digest = sim.observer(digest).value();
 
     let mut again = cluster(1);
     let same = again.observe_digest();
-    plan.add(netsplit::time::Time::ZERO + seconds(2), Fault::Crash(first));
+    plan.add(netsplit::simulation::time::Time::ZERO + seconds(2), Fault::Crash(first));
     again.schedule_plan(&plan);
-    again.run_for(elected - netsplit::time::nanoseconds(1));
+    again.run_for(elected - netsplit::simulation::time::nanoseconds(1));
     assert_eq!(latest_leader(again.world()), Some(next), "it leads for a nanosecond");
-    again.run_for(seconds(10) - elected + netsplit::time::nanoseconds(1));
+    again.run_for(seconds(10) - elected + netsplit::simulation::time::nanoseconds(1));
     assert_eq!(again.observer(same).value(), digest);
 }
 
@@ -92,7 +92,7 @@ fn a_sweep_says_which_node_an_aimed_nemesis_has_hit() {
     let [node] = crashed(&plan)[..] else { panic!("{plan}") };
     let mut sim = cluster(0);
     let first = plan.iter().next().expect("a crash").at;
-    sim.run_for(first - netsplit::time::Time::ZERO);
+    sim.run_for(first - netsplit::simulation::time::Time::ZERO);
     assert_eq!(latest_leader(sim.world()), Some(node));
 }
 

@@ -17,7 +17,7 @@ fn write(number: u64) -> Operation {
 }
 
 /// Returns the old leader, which is cut off with the first caller, the two callers, and the other servers.
-type CutOff = (NodeId, [netsplit::node::Handle<Caller<Requests>>; 2], Vec<NodeId>);
+type CutOff = (NodeId, [netsplit::simulation::Handle<Caller<Requests>>; 2], Vec<NodeId>);
 
 fn cut_off(sim: &mut Simulation<Message>, mistake: Mistake) -> CutOff {
     let servers = servers(sim, mistake);

@@ -129,7 +129,7 @@ fn pipes(nexts: Vec<(Option<usize>, u32)>) -> Exploration<'static> {
 
 fn random_pipes(seed: u64) -> Vec<(Option<usize>, u32)> {
     let draw =
-        |place: u64, below: u64| (netsplit::fingerprint::fingerprint(&(seed, place)) as u64 % below) as usize;
+        |place: u64, below: u64| (netsplit::process::fingerprint(&(seed, place)) as u64 % below) as usize;
     let count = 2 + draw(0, 3);
     let next = |at: usize| {
         // Only later stages, so that there is no cycle.

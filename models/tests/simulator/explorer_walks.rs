@@ -6,9 +6,8 @@
 
 use netsplit::distribution::uniform;
 use netsplit::explorer::{Exploration, Messages};
-use netsplit::fingerprint::fingerprint;
 use netsplit::prelude::*;
-use netsplit::process::{Process, Value};
+use netsplit::process::{Process, Value, fingerprint};
 use netsplit_models::counting::{register, ring_election, single_decree};
 use netsplit_models::two_phase;
 use netsplit_models::two_phase_commit::{Coordinator, Parameters, Participant, TwoPhaseCommit};

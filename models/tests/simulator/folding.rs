@@ -1,14 +1,15 @@
 //! A run that is folded as its operations end has the same sums as its whole list.
 
-use netsplit::check::experiment::Trial;
 use netsplit::client::RequestId;
-use netsplit::metrics::Metrics;
-use netsplit::plot::sweep::{Examples, Folded, Folding, Runs, Wanted};
+use netsplit::internal::experiment::Trial;
+use netsplit::internal::figures::{Examples, Folded, Folding, Wanted};
+use netsplit::observe::metrics::Metrics;
+use netsplit::plot::Runs;
 use netsplit::prelude::*;
 use netsplit::process::{Mark, Outcome};
 use netsplit::simulation::Engine;
-use netsplit_scenario::file::Scenario;
-use netsplit_scenario::runner::{Observe, Runner};
+use netsplit_scenario::internal::file::Scenario;
+use netsplit_scenario::internal::runner::{Observe, Runner};
 use std::time::Duration;
 
 fn wanted(duration: Duration) -> Wanted {

@@ -1,8 +1,8 @@
 //! Mistakes that experts found years after a protocol was published, and the corrected protocols under the same faults.
 
 use netsplit::check::Sweep;
+use netsplit::check::shrink::Case;
 use netsplit::prelude::*;
-use netsplit::shrink::Case;
 use netsplit::{distribution::uniform, nemesis};
 use netsplit_models::diskless::{self, Diskless};
 use netsplit_models::handshake::{self, Handshake};

@@ -1,16 +1,15 @@
 //! The search strategies beside the seeds.
 
-use netsplit::check::Sweep;
-use netsplit::check::experiment::{End, Experiment};
-use netsplit::check::faults::FaultSchedule;
+use netsplit::check::{Property, Sweep};
 use netsplit::distribution::{exponential, uniform};
+use netsplit::internal::experiment::{End, Experiment};
+use netsplit::internal::faults::FaultSchedule;
 use netsplit::nemesis;
 use netsplit::prelude::*;
-use netsplit::property::Property;
-use netsplit::time::{Duration, Time};
+use netsplit::simulation::time::{Duration, Time};
 use netsplit_models::paxos::{Mistake, Parameters, Paxos};
+use netsplit_scenario::internal::runner::Runner;
 use netsplit_scenario::model::{Model, Setup};
-use netsplit_scenario::runner::Runner;
 use netsplit_tests::sized;
 use std::cell::RefCell;
 

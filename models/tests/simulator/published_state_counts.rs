@@ -34,7 +34,7 @@ fn two_phase_has_8832_states_with_five_resource_managers() {
 #[test]
 fn in_timed_runs_two_phase_is_consistent_and_both_commits_and_aborts() {
     let committed = |state| {
-        move |world: &netsplit::world::World| {
+        move |world: &netsplit::simulation::World| {
             world.each::<ResourceManager>().all(|resource| resource.state == state)
         }
     };

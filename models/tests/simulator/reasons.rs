@@ -1,14 +1,15 @@
 //! The simulator checks the reasons that pages give: without the fault that a reason blames, the operation must fare better.
 
-use netsplit::check::experiment::Trial;
-use netsplit::metrics::Operation;
-use netsplit::page::{Explanation, Symptom};
+use netsplit::check::shrink::Case;
+use netsplit::internal::experiment::Trial;
+use netsplit::internal::viewer::{Explanation, Symptom};
+use netsplit::observe::metrics::Operation;
 use netsplit::prelude::*;
 use netsplit::process::Outcome;
-use netsplit::shrink::Case;
-use netsplit::time::Time;
-use netsplit_scenario::file::{Scenario, overrides::Setting};
-use netsplit_scenario::runner::{Finished, Observe, Runner};
+use netsplit::simulation::time::Time;
+use netsplit_scenario::internal::file::Scenario;
+use netsplit_scenario::internal::file::overrides::Setting;
+use netsplit_scenario::internal::runner::{Finished, Observe, Runner};
 use netsplit_tests::{root, sized};
 
 const OPEN_LOOP: &str = r#"client.arrivals={ open = { exponential = "40ms" } }"#;

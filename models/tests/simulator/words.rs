@@ -3,8 +3,8 @@
 mod outcomes;
 mod statuses;
 
-use netsplit_scenario::file::Scenario;
-use netsplit_scenario::runner::Runner;
+use netsplit_scenario::internal::file::Scenario;
+use netsplit_scenario::internal::runner::Runner;
 
 /// `more` begins with parameters, and may go on with other sections.
 fn runner(model: &str, milliseconds: u64, more: &str) -> Runner {

@@ -1,10 +1,10 @@
 //! A pause suspends the work of each model's consumers and servers.
 
 use netsplit::fault::Fault;
+use netsplit::observe::record::{Observer, Record, What};
 use netsplit::prelude::*;
-use netsplit::record::{Observer, Record, What};
 use netsplit::simulation::Engine;
-use netsplit::time::Time;
+use netsplit::simulation::time::Time;
 use netsplit_models::{calls, http, kafka, kafka_transactions, mm1, queue, rabbitmq, redlock, serverless};
 use netsplit_scenario::model::{Model, Setup};
 

@@ -1,11 +1,11 @@
 //! Readers send requests, fire timers and let runs go on.
 
 use super::{run, runner, shipped, with_section};
-use netsplit::check::experiment::Trial;
+use netsplit::check::shrink::Case;
+use netsplit::internal::experiment::Trial;
 use netsplit::process::Outcome;
-use netsplit::shrink::Case;
-use netsplit::time::Time;
-use netsplit_scenario::runner::{Finished, Observe};
+use netsplit::simulation::time::Time;
+use netsplit_scenario::internal::runner::{Finished, Observe};
 use serde_json::{Value as Json, json};
 
 /// Runs a lesson for a second, with these lines added to its case.

@@ -1,13 +1,14 @@
 //! Tries each control of each task at its extremes. Only the changes in `intended.txt` may solve a task.
 
 use super::{in_parallel, runner, with_section};
-use netsplit::check::experiment::Trial;
-use netsplit::page::{Parameter, Task};
-use netsplit::shrink::Case;
-use netsplit::time::{Time, milliseconds};
+use netsplit::check::shrink::Case;
+use netsplit::internal::experiment::Trial;
+use netsplit::internal::viewer::Task;
+use netsplit::simulation::page::Parameter;
+use netsplit::simulation::time::{Time, milliseconds};
 use netsplit_command::Portable;
-use netsplit_scenario::page::changed_tasks;
-use netsplit_scenario::runner::{Observe, Runner};
+use netsplit_scenario::internal::page::changed_tasks;
+use netsplit_scenario::internal::runner::{Observe, Runner};
 use std::collections::BTreeSet;
 
 /// Returns the settings with each choice of a parameter, or with the lowest and the highest value that the model takes.

@@ -10,11 +10,12 @@ mod steps;
 #[path = "../support/mod.rs"]
 mod support;
 
-use netsplit::page::{Run, Task};
+use netsplit::internal::viewer::Task;
+use netsplit::simulation::page::Run;
 use netsplit_command::Portable;
-use netsplit_scenario::file::overrides::Setting;
-use netsplit_scenario::file::{Matrix, Scenario};
-use netsplit_scenario::runner::Runner;
+use netsplit_scenario::internal::file::overrides::Setting;
+use netsplit_scenario::internal::file::{Matrix, Scenario};
+use netsplit_scenario::internal::runner::Runner;
 use netsplit_tests::sample;
 use serde_json::{Value as Json, json};
 use std::collections::BTreeMap;

@@ -1,10 +1,10 @@
 //! The captions of the lessons fit their runs.
 
 use super::{shipped, solved, with_section};
-use netsplit::check::experiment::Trial;
+use netsplit::internal::experiment::Trial;
 use netsplit_command::Portable;
-use netsplit_scenario::page::captions;
-use netsplit_scenario::runner::Observe;
+use netsplit_scenario::internal::page::captions;
+use netsplit_scenario::internal::runner::Observe;
 
 /// Returns the number of events that have a caption, and that of all events.
 fn captioned(scenario: &Portable, settings: &[String]) -> Result<(usize, usize), String> {

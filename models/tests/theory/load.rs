@@ -1,10 +1,10 @@
 //! Without faults and below saturation, each protocol sends the messages of its paper, and its latency stays bounded.
 
-use netsplit::check::experiment::Trial;
-use netsplit::metrics::{Metrics, Operation};
-use netsplit::time::{Duration, milliseconds};
+use netsplit::internal::experiment::Trial;
+use netsplit::observe::metrics::{Metrics, Operation};
+use netsplit::simulation::time::{Duration, milliseconds};
 use netsplit_models::prelude::scenario;
-use netsplit_scenario::runner::Observe;
+use netsplit_scenario::internal::runner::Observe;
 use netsplit_tests::sample;
 use std::mem::ManuallyDrop;
 

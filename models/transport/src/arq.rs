@@ -39,7 +39,7 @@ pub use parameters::{Arq, Parameters, Protocol};
 
 use netsplit::prelude::*;
 use netsplit::process::Outcome;
-use netsplit::sorted::{Map, Set};
+use netsplit::process::sorted::{Map, Set};
 
 /// The messages between sender and receiver. Numbers are modulo the count of sequence numbers.
 #[derive(Clone, Copy, Debug, Hash, PartialEq, Eq)]

@@ -48,7 +48,7 @@ pub use proxy::Proxy;
 use netsplit::client::RequestId;
 use netsplit::distribution::Distribution;
 use netsplit::prelude::*;
-use netsplit::sorted::{Map, Set};
+use netsplit::process::sorted::{Map, Set};
 use netsplit_models_common::transport::{self, Event, Peer};
 use std::fmt;
 

@@ -49,7 +49,7 @@ pub use timeout::Timeout;
 
 use netsplit::prelude::*;
 use netsplit::process::Outcome;
-use netsplit::sorted::Map;
+use netsplit::process::sorted::Map;
 use std::fmt;
 use std::ops::Range;
 

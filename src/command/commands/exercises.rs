@@ -4,11 +4,11 @@ use crate::results::change::{Portable, page};
 use crate::results::document::escaped;
 use crate::results::failure::{of_seed, shrink};
 use anyhow::{Context, Result, bail};
-use netsplit::check::driver::Driver;
 use netsplit::check::shrink::Options as Search;
-use netsplit::page::Page;
-use netsplit_scenario::models::{KnownBug, Models};
-use netsplit_scenario::runner::Runner;
+use netsplit::internal::driver::Driver;
+use netsplit::simulation::page::Page;
+use netsplit_scenario::internal::runner::Runner;
+use netsplit_scenario::{KnownBug, Models};
 use std::collections::BTreeMap;
 use std::fmt::Write;
 

@@ -6,7 +6,7 @@ use crate::system::terminal::say;
 use anyhow::{Context, Result};
 use clap_complete::Shell;
 use netsplit_scenario::Models;
-use netsplit_scenario::did_you_mean::unknown;
+use netsplit_scenario::internal::did_you_mean::unknown;
 use std::cmp::Reverse;
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -12,13 +12,14 @@ use crate::system::terminal::{
     program, quoted_path, report, say, say_aside, say_caveats, say_fitted, say_heading, warn,
 };
 use anyhow::{Result, bail};
-use netsplit::check::experiment::{Reporting, Stop, Trial};
-use netsplit::check::finding::{self, Finding};
+use netsplit::check::shrink::Failure;
 use netsplit::fault::Edit;
-use netsplit::shrink::Failure;
-use netsplit_scenario::failure::file::Saved;
-use netsplit_scenario::models::Models;
-use netsplit_scenario::runner::{Finished, Observe};
+use netsplit::internal::experiment::{Reporting, Stop, Trial};
+use netsplit::internal::finding;
+use netsplit::internal::finding::Finding;
+use netsplit_scenario::Models;
+use netsplit_scenario::internal::failure::file::Saved;
+use netsplit_scenario::internal::runner::{Finished, Observe};
 use serde_json::json;
 
 /// The arguments of `netsplit replay`.

@@ -10,9 +10,9 @@ use crate::system::{interrupt, progress};
 use anyhow::{Result, bail};
 use netsplit::check::shrink::Options as Search;
 use netsplit_scenario::Models;
-use netsplit_scenario::failure::Counterexample;
-use netsplit_scenario::file::inputs;
-use netsplit_scenario::page::rust_test;
+use netsplit_scenario::internal::failure::Counterexample;
+use netsplit_scenario::internal::file::inputs;
+use netsplit_scenario::internal::page::rust_test;
 use std::path::PathBuf;
 
 /// The max length of the test of a case that is only partly shrunk.

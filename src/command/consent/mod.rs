@@ -8,9 +8,9 @@ pub(crate) use signature::sign;
 
 use crate::system::terminal::say_aside;
 use anyhow::{Context, Result, bail, ensure};
-use netsplit_scenario::failure::file::{FailureFile, Saved};
-use netsplit_scenario::models::Models;
-use netsplit_scenario::trust::Resource;
+use netsplit_scenario::Models;
+use netsplit_scenario::internal::failure::file::{FailureFile, Saved};
+use netsplit_scenario::internal::trust::Resource;
 use std::io::{IsTerminal, stderr, stdin};
 use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};

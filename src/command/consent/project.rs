@@ -4,11 +4,11 @@ use super::root::root;
 use super::signature::is_own;
 use crate::inspection::is_exported;
 use anyhow::{Result, ensure};
-use netsplit_scenario::failure::file::{FailureFile, sources_of};
-use netsplit_scenario::file::private::secrets_in;
-use netsplit_scenario::file::{LARGEST_SCENARIO, read_text_up_to};
-use netsplit_scenario::models::Models;
-use netsplit_scenario::trust::Resource;
+use netsplit_scenario::Models;
+use netsplit_scenario::internal::failure::file::{FailureFile, sources_of};
+use netsplit_scenario::internal::file::private::secrets_in;
+use netsplit_scenario::internal::file::{LARGEST_SCENARIO, read_text_up_to};
+use netsplit_scenario::internal::trust::Resource;
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -95,7 +95,7 @@ impl Grant {
         #[cfg(not(target_family = "wasm"))]
         let scenario = netsplit_compose::read(file, &[], &mut Vec::new())?;
         #[cfg(target_family = "wasm")]
-        let scenario = netsplit_scenario::file::Scenario::read(file, &[])?;
+        let scenario = netsplit_scenario::internal::file::Scenario::read(file, &[])?;
 
         let mut reads = models.of(&scenario)?.reads(&scenario)?;
         let has_same_programs = failure.runs_programs_of(&scenario, &reads);

@@ -1,6 +1,6 @@
 //! Tells the failure files that were saved in this project, on this machine, from those of other people.
 
-use netsplit_scenario::failure::file::FailureFile;
+use netsplit_scenario::internal::failure::file::FailureFile;
 
 /// Marks a failure file as the user's own, if it reads any files.
 pub(crate) fn sign(file: &mut FailureFile) {

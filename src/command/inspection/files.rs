@@ -2,10 +2,10 @@
 
 use crate::system::terminal::say_aside;
 use anyhow::{Context, Result};
-use netsplit::fingerprint::fingerprint;
-use netsplit::mask::{masked, masked_bytes};
+use netsplit::internal::mask::{masked, masked_bytes};
+use netsplit::process::fingerprint;
 use netsplit_host::inspection::Machine;
-use netsplit_scenario::file::inputs;
+use netsplit_scenario::internal::file::inputs;
 use std::borrow::Cow;
 use std::fs;
 use std::io;

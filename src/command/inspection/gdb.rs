@@ -7,12 +7,12 @@ use super::Inspection;
 use crate::Exit;
 use crate::system::terminal::{say, say_aside};
 use anyhow::{Context, Result, anyhow, bail, ensure};
-use netsplit::check::experiment::{Stop, Trial};
-use netsplit::time::{Time, format_span, nanoseconds};
+use netsplit::internal::experiment::{Stop, Trial};
+use netsplit::simulation::time::{Time, format_span, nanoseconds};
 use netsplit_host::Host;
 use netsplit_host::inspection::Snapshot;
-use netsplit_scenario::did_you_mean::unknown;
-use netsplit_scenario::failure::file::Saved;
+use netsplit_scenario::internal::did_you_mean::unknown;
+use netsplit_scenario::internal::failure::file::Saved;
 use std::process::Command;
 use std::time::Duration;
 
@@ -26,7 +26,7 @@ pub(crate) struct Options {
     #[arg(long, value_name = "NODE", conflicts_with_all = ["out", "plot", "trace", "between", "json", "diagram"])]
     pub(crate) gdb: Option<String>,
     /// Stop for gdb at this simulated time, such as 1.25s
-    #[arg(long, value_name = "TIME", requires = "gdb", value_parser = netsplit::time::parse_span)]
+    #[arg(long, value_name = "TIME", requires = "gdb", value_parser = netsplit::simulation::time::parse_span)]
     at: Option<Duration>,
     /// Arguments of gdb, such as -batch -ex bt
     #[arg(last = true, value_name = "ARGUMENTS", requires = "gdb")]

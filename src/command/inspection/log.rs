@@ -2,9 +2,8 @@
 
 use crate::system::terminal::{printable, say};
 use netsplit::fault::Fault;
-use netsplit::node::{Names, NodeId};
-use netsplit::time::Time;
-use netsplit::world::World;
+use netsplit::simulation::time::Time;
+use netsplit::simulation::{Names, NodeId, World};
 use netsplit_host::colors::without_colors;
 use netsplit_host::inspection::Turn;
 use std::collections::BTreeMap;

@@ -2,14 +2,14 @@
 
 use super::recovery::needs_progress;
 use anyhow::Result;
-use netsplit::property::Property;
+use netsplit::check::Property;
 use netsplit::simulation::Simulation;
 use netsplit_host::harness::{Harness, TestCommands};
 use netsplit_host::recovery::PATIENCE;
 use netsplit_host::test_commands::test_commands_end;
 use netsplit_host::{Host, Packet, checks};
-use netsplit_scenario::file::Scenario;
-use netsplit_scenario::file::nodes::NodeEntry;
+use netsplit_scenario::internal::file::Scenario;
+use netsplit_scenario::internal::file::nodes::NodeEntry;
 use std::path::Path;
 use std::time::Duration;
 

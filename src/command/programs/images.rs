@@ -4,8 +4,8 @@ use anyhow::Result;
 #[cfg(not(target_family = "wasm"))]
 use netsplit_compose::image::{self, Launch, SharedVolumes};
 use netsplit_host::Host;
-use netsplit_scenario::file::Scenario;
-use netsplit_scenario::file::nodes::NodeEntry;
+use netsplit_scenario::internal::file::Scenario;
+use netsplit_scenario::internal::file::nodes::NodeEntry;
 
 /// Returns the id of the image that a scenario calls `name`.
 #[cfg(not(target_family = "wasm"))]

@@ -2,7 +2,7 @@
 
 use anyhow::Result;
 use netsplit_host::{AddressBook, Identity};
-use netsplit_scenario::file::Scenario;
+use netsplit_scenario::internal::file::Scenario;
 use std::net::Ipv4Addr;
 
 /// Returns the addresses and names of all nodes. The name of a group resolves to all its nodes.

@@ -1,9 +1,8 @@
 //! The checks `prints` and `never_prints`. They are evaluated after each event, so they remember which lines they have read.
 
-use netsplit::node::NodeId;
-use netsplit::property::{Property, When};
-use netsplit::time::Time;
-use netsplit::world::Checkpoint;
+use netsplit::check::{Property, When};
+use netsplit::simulation::time::Time;
+use netsplit::simulation::{Checkpoint, NodeId};
 use netsplit_host::Host;
 use netsplit_host::colors::{shows, without_colors};
 use std::collections::BTreeMap;

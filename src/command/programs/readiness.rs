@@ -1,13 +1,11 @@
 //! The start-up of programs.
 
-use netsplit::node::NodeId;
-use netsplit::property::Property;
-use netsplit::simulation::Engine;
-use netsplit::world::World;
+use netsplit::check::Property;
+use netsplit::simulation::{Engine, NodeId, World};
 use netsplit_host::{Host, Probe, Ready, Stage, Startup};
-use netsplit_scenario::file::Scenario;
-use netsplit_scenario::file::nodes::NodeEntry;
-use netsplit_scenario::file::readiness::{Awaited, ReadyEntry};
+use netsplit_scenario::internal::file::Scenario;
+use netsplit_scenario::internal::file::nodes::NodeEntry;
+use netsplit_scenario::internal::file::readiness::{Awaited, ReadyEntry};
 use std::collections::BTreeMap;
 use std::time::Duration;
 

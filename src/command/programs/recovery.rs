@@ -1,16 +1,15 @@
 //! The checks for which a run goes on after its `duration`.
 
 use super::printed::Search;
-use netsplit::node::NodeId;
-use netsplit::property::Property;
-use netsplit::property::ending::{Quiet, Unmet};
-use netsplit::time::Time;
-use netsplit::world::World;
+use netsplit::check::Property;
+use netsplit::internal::ending::{Quiet, Unmet};
+use netsplit::simulation::time::Time;
+use netsplit::simulation::{NodeId, World};
 use netsplit_host::Restart;
 use netsplit_host::recovery::{self, all_ready_since, deadline, hosts_of, wait_until};
 use netsplit_host::test_commands::passes_final_check;
-use netsplit_scenario::file::nodes::NodeEntry;
-use netsplit_scenario::file::readiness::Progress;
+use netsplit_scenario::internal::file::nodes::NodeEntry;
+use netsplit_scenario::internal::file::readiness::Progress;
 use std::collections::BTreeMap;
 use std::time::Duration;
 

@@ -1,7 +1,7 @@
 //! The list of the assertions that programs have reported.
 
 use crate::system::terminal::{say, say_fitted};
-use netsplit::check::assertions::{Assertions, Seeds};
+use netsplit::internal::assertions::{Assertions, Seeds};
 use serde_json::{Value as Json, json};
 
 /// Prints each assertion with its verdict over `runs` seeds. `setting` names the row of a sweep.

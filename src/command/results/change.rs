@@ -5,17 +5,20 @@ use super::slider::{RunnerWith, Slider};
 use crate::programs::with_programs;
 use crate::system::terminal::warn;
 use anyhow::{Context, Result, anyhow, bail};
-use netsplit::check::experiment::Trial;
-use netsplit::judge::Checked;
-use netsplit::page::{Page, Parameter, Run};
-use netsplit::shrink::{Case, Failure};
-use netsplit::time::{Duration, Time, format_span};
-use netsplit_scenario::file::overrides::Setting;
-use netsplit_scenario::file::{Content, Matrix, Scenario};
-use netsplit_scenario::models::{AnyModel, Models};
-use netsplit_scenario::page::{add_task_details, changed_tasks, page as page_of, run, rust_test, whole};
-use netsplit_scenario::runner::{Finished, Observe, Runner};
-use netsplit_scenario::short_forms::with_short_keys;
+use netsplit::check::shrink::{Case, Failure};
+use netsplit::internal::experiment::Trial;
+use netsplit::internal::judge::Checked;
+use netsplit::simulation::page::{Page, Parameter, Run};
+use netsplit::simulation::time::{Duration, Time, format_span};
+use netsplit_scenario::Models;
+use netsplit_scenario::internal::file::overrides::Setting;
+use netsplit_scenario::internal::file::{Content, Matrix, Scenario};
+use netsplit_scenario::internal::models::AnyModel;
+use netsplit_scenario::internal::page::{
+    add_task_details, changed_tasks, page as page_of, run, rust_test, whole,
+};
+use netsplit_scenario::internal::runner::{Finished, Observe, Runner};
+use netsplit_scenario::internal::short_forms::with_short_keys;
 use serde::Deserialize;
 
 /// A request that never ends is shown for this long, which outlasts the first retries in the runs of lessons.
@@ -155,7 +158,7 @@ pub(crate) fn check_offered(models: &Models, scenario: &Scenario, settings: &[St
         let key = setting.split('=').next().unwrap_or_default();
         let is_solution = scenario.content.tasks.iter().any(|task| task.solution.contains(setting));
         if !is_solution && !names.contains(&key) {
-            bail!(netsplit_scenario::did_you_mean::unknown("setting", key, &names));
+            bail!(netsplit_scenario::internal::did_you_mean::unknown("setting", key, &names));
         }
     }
     Ok(())

@@ -2,11 +2,11 @@
 
 use crate::system::terminal::say_document;
 use anyhow::{Result, anyhow};
-use netsplit::check::experiment::Trial;
-use netsplit::check::report::Document;
-use netsplit::node::Names;
-use netsplit::story::Story;
-use netsplit_scenario::runner::{Runner, reason};
+use netsplit::internal::experiment::Trial;
+use netsplit::internal::report::Document;
+use netsplit::observe::story::Story;
+use netsplit::simulation::Names;
+use netsplit_scenario::internal::runner::{Runner, reason};
 
 /// Runs a trial, and prints its diagram and an empty line.
 pub(crate) fn say_diagram(runner: &Runner, trial: &Trial<'_>) -> Result<()> {

@@ -1,9 +1,10 @@
 //! Runs a seed again, and records only parts of it.
 
-use netsplit::check::experiment::{Experiment, Trial};
-use netsplit::page::{Excerpts, Recording};
-use netsplit::time::Time;
-use netsplit_scenario::runner::Runner;
+use netsplit::internal::experiment::{Experiment, Trial};
+use netsplit::internal::viewer::Excerpts;
+use netsplit::simulation::page::Recording;
+use netsplit::simulation::time::Time;
+use netsplit_scenario::internal::runner::Runner;
 use std::sync::atomic::Ordering::Relaxed;
 
 /// Returns the `count` excerpts of an observer, or none if the run fails. It stops once they are complete, or at the `limit`.

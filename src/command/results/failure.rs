@@ -6,14 +6,14 @@ use crate::system::terminal::{
 };
 use crate::system::{interrupt, progress};
 use anyhow::{Context, Result};
-use netsplit::check::experiment::{Reporting, Trial};
-use netsplit::check::finding::{Finding, headline};
-use netsplit::check::report::{Document, ProgressLog};
 use netsplit::check::shrink::{Failure, Options as Search, Progress, Shrinking};
-use netsplit::judge::Checked;
+use netsplit::internal::experiment::{Reporting, Trial};
+use netsplit::internal::finding::{Finding, headline};
+use netsplit::internal::judge::Checked;
+use netsplit::internal::report::{Document, ProgressLog};
 use netsplit::simulation::Engine;
-use netsplit_scenario::failure::Counterexample;
-use netsplit_scenario::runner::{Finished, Observe, Runner};
+use netsplit_scenario::internal::failure::Counterexample;
+use netsplit_scenario::internal::runner::{Finished, Observe, Runner};
 use std::path::Path;
 use std::sync::{Mutex, Once, OnceLock, PoisonError};
 

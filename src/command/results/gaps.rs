@@ -1,9 +1,9 @@
 //! Describes the missing evidence of a sweep or a run, in the terms of scenario files.
 
 use crate::system::terminal::{say_aside, say_fitted, warn};
-use netsplit::check::tally::{Gap, Status, Tally};
-use netsplit::plot::sweep::Warning;
-use netsplit_scenario::runner::Runner;
+use netsplit::internal::figures::Warning;
+use netsplit::internal::tally::{Gap, Status, Tally};
+use netsplit_scenario::internal::runner::Runner;
 
 /// Returns the gap, and the way to allow it.
 pub(crate) fn describe(gap: &Gap<'_>) -> String {

@@ -1,7 +1,7 @@
 //! Finds lessons by name and by scenario.
 
 use netsplit_scenario::Models;
-use netsplit_scenario::short_forms::is_same;
+use netsplit_scenario::internal::short_forms::is_same;
 
 /// A page of `reports/`.
 pub(crate) struct Lesson {

@@ -4,12 +4,11 @@
 //! the one that carries it out.
 
 use anyhow::{Result, anyhow, ensure};
-use netsplit::check::experiment::Trial;
-use netsplit::node::NodeId;
-use netsplit::shrink::Case;
-use netsplit::simulation::Engine;
-use netsplit::time::Time;
-use netsplit_scenario::runner::{Runner, reason};
+use netsplit::check::shrink::Case;
+use netsplit::internal::experiment::Trial;
+use netsplit::simulation::time::Time;
+use netsplit::simulation::{Engine, NodeId};
+use netsplit_scenario::internal::runner::{Runner, reason};
 use serde::Deserialize;
 use serde_json::{Value as Json, json};
 

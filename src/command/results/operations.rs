@@ -1,9 +1,9 @@
 //! The number of operations by their outcome, in one run or in many.
 
-use netsplit::metrics::Metrics;
+use netsplit::internal::units::TimeUnit;
+use netsplit::observe::metrics::Metrics;
 use netsplit::process::Outcome;
-use netsplit::time::{format_span, nanoseconds_of};
-use netsplit::units::TimeUnit;
+use netsplit::simulation::time::{format_span, nanoseconds_of};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 

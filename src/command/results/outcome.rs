@@ -2,9 +2,9 @@
 
 use crate::system::terminal::{report, say, say_under};
 use crate::system::{interrupt, progress};
-use netsplit::check::experiment::Trial;
-use netsplit_scenario::file::format_long;
-use netsplit_scenario::runner::{Finished, Observe, Runner};
+use netsplit::internal::experiment::Trial;
+use netsplit_scenario::internal::file::format_long;
+use netsplit_scenario::internal::runner::{Finished, Observe, Runner};
 
 fn print(finished: &Finished) {
     say_under(

@@ -1,8 +1,8 @@
 //! The messages that nodes have received, by kind, in one run or in many.
 
 use super::operations::{Operations, three_digits};
-use netsplit::metrics::Metrics;
-use netsplit::node::role_of;
+use netsplit::observe::metrics::Metrics;
+use netsplit::simulation::role_of;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 

@@ -1,13 +1,13 @@
 //! Names the timers that fire too early, and the parameters that set them.
 
 use anyhow::{Context, Result};
-use netsplit::check::experiment::EarlyTimer;
-use netsplit::time::{Duration, format_span, microseconds, parse_span};
+use netsplit::internal::experiment::EarlyTimer;
+use netsplit::simulation::time::{Duration, format_span, microseconds, parse_span};
 use netsplit_scenario::Models;
-use netsplit_scenario::file::Scenario;
-use netsplit_scenario::file::overrides::Setting;
-use netsplit_scenario::runner::Runner;
-use netsplit_scenario::short_forms::with_short_keys;
+use netsplit_scenario::internal::file::Scenario;
+use netsplit_scenario::internal::file::overrides::Setting;
+use netsplit_scenario::internal::runner::Runner;
+use netsplit_scenario::internal::short_forms::with_short_keys;
 
 /// A parameter sets a timer if this change of it, which leaves the run as it is, moves the timer by about as much.
 const NUDGE: Duration = microseconds(1);

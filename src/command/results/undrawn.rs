@@ -2,9 +2,8 @@
 
 use crate::system::terminal::{report_lost, say_aside};
 use anyhow::anyhow;
-use netsplit::plot::sweep::Runs;
-use netsplit::plot::{Drawing, Measure};
-use netsplit_scenario::runner::Runner;
+use netsplit::plot::{Drawing, Measure, Runs};
+use netsplit_scenario::internal::runner::Runner;
 use std::collections::BTreeSet;
 
 /// The measures that need no name. Availability stands for its variants, and the mean for all percentiles.

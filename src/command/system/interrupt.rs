@@ -18,7 +18,7 @@ use super::no_terminal::ctrlc;
 use super::terminal::say_aside;
 use super::unfinished::leave;
 use crate::Exit;
-use netsplit::check::driver::TimeLimit;
+use netsplit::internal::driver::TimeLimit;
 #[cfg(unix)]
 use nix::sys::signal::{SigSet, Signal};
 use std::io::{IsTerminal, stderr};

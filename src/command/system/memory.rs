@@ -3,13 +3,14 @@
 use super::interrupt;
 use crate::Exit;
 use anyhow::{Result, bail};
-use netsplit::check::experiment::Trial;
-use netsplit::time::Time;
-use netsplit_scenario::file::Scenario;
-use netsplit_scenario::file::overrides::Setting;
-use netsplit_scenario::memory;
-use netsplit_scenario::models::{AnyModel, Models};
-use netsplit_scenario::runner::Runner;
+use netsplit::internal::experiment::Trial;
+use netsplit::simulation::time::Time;
+use netsplit_scenario::Models;
+use netsplit_scenario::internal::file::Scenario;
+use netsplit_scenario::internal::file::overrides::Setting;
+use netsplit_scenario::internal::memory;
+use netsplit_scenario::internal::models::AnyModel;
+use netsplit_scenario::internal::runner::Runner;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
 /// A sample has one in so many nodes. It is a power of two, so that its vectors are as full as those of the whole run.

@@ -5,12 +5,13 @@ use super::unfinished::Unfinished;
 use super::written::{self, Entry, PAGE, Results, Written, entry, entry_of_file};
 use super::{file_names, in_use, interrupt};
 use anyhow::{Context, Result, anyhow, bail, ensure};
-use netsplit::mask::masked_bytes;
-use netsplit::page::{Page, Run};
-use netsplit::plot::{self, Drawing};
-use netsplit_scenario::file::{inputs, is_same_file};
-use netsplit_scenario::page::page;
-use netsplit_scenario::runner::Runner;
+use netsplit::internal::figures;
+use netsplit::internal::mask::masked_bytes;
+use netsplit::plot::Drawing;
+use netsplit::simulation::page::{Page, Run};
+use netsplit_scenario::internal::file::{inputs, is_same_file};
+use netsplit_scenario::internal::page::page;
+use netsplit_scenario::internal::runner::Runner;
 use std::collections::BTreeSet;
 use std::fs::{self, File, TryLockError};
 use std::io::{self, BufWriter, Write};
@@ -250,7 +251,7 @@ impl Directory {
         let directory = Directory::for_failures(path)?;
         let claim = Lock::take(path)?;
         let mut written = Written::read(path)?;
-        let all_figures = [&plot::sweep::names()[..], &["decided"]].concat();
+        let all_figures = [&figures::names()[..], &["decided"]].concat();
         let of_any_command = Outputs::new(&FILES, &all_figures)?;
         clear_temporary_files(path, |name| outputs.contains(name) || of_any_command.contains(name));
         for file in fs::read_dir(path)? {

@@ -1,7 +1,7 @@
 //! How printed commands call this program. It may be the user's own, and not in `PATH`.
 
-use netsplit::check::report::shell;
-use netsplit_scenario::shell::quoted;
+use netsplit::internal::report::shell;
+use netsplit::internal::report::shell::quoted;
 use std::env::{self, consts::EXE_SUFFIX};
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;

@@ -2,7 +2,7 @@
 
 use super::interrupt::ticking;
 use super::terminal::{printable, progress_bar};
-use netsplit::check::report::ProgressLog;
+use netsplit::internal::report::ProgressLog;
 
 /// Calls `work`, and meanwhile shows its `status` on the terminal or in the log.
 pub(crate) fn show<T>(status: impl Fn() -> String + Sync, work: impl FnOnce() -> T) -> T {

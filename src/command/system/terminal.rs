@@ -4,12 +4,12 @@ pub(crate) use super::program::{program, program_name};
 use anyhow::anyhow;
 #[cfg(not(target_family = "wasm"))]
 use indicatif::{HumanDuration, ProgressBar, ProgressDrawTarget, ProgressState, ProgressStyle};
-use netsplit::check::report::{Document, terminal};
-use netsplit::mask::masked;
+use netsplit::internal::mask::masked;
+pub(crate) use netsplit::internal::report::shell::{quoted, quoted_path};
+use netsplit::internal::report::{Document, terminal};
 use netsplit::simulation::Caveats;
-use netsplit_scenario::file::time_scale::describe_factors;
-use netsplit_scenario::file::{Scenario, format_long};
-pub(crate) use netsplit_scenario::shell::{quoted, quoted_path};
+use netsplit_scenario::internal::file::time_scale::describe_factors;
+use netsplit_scenario::internal::file::{Scenario, format_long};
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::io::{self, Write};

@@ -17,9 +17,10 @@
 use super::in_use;
 use super::terminal::say_aside;
 use anyhow::{Context, Result, bail};
-use netsplit::fingerprint::{Fingerprinter, fingerprint};
+use netsplit::internal::Fingerprinter;
 use netsplit::plot::Drawing;
-use netsplit_scenario::file::{inputs, is_same_file};
+use netsplit::process::fingerprint;
+use netsplit_scenario::internal::file::{inputs, is_same_file};
 use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::hash::Hasher;

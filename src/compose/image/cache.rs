@@ -82,7 +82,7 @@ pub(super) fn list(store: &Path) -> Result<Vec<Listed>> {
     // A directory can also have results.
     let files =
         if store.is_dir() { vec![store.join("index.json"), store.join("blobs")] } else { vec![store.into()] };
-    files.iter().for_each(|file| netsplit_scenario::file::inputs::record(file));
+    files.iter().for_each(|file| netsplit_scenario::internal::file::inputs::record(file));
 
     let cached = is_compressed_file(store).then(|| path_of_list(store)).flatten();
     if let Some(images) = cached.as_ref().and_then(|path| serde_json::from_slice(&fs::read(path).ok()?).ok())

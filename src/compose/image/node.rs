@@ -4,9 +4,9 @@ use super::Image;
 use super::archive::texts;
 use anyhow::{Context, Result, ensure};
 use netsplit_linux::{InImage, Source, User, Volume};
-use netsplit_scenario::file::Scenario;
-use netsplit_scenario::file::nodes::NodeEntry;
-use netsplit_scenario::file::volumes::{Mount, Origin};
+use netsplit_scenario::internal::file::Scenario;
+use netsplit_scenario::internal::file::nodes::NodeEntry;
+use netsplit_scenario::internal::file::volumes::{Mount, Origin};
 use std::path::{Path, PathBuf};
 
 /// The variables of a node, unless its image sets them. Python needs two to repeat, and to show lines when it prints them.

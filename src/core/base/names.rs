@@ -205,7 +205,7 @@ impl fmt::Debug for Names {
     }
 }
 
-/// Returns whether a failure report is being formatted, in which a [`NodeId`](crate::node::NodeId) prints the name of its node.
+/// Returns whether a failure report is being formatted, in which a [`NodeId`](crate::simulation::NodeId) prints the name of its node.
 ///
 /// A type that uses an id only to be unique, such as a ballot, can then print something that does not look like a node.
 pub fn prints_names() -> bool {

@@ -10,13 +10,10 @@ use std::hash::{Hash, Hasher};
 use std::marker::PhantomData;
 use std::str::FromStr;
 
-pub use names::prints_names;
-#[doc(hidden)]
-pub use names::{Names, Place, role_of};
-
-/// Returns the place of a node while [`prints_names`]. A ballot or a value can then print as in a textbook: 1, 2, 3 or A, B.
-#[doc(hidden)]
-pub fn place_of(node: NodeId) -> Option<Place> {
+/// Returns the place of a node while [`prints_names`](names::prints_names).
+///
+/// A ballot or a value can then print as in a textbook: 1, 2, 3 or A, B.
+pub fn place_of(node: NodeId) -> Option<names::Place> {
     names::place_at(node.index())
 }
 

@@ -506,7 +506,7 @@ impl<P: Process> Context<'_, P> {
 
     /// Sets the gauge `name` of this node to `value`: `ctx.gauge("queue", self.queue.len() as u64)`.
     ///
-    /// [`Metrics`](crate::metrics::Metrics) turns gauges into means and maxima over time. They are recorded
+    /// [`Metrics`](crate::observe::metrics::Metrics) turns gauges into means and maxima over time. They are recorded
     /// only if an observer is attached, and are not part of a run's digest.
     ///
     /// A crash or a kill resets the gauge to zero. For a count that outlives the process, use
@@ -563,7 +563,7 @@ impl<P: Process> Context<'_, P> {
     }
 
     /// Reports that a process with files of its own has synced or got an error. A [disk fault](crate::fault::DiskFault) without
-    /// such an event is reported as having [no effect](crate::impact).
+    /// such an event is reported as having [no effect](crate::observe::impact).
     pub fn report_disk(&mut self, event: DiskEvent) {
         if self.core.environment.observed() {
             self.core.request(Other::Disk(event));
@@ -597,7 +597,7 @@ impl<P: Process> Context<'_, P> {
         self.core.storage.log()
     }
 
-    /// Rebuilds a value from the log, without reading old entries again at each restart. See [`Storage::fold_log`](crate::storage::Storage::fold_log).
+    /// Rebuilds a value from the log, without reading old entries again at each restart. See [`Storage::fold_log`](crate::process::storage::Storage::fold_log).
     pub fn fold_log<T: DeserializeOwned, S: Clone + Default + Send + 'static>(
         &self,
         apply: fn(&mut S, Result<T, StorageError>),
@@ -620,14 +620,14 @@ impl<P: Process> Context<'_, P> {
         self.core.request(Other::Respond { operation, outcome, value: Held::Boxed(Box::new(value)) });
     }
 
-    /// Tells [`Metrics`](crate::metrics::Metrics) how to count an operation. Any node may mark it after its invocation.
+    /// Tells [`Metrics`](crate::observe::metrics::Metrics) how to count an operation. Any node may mark it after its invocation.
     ///
     /// Marks are not part of a run's digest.
     pub fn mark(&mut self, operation: RequestId, mark: Mark) {
         self.core.mark(operation, mark);
     }
 
-    /// Tells [`Metrics`](crate::metrics::Metrics) how long this node waits for one attempt of an operation that it has invoked.
+    /// Tells [`Metrics`](crate::observe::metrics::Metrics) how long this node waits for one attempt of an operation that it has invoked.
     /// If that is over a second, it is the operation's default [deadline](crate::guide::measures). `Duration::MAX` means none.
     ///
     /// It sets no timer. A [`Client`](crate::client::Client) and calls report their timeouts themselves.

@@ -1,8 +1,8 @@
 //! The ids, replies and backoff of requests, for clients and for calls.
 
 use crate::base::distribution::{Decimal, Distribution, uniform};
-use crate::base::names::{Writes, mention_operation};
-use crate::base::node::{NodeId, place_of, prints_names};
+use crate::base::names::{Writes, mention_operation, prints_names};
+use crate::base::node::{NodeId, place_of};
 use crate::base::time::seconds;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::fmt;

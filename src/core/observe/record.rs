@@ -244,7 +244,6 @@ impl ClientNumbers {
 }
 
 /// Returns the kind of a message: the first word of its `Debug` output. The rest is not formatted.
-#[doc(hidden)]
 pub fn kind_of(message: &(impl Debug + ?Sized)) -> String {
     let mut kind = String::new();
     write_kind(message, &mut kind);

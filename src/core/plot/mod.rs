@@ -9,7 +9,7 @@
 
 mod axis;
 mod bands;
-mod basis;
+pub(crate) mod basis;
 mod canvas;
 mod chart;
 mod colour;
@@ -27,33 +27,29 @@ mod legend;
 mod lines;
 mod marks;
 mod pdf;
-mod presets;
+pub(crate) mod presets;
 mod raster;
 mod reference;
 mod reference_table;
 mod released;
 mod run;
-mod spacetime;
-mod spot;
+pub(crate) mod spacetime;
+pub(crate) mod spot;
 mod svg;
-pub mod sweep;
-mod table;
+pub(crate) mod sweep;
+pub(crate) mod table;
 mod text;
 mod values;
 mod windows;
 
-#[doc(hidden)]
-pub use crate::base::variables::{Amount, FormulaError, Values, Variables, names_in};
+pub use crate::measure::counts::{Counts, OverSeeds};
 pub use crate::measure::quantity::Measure;
+pub use crate::measure::runs::Runs;
 pub use description::Plot;
 pub use drawing::{Drawing, PlotError};
 pub use presets::NAMES;
-#[doc(hidden)]
-pub use presets::varied_key;
 pub use reference::Reference;
 pub use released::*;
 pub use spacetime::Diagram;
-#[doc(hidden)]
-pub use spacetime::{SpaceTime, Undrawable};
 pub use sweep::model::{Settings, Sweep};
 pub use values::{Kind, Names, Scale, Size, Unit};

@@ -1,5 +1,6 @@
 //! The charts of a single run.
 
+use super::basis::Basis;
 use super::chart::{Chart, Mark, Panel, Point, Quantity, Series, steps};
 use super::colour::{BLACK, BLUE, Colour, GREY, VERMILLION, line_colour};
 use super::description::Plot;
@@ -7,7 +8,7 @@ use super::drawing::{Drawing, PlotError};
 use super::frame::draw;
 use super::lines::{cdf, cumulative, each_named, gap, time_column};
 use super::presets::complete;
-use super::sweep::{Basis, SweepData};
+use super::sweep::SweepData;
 use super::values::Kind;
 use super::windows;
 use crate::base::time::{Duration, Time, format_span, nanoseconds_of};

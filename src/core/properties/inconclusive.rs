@@ -20,7 +20,7 @@ pub enum Lack {
     Nodes,
     /// An operation in the history.
     Operations,
-    /// A server that is up, or the condition of [`Property::exercised_if`](crate::property::Property::exercised_if).
+    /// A server that is up, or the condition of [`Property::exercised_if`](crate::check::Property::exercised_if).
     Precondition,
     /// Budget: the consistency checker has reached its limits.
     Budget,

@@ -2,7 +2,8 @@
 
 use super::property::{Memory, Property};
 use crate::base::caught::caught;
-use crate::base::node::{Names, NodeId};
+use crate::base::names::Names;
+use crate::base::node::NodeId;
 use crate::base::sorted::Set;
 use crate::observe::cause::Topic;
 use crate::observe::state;

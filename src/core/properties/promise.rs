@@ -62,7 +62,7 @@ impl Promise<'_> {
     /// The word for when a promise must hold.
     pub const WHEN: &'static str = "history";
 
-    /// Promises that no read of a key-value store is [stale](crate::staleness): no client reads a value that
+    /// Promises that no read of a key-value store is [stale](crate::observe::staleness): no client reads a value that
     /// was overwritten before the read began.
     pub fn no_read_is_stale() -> Self {
         let breach = |seen: &dyn Any, ended: &Ended<'_>| {

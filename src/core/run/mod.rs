@@ -4,11 +4,9 @@
 
 pub(crate) mod case;
 mod early_timers;
-#[doc(hidden)]
-#[allow(missing_debug_implementations, reason = "internal")]
+#[allow(missing_docs, missing_debug_implementations, reason = "internal")]
 pub mod experiment;
-#[doc(hidden)]
-#[allow(missing_debug_implementations, reason = "internal")]
+#[allow(missing_docs, missing_debug_implementations, reason = "internal")]
 pub mod faults;
 pub(crate) mod heard;
 mod judgement;
@@ -19,7 +17,6 @@ pub(crate) mod pulse;
 pub(crate) mod script;
 pub(crate) mod start;
 mod trace;
-#[doc(hidden)]
 pub mod twice;
 pub(crate) mod variables;
 

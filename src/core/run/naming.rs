@@ -6,7 +6,7 @@ use super::phases::{Purpose, Runner};
 use super::start::Started;
 use super::trace::run_to_violation;
 use crate::base::caught::caught;
-use crate::base::node::Names;
+use crate::base::names::Names;
 use crate::base::time::Time;
 use crate::properties::involved::{Reason, unnamed};
 use crate::properties::judge::{Breach, Checked, Judge};

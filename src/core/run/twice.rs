@@ -3,7 +3,8 @@
 use super::experiment::{Experiment, Trial};
 use super::{Purpose, Runner, Started};
 use crate::base::caught::caught;
-use crate::base::node::{Names, NodeId};
+use crate::base::names::Names;
+use crate::base::node::NodeId;
 use crate::base::time::Time;
 use crate::observe::state;
 use crate::observe::trace::{Kind, Trace};

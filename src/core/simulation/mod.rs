@@ -12,9 +12,8 @@ mod backlog;
 mod bounds;
 mod caller;
 mod checking;
-#[doc(hidden)]
-#[allow(missing_debug_implementations, reason = "internal")]
-pub mod cues;
+#[allow(missing_docs, missing_debug_implementations, reason = "internal")]
+pub(crate) mod cues;
 mod disks;
 mod drain;
 mod edits;
@@ -40,9 +39,8 @@ mod parts;
 pub(crate) mod pattern;
 mod pauses;
 pub(crate) mod pending;
-#[doc(hidden)]
-#[allow(missing_debug_implementations, reason = "internal")]
-pub mod programs;
+#[allow(missing_docs, missing_debug_implementations, reason = "internal")]
+pub(crate) mod programs;
 #[cfg(feature = "explorer")]
 mod rehearsal;
 #[cfg(feature = "explorer")]
@@ -51,12 +49,10 @@ pub(crate) mod stage;
 mod start_up;
 mod transmission;
 
-pub use crate::base::node::{Group, Handle, NodeId, Nodes};
+pub use crate::base::names::{Names, Place, prints_names, role_of};
+pub use crate::base::node::{Group, Handle, NodeId, Nodes, place_of};
 use crate::base::outlined::Outlined;
 pub use crate::base::{clock, time};
-#[doc(inline)]
-pub use crate::page;
-#[doc(inline)]
 pub use crate::world::{Checkpoint, World};
 pub use caller::{Caller, Unanswered};
 pub use engine::Engine;
@@ -66,6 +62,30 @@ pub use pending::Target;
 pub use programs::caveats::Caveats;
 #[cfg(feature = "explorer")]
 pub(crate) use search_start::SearchStart;
+
+pub mod page {
+    //! The page of a run: one HTML file with everything that happened, to step through, filter and share.
+    //!
+    //! ```
+    //! use netsplit::prelude::*;
+    //! use netsplit::simulation::page::{Page, Recording, Run};
+    //!
+    //! let mut sim = Simulation::<()>::new(7);
+    //! let recording = sim.observe(Recording::default());
+    //! sim.add_mailbox("client");
+    //! sim.run();
+    //! let run = Run { seed: 7, recording: sim.observer(recording).clone(), ..Run::default() };
+    //! let page = Page { title: "My run".to_string(), runs: vec![run], ..Page::default() };
+    //! assert!(page.to_html().starts_with("<!doctype html>"));
+    //! ```
+    //!
+    //! The page holds the runs as JSON and needs no server. A program can also
+    //! [write a run](Run::to_json) for a page that is already open.
+    //!
+    #![doc = include_str!("../viewer/format.md")]
+
+    pub use crate::viewer::{Engine, Format, Page, Parameter, Recording, Run};
+}
 
 use crate::nodes::mail::Mail;
 use crate::nodes::process::{AnyMessage, Context, Process, Value};

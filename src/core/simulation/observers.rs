@@ -2,7 +2,8 @@
 
 use super::Engine;
 use super::gauges::Gauges;
-use crate::base::node::{Names, NodeId};
+use crate::base::names::Names;
+use crate::base::node::NodeId;
 use crate::base::time::Time;
 use crate::nodes::client::KeyValueOperation;
 use crate::nodes::process::AnyValue;

@@ -3,7 +3,8 @@
 use super::Engine;
 use super::pattern::Pattern;
 use super::pending::{Message, Pending};
-use crate::base::node::{Names, NodeId, Nodes};
+use crate::base::names::Names;
+use crate::base::node::{NodeId, Nodes};
 use crate::base::sorted::Set;
 use crate::network::Address;
 use crate::nodes::process::{AnyValue, Process};

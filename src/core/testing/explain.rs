@@ -1,7 +1,7 @@
 //! The methods of [`Sweep`] that explain a run.
 
 use super::Sweep;
-use crate::base::node::Names;
+use crate::base::names::Names;
 use crate::base::time::Time;
 use crate::replay::explain::{Comparison, Effort, Explanation, SingleFault, SingleFaults};
 use crate::run::case::{Case, Failure};

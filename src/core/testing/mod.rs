@@ -74,10 +74,6 @@ impl fmt::Debug for Sweep<'_> {
     }
 }
 
-#[doc(hidden)]
-#[deprecated(note = "use `Sweep`")]
-pub type Check<'a> = Sweep<'a>;
-
 /// See [`Sweep::within`].
 const WITHIN: Duration = seconds(60);
 

@@ -66,7 +66,7 @@ pub struct Task {
     pub text: String,
     /// Hints, from the smallest to the largest.
     pub hints: Vec<String>,
-    /// Changes that solve it: settings such as `replicas=5`, and lines of a [`Case`](crate::shrink::Case).
+    /// Changes that solve it: settings such as `replicas=5`, and lines of a [`Case`](crate::check::shrink::Case).
     pub solution: Vec<String>,
     /// The largest number of changes that solves it, if there is one.
     pub most_changes: Option<usize>,

@@ -17,24 +17,18 @@ mod station;
 mod sweep;
 mod trace;
 
-#[doc(hidden)]
 pub use crate::observe::trace::{Explanation, Label, Symptom};
 use crate::properties::judge::{CUT, Checked, without_reason};
-#[doc(hidden)]
 pub use account::{Entry, EntryKind};
-#[doc(hidden)]
 pub use excerpt::Excerpts;
 pub use export::Format;
 #[cfg(feature = "plot")]
 pub(crate) use export::sequence;
 use json::Json;
-#[doc(hidden)]
 pub use lesson::{Caption, Moment, Point, Price, Task, TaskControls, TaskDetails};
 pub use recording::Recording;
-#[doc(hidden)]
 pub use slider::{Reading, Stop};
 #[cfg(feature = "plot")]
-#[doc(hidden)]
 pub use sweep::{base64, sweep_page};
 
 /// A run and what is known about it.
@@ -44,9 +38,9 @@ pub struct Run {
     pub name: String,
     /// The seed.
     pub seed: u64,
-    /// The lines of the [`Case`](crate::shrink::Case) that gives this run.
+    /// The lines of the [`Case`](crate::check::shrink::Case) that gives this run.
     pub case: String,
-    /// The [digest](crate::digest) of the run, if it was observed.
+    /// The [digest](crate::observe::digest) of the run, if it was observed.
     pub digest: String,
     /// The command that repeats it.
     pub command: String,

@@ -73,9 +73,9 @@ impl Changes {
 impl World {
     /// Returns the nodes that run a process of type `P`, up or crashed, and may have changed since the last call with this
     /// checkpoint. With a new one, these are all. It makes properties that
-    /// [remember](crate::property::Property::always_remembering) fast: they look at one node after each event. Properties
-    /// [of each process](crate::property::Property::always_of_each) and
-    /// [of what processes show](crate::property::Property::always_of_all) do so by themselves.
+    /// [remember](crate::check::Property::always_remembering) fast: they look at one node after each event. Properties
+    /// [of each process](crate::check::Property::always_of_each) and
+    /// [of what processes show](crate::check::Property::always_of_all) do so by themselves.
     ///
     /// ```
     /// use netsplit::prelude::*;

@@ -1,8 +1,8 @@
 //! Read access to single nodes, for properties, pages and failure reports.
 
 use super::World;
-use crate::base::names::Prefixes;
-use crate::base::node::{Names, NodeId};
+use crate::base::names::{Names, Prefixes};
+use crate::base::node::NodeId;
 use crate::faults::fault::{FaultKind, Lasting, describe, smaller_side};
 use crate::nodes::mail::{AnyMail, Letter};
 use crate::nodes::process::Style;
@@ -34,7 +34,7 @@ impl World {
     }
 
     /// Returns the log entries of `node` from `position` on, and moves `position` to the end. For properties that
-    /// [remember](crate::property::Property::always_remembering) how much of a log they have read.
+    /// [remember](crate::check::Property::always_remembering) how much of a log they have read.
     ///
     /// Returns nothing while the node waits for a sync: a crash can still lose the entries, and no other node knows of
     /// them. An async node can go from one sync to the next, so its durable entries are returned meanwhile.

@@ -6,9 +6,9 @@ use crate::notes::Note;
 use crate::packet::Packet;
 use netsplit::client::NextOperation;
 use netsplit::prelude::*;
+use netsplit::process::sorted::Map;
 use netsplit::process::{Caveat, Outcome};
-use netsplit::sorted::Map;
-use netsplit::time::Time;
+use netsplit::simulation::time::Time;
 use netsplit_linux::Random;
 use std::fmt::{self, Debug};
 use std::hash::{Hash, Hasher};
@@ -70,7 +70,7 @@ impl Debug for Named {
     }
 }
 
-/// The timer of [`TestCommands`]. It is [minor](netsplit::record::is_minor).
+/// The timer of [`TestCommands`]. It is [minor](netsplit::observe::record::is_minor).
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Tick;
 

@@ -2,7 +2,7 @@
 
 use super::commands::FINAL_CHECK;
 use super::state::{Order, SLOW_TICK};
-use netsplit::time::{Time, format_span};
+use netsplit::simulation::time::{Time, format_span};
 use std::time::Duration;
 
 /// The first pause between two attempts. Later ones are as long as the whole wait so far, so a failing run has few attempts.

@@ -2,7 +2,7 @@
 
 use super::commands::LOAD;
 use super::state::{Order, SLOW_TICK};
-use netsplit::time::Time;
+use netsplit::simulation::time::Time;
 use std::time::Duration;
 
 /// The time from the end of the command to its next start. Computing takes no simulated time, so this bounds the cost of a run.

@@ -10,7 +10,7 @@ use crate::notes::Note;
 use netsplit::prelude::*;
 use netsplit::process::Caveat;
 use netsplit::process::sorted::Map;
-use netsplit::time::Time;
+use netsplit::simulation::time::Time;
 use netsplit_linux::RECORDS;
 use netsplit_linux::internal::{Event, Program, Turn};
 use std::collections::VecDeque;

@@ -1,10 +1,9 @@
 //! The state that the nodes of a harness share outside of the simulated network.
 
 use super::assertion::Kind;
-use netsplit::node::NodeId;
 use netsplit::process::sorted::{Map, Set};
-use netsplit::time::Time;
-use netsplit::world::World;
+use netsplit::simulation::time::Time;
+use netsplit::simulation::{NodeId, World};
 use netsplit_linux::internal::Event;
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt;

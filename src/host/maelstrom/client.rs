@@ -9,7 +9,7 @@ use netsplit::client::{NextOperation, RequestId};
 use netsplit::distribution::exponential;
 use netsplit::prelude::*;
 use netsplit::process::{Mark, Outcome};
-use netsplit::time::Time;
+use netsplit::simulation::time::Time;
 use netsplit_linux::Random;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;

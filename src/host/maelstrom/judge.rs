@@ -4,12 +4,12 @@ use super::seen::{Asked, Seen, at, may_affect};
 use super::workload::Workload;
 use super::{Test, kafka, lock, window};
 use crate::history::{ClientEvent, judge};
+use netsplit::check::Promise;
 use netsplit::checker::Verdict;
 use netsplit::checker::files::{CannotCheck, Consistency};
-use netsplit::history::History;
+use netsplit::checker::history::History;
 use netsplit::process::Outcome;
-use netsplit::promise::Promise;
-use netsplit::sorted::{LargeMap, LargeSet, Map};
+use netsplit::process::sorted::{LargeMap, LargeSet, Map};
 use serde_json::Value;
 
 /// Returns what a workload promises.

@@ -2,8 +2,8 @@
 
 use super::seen::{Seen, at, may_affect};
 use netsplit::checker::Verdict;
-use netsplit::history::ClientId;
-use netsplit::sorted::{LargeMap, LargeSet, Map, Set};
+use netsplit::checker::history::ClientId;
+use netsplit::process::sorted::{LargeMap, LargeSet, Map, Set};
 use serde_json::{Value, json};
 
 /// The content of a log, as answers show it: the message at each offset, with the operation that was the first to show it.

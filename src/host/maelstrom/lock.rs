@@ -5,7 +5,7 @@
 use super::seen::{Asked, Seen, at, began, ended};
 use netsplit::checker::Verdict;
 use netsplit::process::Outcome;
-use netsplit::time::format_span;
+use netsplit::simulation::time::format_span;
 
 /// A request that has succeeded, with its index and its token.
 type Done<'a> = (usize, &'a Asked, u64);

@@ -2,10 +2,10 @@
 
 use super::{QUIET, Test, node};
 use crate::history::ClientEvent;
+use netsplit::checker::history::{History, Operation};
 use netsplit::checker::{Bar, Verdict, Witness};
-use netsplit::history::{History, Operation};
 use netsplit::process::Outcome;
-use netsplit::time::Time;
+use netsplit::simulation::time::Time;
 use serde_json::Value;
 
 pub(super) type Asked = Operation<ClientEvent, ClientEvent>;

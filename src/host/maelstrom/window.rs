@@ -5,8 +5,8 @@ use super::seen::{Asked, Seen, at, began, ended};
 use super::workload::Workload;
 use netsplit::checker::Verdict;
 use netsplit::process::Outcome;
-use netsplit::sorted::Map;
-use netsplit::time::{Time, format_span};
+use netsplit::process::sorted::Map;
+use netsplit::simulation::time::{Time, format_span};
 use serde_json::Value;
 use std::time::Duration;
 

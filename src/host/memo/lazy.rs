@@ -1,7 +1,7 @@
 //! A machine that takes known answers from the table, and runs its programs only from the first new input on.
 
 use super::table::{Answer, Past};
-use netsplit::fingerprint::fingerprint;
+use netsplit::process::fingerprint;
 use netsplit_linux::internal::{Input, Machine, Running, Turn, is_cancelled};
 use std::hash::Hash;
 use std::io;

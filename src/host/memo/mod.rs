@@ -12,7 +12,7 @@ mod lazy;
 mod table;
 
 use lazy::{Lazy, Step};
-use netsplit::check::finding::Memo;
+use netsplit::internal::finding::Memo;
 use netsplit_linux::Snapshot;
 use netsplit_linux::internal::{self as linux, Hosts, Input, Program, Turn, Volumes};
 use std::hash::Hash;

@@ -1,8 +1,8 @@
 //! The table of turns: the answers of machines, by the fingerprint of all their earlier inputs.
 
-use netsplit::check::finding::Memo;
-use netsplit::fingerprint::fingerprint;
-use netsplit::sorted::LargeMap;
+use netsplit::internal::finding::Memo;
+use netsplit::process::fingerprint;
+use netsplit::process::sorted::LargeMap;
 use std::any::Any;
 use std::hash::{Hash, Hasher};
 use std::sync::{Mutex, MutexGuard, PoisonError};

@@ -2,11 +2,10 @@
 
 use super::Host;
 use crate::harness::{Harness, Selection};
-use netsplit::check::assertions::{Assertions, CHECK, Seeds};
-use netsplit::node::NodeId;
-use netsplit::property::{Property, When};
-use netsplit::time::seconds;
-use netsplit::world::World;
+use netsplit::check::{Property, When};
+use netsplit::internal::assertions::{Assertions, CHECK, Seeds};
+use netsplit::simulation::time::seconds;
+use netsplit::simulation::{NodeId, World};
 
 /// Returns the check that no program ends with an unexpected status, unless its policy restarts it.
 pub fn no_program_fails() -> Property<'static> {

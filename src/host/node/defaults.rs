@@ -7,8 +7,8 @@ use super::checks::{
 use super::recovery::no_crash_loop;
 use super::test_commands::test_commands_end;
 use crate::restart::Restart;
-use netsplit::property::Property;
-use netsplit::world::World;
+use netsplit::check::Property;
+use netsplit::simulation::World;
 
 pub(super) fn checks(world: &World) -> Vec<Property<'static>> {
     let advice = " (if that is intended, call `may_fail` or `expect_exit_status` on its `Host`)";

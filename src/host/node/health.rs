@@ -3,10 +3,9 @@
 use super::Host;
 use super::checks::hosts;
 use crate::startup::{Health, Stage};
-use netsplit::node::NodeId;
-use netsplit::property::{Property, When};
-use netsplit::time::Time;
-use netsplit::world::World;
+use netsplit::check::{Property, When};
+use netsplit::simulation::time::Time;
+use netsplit::simulation::{NodeId, World};
 
 impl Host {
     /// Returns the health of the current start of the program.

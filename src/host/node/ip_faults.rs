@@ -5,9 +5,9 @@ use crate::notes::Note;
 use crate::packet::{Packet, Purpose};
 use crate::wire::Label;
 use netsplit::fault::{DnsFault, Fault};
-use netsplit::impact::Hit;
+use netsplit::observe::impact::Hit;
 use netsplit::prelude::*;
-use netsplit::time::nanoseconds_of;
+use netsplit::simulation::time::nanoseconds_of;
 use netsplit_linux::internal::{DnsEntry, Turn};
 use std::net::Ipv4Addr;
 

@@ -36,10 +36,10 @@ use crate::signal::Signal;
 use crate::startup::{POLL, Readiness};
 use crate::streams::Streams;
 use crate::wire::Wire;
+use netsplit::internal::programs::Programs;
 use netsplit::prelude::*;
 use netsplit::process::{Caveat, Notice, Status, Style};
-use netsplit::simulation::programs::Programs;
-use netsplit::time::Time;
+use netsplit::simulation::time::Time;
 use netsplit_linux::internal::{Event, Program, is_cancelled};
 use netsplit_linux::variable_for;
 use seen::Seen;
@@ -81,7 +81,7 @@ pub struct Host {
     shaper: Shaper,
 }
 
-/// The timer of a host: its programs have something to do. It is [minor](netsplit::record::is_minor).
+/// The timer of a host: its programs have something to do. It is [minor](netsplit::observe::record::is_minor).
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Runs;
 
@@ -403,7 +403,7 @@ impl Debug for Host {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut shown = f.debug_struct("Host");
         if let Some(line) = self.seen.lines.last() {
-            shown.field("printed", &readable(netsplit::mask::masked(&line.text).as_bytes()));
+            shown.field("printed", &readable(netsplit::internal::mask::masked(&line.text).as_bytes()));
         }
         if let Some(status) = self.exit_status() {
             shown.field("exit_status", &status);

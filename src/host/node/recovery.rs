@@ -4,13 +4,12 @@ use super::Host;
 use super::checks::hosts;
 use crate::restart::STABLE;
 use crate::startup::{Health, Ready};
-use netsplit::check::tally::Lack;
-use netsplit::node::NodeId;
-use netsplit::property::Property;
-use netsplit::property::ending::{Quiet, Unmet};
-use netsplit::simulation::programs::NO_CRASH_LOOP;
-use netsplit::time::Time;
-use netsplit::world::World;
+use netsplit::check::Property;
+use netsplit::internal::ending::{Quiet, Unmet};
+use netsplit::internal::programs::NO_CRASH_LOOP;
+use netsplit::internal::tally::Lack;
+use netsplit::simulation::time::Time;
+use netsplit::simulation::{NodeId, World};
 use std::time::Duration;
 
 /// The wait for a system that starts at once. It is Docker's longest delay of a restart, and a common timeout.

@@ -7,8 +7,8 @@ use crate::harness::Harness;
 use crate::inspection::Snapshot;
 use crate::memo::Running;
 use crate::startup::Stage;
-use netsplit::node::NodeId;
-use netsplit::time::Time;
+use netsplit::simulation::NodeId;
+use netsplit::simulation::time::Time;
 use netsplit_linux::internal::Overrun;
 use std::io;
 

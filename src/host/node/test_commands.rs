@@ -4,11 +4,11 @@ use super::Host;
 use super::checks::hosts;
 use super::recovery::{all, deadline, hosts_of, wait_until};
 use crate::harness::{Ending, FinalCheck, Harness, Load, Member, Progress, TestCommands};
-use netsplit::check::tally::Lack;
+use netsplit::check::Property;
+use netsplit::internal::ending::{Quiet, Unmet};
+use netsplit::internal::programs::Reach;
+use netsplit::internal::tally::Lack;
 use netsplit::prelude::*;
-use netsplit::property::Property;
-use netsplit::property::ending::{Quiet, Unmet};
-use netsplit::simulation::programs::Reach;
 use std::time::Duration;
 
 impl Host {

@@ -3,11 +3,10 @@
 use super::Host;
 use super::checks::hosts;
 use netsplit::fault::{Stall, ThreadFault};
-use netsplit::node::NodeId;
 use netsplit::process::Context;
 use netsplit::process::sorted::Set;
-use netsplit::time::{Duration, Time, nanoseconds_of};
-use netsplit::world::World;
+use netsplit::simulation::time::{Duration, Time, nanoseconds_of};
+use netsplit::simulation::{NodeId, World};
 use netsplit_linux::internal::{self as kernel, Position, Route, ThreadEvent, ThreadFaults};
 use std::sync::{Mutex, PoisonError};
 

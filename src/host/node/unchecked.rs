@@ -2,9 +2,8 @@
 
 use super::Host;
 use super::checks::hosts;
-use netsplit::node::NodeId;
 use netsplit::process::{Caveat, Context};
-use netsplit::world::World;
+use netsplit::simulation::{NodeId, World};
 
 const HAS_QUIT: &str =
     "a service that has ended with status 0; give it a health check, or `ends = true` if it is a job";

@@ -4,8 +4,8 @@
 
 use super::Host;
 use crate::memo::Running;
-use netsplit::node::NodeId;
-use netsplit::time::Time;
+use netsplit::simulation::NodeId;
+use netsplit::simulation::time::Time;
 use netsplit_linux::internal::Turn;
 use netsplit_linux::{Packet, Payload, Segment};
 use std::io;

@@ -3,9 +3,9 @@
 mod socket;
 
 use crate::names::address;
+use netsplit::internal::programs::{Contact, Reach};
 use netsplit::process::Value;
 use netsplit::service::Node;
-use netsplit::simulation::programs::{Contact, Reach};
 use netsplit_linux::internal::TcpStack;
 use socket::Socket;
 use std::io;

@@ -1,9 +1,9 @@
 //! Cancellation lasts for the whole process, so its test has a binary of its own.
 #![cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
 
-use netsplit::check::experiment::{End, Experiment, Trial};
+use netsplit::internal::experiment::{End, Experiment, Trial};
 use netsplit::prelude::*;
-use netsplit::time::Time;
+use netsplit::simulation::time::Time;
 use netsplit_host::{Host, Packet, cancel, checks, consistent};
 use netsplit_tests::skip;
 use std::fs::{read_dir, read_to_string};

@@ -88,7 +88,7 @@ fn a_run_ends_although_messages_multiply() {
     let violation = check.report().violation.expect("a flood");
     assert!(violation.how.contains("more than 300 messages in one second"), "{}", violation.how);
     let mut sim = cluster(&test, &host, 1);
-    let metrics = sim.observe(netsplit::metrics::Metrics::default());
+    let metrics = sim.observe(netsplit::observe::metrics::Metrics::default());
     sim.run_for(test.duration());
     let sent = sim.observer(metrics).sent();
     assert!(sent < 10_000, "{sent}");

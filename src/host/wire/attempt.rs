@@ -3,7 +3,7 @@
 //! Operations do not tell: a bare connect is one that succeeds, and a one-way message is one that fails.
 
 use super::dialogue::Derived;
-use netsplit::simulation::programs::{Contact, Reach};
+use netsplit::internal::programs::{Contact, Reach};
 
 #[derive(Clone, Debug)]
 pub(super) struct Attempt {

@@ -6,8 +6,8 @@
 use super::Id;
 use super::label::{Label, Topic};
 use super::transaction::{Open, Transaction};
+use netsplit::observe::record::is_minor;
 use netsplit::process::Mark;
-use netsplit::record::is_minor;
 use std::collections::VecDeque;
 use std::fmt;
 

@@ -37,7 +37,7 @@ impl Label {
         }
     }
 
-    /// Returns a label that drawings [fold away](netsplit::record::is_minor).
+    /// Returns a label that drawings [fold away](netsplit::observe::record::is_minor).
     pub(crate) fn minor(text: impl Into<String>) -> Label {
         Label { is_minor: true, ..Label::new(text) }
     }

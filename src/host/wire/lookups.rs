@@ -3,9 +3,9 @@
 
 use super::dialogue::{Derived, Dialogue, Side};
 use super::{Id, Wire};
+use netsplit::internal::programs::Reach;
 use netsplit::process::Mark;
 use netsplit::process::sorted::Map;
-use netsplit::simulation::programs::Reach;
 use netsplit_linux::internal::{Lookup, LookupEvent};
 
 /// The names of the nodes that a lookup can lead to.

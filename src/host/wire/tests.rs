@@ -2,7 +2,7 @@
 
 use super::dialogue::Side::{self, Client, Server};
 use super::{Closed, Derived, Packet, Payload, Segment, Wire};
-use netsplit::record::is_minor;
+use netsplit::observe::record::is_minor;
 use proptest::collection::vec;
 use proptest::prelude::*;
 use proptest::sample::select;

@@ -5,7 +5,7 @@ use crate::disk::{Content, Image, Kind};
 use crate::internal::{Program, Volumes};
 use crate::sys::fs::{memory_file, path_of};
 use crate::{EPOCH, RootFile, RootFs, RootKind, SECOND, limits};
-use netsplit::sorted::LargeMap;
+use netsplit::process::sorted::LargeMap;
 use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::fs::{self, File, Metadata};

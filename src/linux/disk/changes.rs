@@ -2,7 +2,7 @@
 
 use super::content::{Content, PAGE};
 use crate::random::Random;
-use netsplit::sorted::{LargeMap, LargeSet};
+use netsplit::process::sorted::{LargeMap, LargeSet};
 use std::collections::VecDeque;
 use std::ops::Range;
 

@@ -4,7 +4,7 @@ use super::content::Content;
 use super::{Ino, Times};
 use crate::RootFs;
 use crate::sys::fs::make_node;
-use netsplit::sorted::{LargeMap, LargeSet};
+use netsplit::process::sorted::{LargeMap, LargeSet};
 use std::ffi::{OsStr, OsString};
 use std::fs::{self, File, Metadata, Permissions};
 use std::io;

@@ -9,7 +9,7 @@ use super::{Content, Disk, Image, Ino, Kind, Mounts};
 use crate::internal::{SharedMount, SharedVolume};
 use crate::sys::fs::{open_path, path_of, stat};
 use crate::sys::shared_tmpfs::SharedTmpfs;
-use netsplit::sorted::{Map, Set};
+use netsplit::process::sorted::{Map, Set};
 use std::collections::btree_map::{BTreeMap, Entry};
 use std::fs::{self, File, Permissions};
 use std::os::unix::fs::PermissionsExt;

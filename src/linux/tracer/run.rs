@@ -226,7 +226,7 @@ impl Tracer {
             let _ = self
                 .log
                 .as_mut()
-                .map(|log| writeln!(log, "{} {}", call.kernel.now, netsplit::mask::masked(&text)));
+                .map(|log| writeln!(log, "{} {}", call.kernel.now, netsplit::internal::mask::masked(&text)));
             call.kernel.turn.calls.extend(self.lists_calls.then_some(text));
         }
         let reply = syscall::dispatch(&mut call);

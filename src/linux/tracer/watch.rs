@@ -5,7 +5,7 @@ use crate::arch::debug::CAN_STEP;
 use crate::cancel::is_cancelled;
 use crate::limits;
 use crate::sys::ptrace::RealThread;
-use netsplit::sorted::Map;
+use netsplit::process::sorted::Map;
 use std::fs::read_to_string;
 use std::sync::atomic::{AtomicBool, AtomicI32, AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, Weak};

@@ -1,7 +1,7 @@
 //! Converts the scenario of a failure file from engine 7 or earlier, so that it has the same runs.
 
 use crate::file::overrides::{Setting, Text};
-use netsplit::time::parse_span;
+use netsplit::simulation::time::parse_span;
 use std::ops::Range;
 
 /// Returns the text with the meaning that it had.

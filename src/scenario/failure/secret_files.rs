@@ -1,7 +1,7 @@
 //! The secret files of a failure file, which has their names and hashes in place of their content.
 
 use crate::file::private::repository;
-use netsplit::fingerprint::fingerprint;
+use netsplit::process::fingerprint;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};

@@ -2,7 +2,7 @@
 
 use super::Scenario;
 use super::overrides::{ADD_FAULT, SHORT_KEYS, Setting, Text};
-use netsplit::time::parse_span;
+use netsplit::simulation::time::parse_span;
 use std::collections::{BTreeMap, BTreeSet};
 use toml::Value;
 

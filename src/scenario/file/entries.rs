@@ -1,13 +1,13 @@
 //! The sections `faults` and `nemesis` of a scenario file.
 
 use super::keys::section;
-use netsplit::clock::Offset;
 use netsplit::fault::{Change, DiskFault, Fault, FaultKind, LinkFault};
+use netsplit::internal::viewer::Moment;
 use netsplit::nemesis::{self, Kind, Nemesis};
 use netsplit::network::Probability;
-use netsplit::node::NodeId;
-use netsplit::page::Moment;
-use netsplit::time::{Time, span};
+use netsplit::simulation::NodeId;
+use netsplit::simulation::clock::Offset;
+use netsplit::simulation::time::{Time, span};
 use serde::de::{self, Deserialize, Deserializer, IntoDeserializer};
 use std::time::Duration;
 use toml::Spanned;
@@ -311,8 +311,9 @@ impl FaultEntry {
 
     /// Returns whether its size is zero, as in the baseline of a sweep.
     pub fn is_zero(&self) -> bool {
-        let is_zero_span =
-            |text: &Spanned<String>| netsplit::time::parse_span(text.get_ref()) == Ok(Duration::ZERO);
+        let is_zero_span = |text: &Spanned<String>| {
+            netsplit::simulation::time::parse_span(text.get_ref()) == Ok(Duration::ZERO)
+        };
         match self.actions()[..] {
             _ if self.r#for.as_ref().is_some_and(is_zero_span) => true,
             [Action::Unreliable(entry, _)] => entry.probability == Probability::ZERO,

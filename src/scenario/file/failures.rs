@@ -9,9 +9,8 @@ use super::tables::{Conditions, LastColumn, MissingEnd, Unit};
 use anyhow::Result;
 use netsplit::fault::{Failures, Fault, FaultPlan};
 use netsplit::network::Probability;
-use netsplit::node::NodeId;
-use netsplit::time::Duration;
-use netsplit::world::World;
+use netsplit::simulation::time::Duration;
+use netsplit::simulation::{NodeId, World};
 use std::collections::BTreeSet;
 use toml::Spanned;
 

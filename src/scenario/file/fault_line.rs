@@ -6,9 +6,9 @@
 use crate::did_you_mean::unknown;
 use anyhow::{Context, Result, bail};
 use netsplit::fault::Fault;
-use netsplit::links::Links;
-use netsplit::node::{Names, NodeId};
-use netsplit::time::{Duration, format_span, parse_span};
+use netsplit::network::links::Links;
+use netsplit::simulation::time::{Duration, format_span, parse_span};
+use netsplit::simulation::{Names, NodeId};
 use std::collections::BTreeSet;
 use toml::{Table, Value};
 

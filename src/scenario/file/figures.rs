@@ -4,7 +4,7 @@ use super::Scenario;
 use super::keys::{section, some_span};
 use crate::did_you_mean::unknown;
 use anyhow::Result;
-use netsplit::metrics::{Limit, Metrics};
+use netsplit::observe::metrics::{Limit, Metrics};
 use std::time::Duration;
 
 section! {

@@ -1,13 +1,12 @@
 //! An entry of `[[faults]]` in a run: when it happens, and whether it has an effect.
 
-use netsplit::check::faults::{Aimed, FaultSchedule};
 use netsplit::fault::{Fault, FaultKind, FaultPlan, PlannedFault};
-use netsplit::impact::Impact;
-use netsplit::metrics::{Band, Metrics};
-use netsplit::node::NodeId;
-use netsplit::simulation::cues::Cue;
-use netsplit::time::Time;
-use netsplit::world::World;
+use netsplit::internal::cues::Cue;
+use netsplit::internal::faults::{Aimed, FaultSchedule};
+use netsplit::observe::impact::Impact;
+use netsplit::observe::metrics::{Band, Metrics};
+use netsplit::simulation::time::Time;
+use netsplit::simulation::{NodeId, World};
 use std::collections::BTreeSet;
 use std::mem::discriminant;
 use std::sync::Arc;

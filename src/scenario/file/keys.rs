@@ -1,6 +1,6 @@
 //! The keys of scenario files with their descriptions, for `netsplit list` and the reference in the manual.
 
-use netsplit::time::span;
+use netsplit::simulation::time::span;
 use serde::{Deserialize, Deserializer};
 use std::collections::BTreeMap;
 use std::time::Duration;

@@ -1,7 +1,7 @@
 //! Times and durations for people, who do not count days in seconds.
 
-use netsplit::time::{Duration, Time, format_span, seconds};
-use netsplit::units::in_words;
+use netsplit::internal::units::in_words;
+use netsplit::simulation::time::{Duration, Time, format_span, seconds};
 
 /// Formats a duration exactly, from an hour on with several units: `2d1h30min`. Scenarios and flags accept the result.
 pub fn format_long(duration: Duration) -> String {
@@ -22,7 +22,7 @@ pub fn format_time(time: Time) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use netsplit::time::parse_span;
+    use netsplit::simulation::time::parse_span;
 
     #[test]
     fn a_long_duration_is_printed_as_it_can_be_typed() {

@@ -58,11 +58,10 @@ use anyhow::{Context, Result, anyhow, bail};
 use content::{LinksEntry, NetworkEntry, StorageEntry};
 use errors::{lookalike, misplaced};
 use netsplit::client::ClientOptions;
+use netsplit::internal::tables::Reading;
+use netsplit::network::topology::Topology;
 use netsplit::network::{Link, Probability};
-use netsplit::simulation::Engine;
-use netsplit::table::Reading;
-use netsplit::topology::Topology;
-use netsplit::world::World;
+use netsplit::simulation::{Engine, World};
 use overrides::{Setting, Text};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -298,7 +297,7 @@ impl Scenario {
         scenario.read_plots()?;
         let Content { availability_window, deadline, warm_up, duration, .. } = scenario.content;
         if !warm_up.is_zero() && warm_up >= duration {
-            let [warm_up, duration] = [warm_up, duration].map(netsplit::time::format_span);
+            let [warm_up, duration] = [warm_up, duration].map(netsplit::simulation::time::format_span);
             let problem = format!(
                 "warm_up is {warm_up}: expected less than the duration of {duration}, which includes it"
             );

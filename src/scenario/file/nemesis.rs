@@ -6,9 +6,8 @@ use super::{Scenario, roles_of};
 use crate::did_you_mean::unknown;
 use anyhow::Result;
 use netsplit::nemesis::{self, Nemesis, Tolerance};
-use netsplit::node::NodeId;
-use netsplit::time::{Duration, format_span};
-use netsplit::world::World;
+use netsplit::simulation::time::{Duration, format_span};
+use netsplit::simulation::{NodeId, World};
 use std::collections::BTreeSet;
 use toml::Spanned;
 

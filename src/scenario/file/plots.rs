@@ -4,10 +4,10 @@ use super::time_scale::noted;
 use super::{Content, Scenario, format_long, inputs, shipped};
 use crate::did_you_mean::unknown;
 use anyhow::{Context, Result, bail};
-use netsplit::metrics::Metrics;
-use netsplit::plot::sweep::{Key, Runs, SweepData, default_window};
-use netsplit::plot::{Drawing, Plot, PlotError};
-use netsplit::table::times::Clock;
+use netsplit::internal::figures::{Key, SweepData, default_window};
+use netsplit::internal::tables::times::Clock;
+use netsplit::observe::metrics::Metrics;
+use netsplit::plot::{Drawing, Plot, PlotError, Runs};
 use std::path::Path;
 use std::time::Duration;
 use unicode_normalization::UnicodeNormalization;
@@ -234,7 +234,7 @@ impl Scenario {
                 .draw_with(
                     &shown,
                     &self.title_of(plot, metrics),
-                    self.content.duration.max(metrics.end() - netsplit::time::Time::ZERO),
+                    self.content.duration.max(metrics.end() - netsplit::simulation::time::Time::ZERO),
                     self.window()?,
                     &self.variables(),
                 )

@@ -6,11 +6,10 @@ use super::{Matrix, ReadTable, Scenario, format_long};
 use crate::did_you_mean::unknown;
 use anyhow::Result;
 use netsplit::fault::{Fault, FaultPlan};
-use netsplit::node::NodeId;
-use netsplit::table::times::{Clock, Times};
-use netsplit::table::{Flaw, Keys, Reading, Table, names};
-use netsplit::time::{Duration, Time, format_span};
-use netsplit::world::World;
+use netsplit::internal::tables::times::{Clock, Times};
+use netsplit::internal::tables::{Flaw, Keys, Reading, Table, names};
+use netsplit::simulation::time::{Duration, Time, format_span};
+use netsplit::simulation::{NodeId, World};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 

@@ -4,12 +4,11 @@ use super::keys::{Scalar, section};
 use super::tables::{Conditions, Unit, common_keys, in_quotes, line_end, located};
 use super::{Matrix, ReadTable, Scenario};
 use anyhow::{Result, bail};
-use netsplit::fingerprint::fingerprint;
-use netsplit::node::NodeId;
-use netsplit::table::times::{self, Clock, Times};
-use netsplit::table::{Flaw, Reading, Table, names};
-use netsplit::time::format_span;
-use netsplit::world::World;
+use netsplit::internal::tables::times::{Clock, Times};
+use netsplit::internal::tables::{Flaw, Reading, Table, names, times};
+use netsplit::process::fingerprint;
+use netsplit::simulation::time::format_span;
+use netsplit::simulation::{NodeId, World};
 use toml::Spanned;
 
 section! {
@@ -149,7 +148,7 @@ impl Scenario {
 mod tests {
     use super::*;
     use crate::file::overrides::Text;
-    use netsplit::time::{Duration, seconds};
+    use netsplit::simulation::time::{Duration, seconds};
 
     fn entry(keys: &str) -> RequestsEntry {
         toml::from_str(&format!("times = 'requests.csv'\n{keys}")).expect(keys)

@@ -3,9 +3,9 @@
 use super::keys::Scalar;
 use super::{Matrix, ReadTable, Scenario};
 use anyhow::{Context, Result, anyhow, bail};
-use netsplit::table::times::Clock;
-use netsplit::table::{Condition, Flaw, Keys, Reading};
-use netsplit::time::{Duration, seconds};
+use netsplit::internal::tables::times::Clock;
+use netsplit::internal::tables::{Condition, Flaw, Keys, Reading};
+use netsplit::simulation::time::{Duration, seconds};
 use std::collections::BTreeMap;
 use toml::Spanned;
 

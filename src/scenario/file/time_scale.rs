@@ -9,7 +9,7 @@ use anyhow::{Result, bail};
 use netsplit::distribution::Distribution;
 #[cfg(feature = "plot")]
 use netsplit::plot::Plot;
-use netsplit::time::{Duration, parse_span, seconds};
+use netsplit::simulation::time::{Duration, parse_span, seconds};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use toml::Spanned;

@@ -3,12 +3,11 @@
 use super::Scenario;
 use super::content::LinksEntry;
 use super::file_fault::FileFault;
-use netsplit::check::tally::Tally;
 use netsplit::fault::Fault;
-use netsplit::node::NodeId;
-use netsplit::record::{Observer, Record, What, kind_of};
-use netsplit::time::Time;
-use netsplit::world::World;
+use netsplit::internal::tally::Tally;
+use netsplit::observe::record::{Observer, Record, What, kind_of};
+use netsplit::simulation::time::Time;
+use netsplit::simulation::{NodeId, World};
 use std::collections::BTreeSet;
 
 /// The event through which a key has its effect.

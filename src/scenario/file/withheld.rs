@@ -109,7 +109,9 @@ impl Withheld {
             let value = line.trim_matches(['"', ',', ' ']);
             // Output can have the bytes that are no UTF-8 in any form.
             let parts = value.split(char::REPLACEMENT_CHARACTER).chain([value]);
-            parts.filter(|part| !is_common(part) && !is_public(part)).for_each(netsplit::mask::hide);
+            parts
+                .filter(|part| !is_common(part) && !is_public(part))
+                .for_each(netsplit::internal::mask::hide);
         }
     }
 }

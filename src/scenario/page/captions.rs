@@ -3,9 +3,9 @@
 use crate::did_you_mean::unknown;
 use crate::file::Scenario;
 use anyhow::{Result, ensure};
-use netsplit::node::NodeId;
-use netsplit::node::role_of;
-use netsplit::page::{Caption, Recording};
+use netsplit::internal::viewer::Caption;
+use netsplit::simulation::page::Recording;
+use netsplit::simulation::{NodeId, role_of};
 use std::cmp::Reverse;
 
 /// Returns a caption for each step. A step ends with the last event that it lists, and may leave out those before.

@@ -4,12 +4,12 @@ use crate::did_you_mean::unknown;
 use crate::file::Scenario;
 use crate::runner::{Finished, Observe, Runner};
 use anyhow::Result;
-use netsplit::check::experiment::Trial;
 use netsplit::check::shrink::{Case, Spell};
 use netsplit::fault::Fault;
-use netsplit::node::NodeId;
-use netsplit::node::role_of;
-use netsplit::page::{Recording, Task, TaskControls, TaskDetails};
+use netsplit::internal::experiment::Trial;
+use netsplit::internal::viewer::{Task, TaskControls, TaskDetails};
+use netsplit::simulation::page::Recording;
+use netsplit::simulation::{NodeId, role_of};
 use std::cmp::Ordering;
 use std::collections::BTreeSet;
 

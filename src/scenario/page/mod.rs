@@ -13,11 +13,11 @@ use crate::file::Scenario;
 use crate::runner::{Finished, Observe, Runner};
 use anyhow::Result;
 use lesson::{point, prices};
-use netsplit::check::experiment::{Faults, Stop, Trial};
 use netsplit::check::shrink::{Case, Failure};
-use netsplit::page::{Page, Recording, Run};
+use netsplit::internal::experiment::{Faults, Stop, Trial};
 use netsplit::plot::Drawing;
-use netsplit::time::format_span;
+use netsplit::simulation::page::{Page, Recording, Run};
+use netsplit::simulation::time::format_span;
 
 /// Returns a page with these runs. It opens with the first.
 pub fn page(scenario: &Scenario, about: String, runs: Vec<Run>) -> Page {

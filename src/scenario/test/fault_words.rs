@@ -4,8 +4,8 @@ use crate::file::Scenario;
 use crate::file::overrides::{ADD_FAULT, Setting};
 use anyhow::{Result, bail, ensure};
 use netsplit::fault::Fault;
-use netsplit::time::{Duration, Time};
-use netsplit::world::World;
+use netsplit::simulation::World;
+use netsplit::simulation::time::{Duration, Time};
 
 /// A scenario that only has to be longer than any fault.
 const ENDLESS: &str = "model = \"script\"\nduration = \"10000h\"\n";

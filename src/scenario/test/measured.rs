@@ -3,11 +3,11 @@
 use super::{Scenario, or_panic};
 use crate::runner::{Finished, Observe, Runner};
 use anyhow::Result;
-use netsplit::check::driver::{Driver, Job};
-use netsplit::check::experiment::Trial;
-use netsplit::check::tally::{Extent, Status, Tally};
-use netsplit::plot::Measure;
-use netsplit::plot::sweep::{Runs, Wanted};
+use netsplit::internal::driver::{Driver, Job};
+use netsplit::internal::experiment::Trial;
+use netsplit::internal::figures::Wanted;
+use netsplit::internal::tally::{Extent, Status, Tally};
+use netsplit::plot::{Measure, Runs};
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::time::Duration;

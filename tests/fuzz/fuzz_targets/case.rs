@@ -3,8 +3,8 @@
 
 use libfuzzer_sys::fuzz_target;
 use netsplit::Simulation;
-use netsplit::check::regressions::Kept;
-use netsplit::shrink::Case;
+use netsplit::check::shrink::Case;
+use netsplit::internal::regressions::Kept;
 
 fuzz_target!(|input: &str| {
     if let Ok(case) = input.parse::<Case>() {

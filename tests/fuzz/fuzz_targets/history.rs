@@ -4,7 +4,7 @@
 use libfuzzer_sys::fuzz_target;
 use netsplit::checker::Budget;
 use netsplit::checker::files::{CheckedFile, Consistency, Fail, SPECIFICATIONS};
-use netsplit::history::RecordedHistory;
+use netsplit::checker::history::RecordedHistory;
 
 fuzz_target!(|text: &str| {
     let Ok(file) = RecordedHistory::parse(text) else { return };

@@ -2,7 +2,7 @@
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
-use netsplit::topology::Topology;
+use netsplit::network::topology::Topology;
 
 fuzz_target!(|input: &str| {
     // `from_csv` would print the warnings.

@@ -1,8 +1,8 @@
 //! Consistency models by definition: tries every order of the operations.
 
 use netsplit::checker::Specification;
+use netsplit::checker::history::{History, Operation};
 use netsplit::checker::sessions::Guarantee;
-use netsplit::history::{History, Operation};
 use netsplit::process::Outcome;
 use std::collections::BTreeSet;
 

@@ -2,10 +2,10 @@
 
 use super::generator::Numbers;
 use netsplit::checker::Specification;
+use netsplit::checker::history::Datum;
 use netsplit::checker::specifications::*;
 use netsplit::client::{KeyValueOperation, KeyValueResponse, RequestId};
-use netsplit::history::Datum;
-use netsplit::node::NodeId;
+use netsplit::simulation::NodeId;
 use std::cell::Cell as Count;
 
 pub struct Object<S: Specification> {

@@ -4,11 +4,11 @@
 use super::Searched;
 use super::generator::{Numbers, Shape, altered, generate};
 use super::objects::{Object, Visit, each_object};
+use netsplit::checker::history::History;
 use netsplit::checker::specifications::{Counter, CounterOperation, CounterResponse};
 use netsplit::checker::{
     Budget, Specification, Verdict, is_linearizable, linearizable, sequentially_consistent,
 };
-use netsplit::history::History;
 use netsplit::process::Outcome;
 
 /// Returns the smallest step limit under which `check` knows the verdict.

@@ -3,7 +3,7 @@
 use super::{Defect, Quirk, Shape, Struck, System};
 use netsplit::fault::Edit;
 use netsplit::process::{AnyMessage, Outcome};
-use netsplit::time::Duration;
+use netsplit::simulation::time::Duration;
 use netsplit::{prelude::*, service::*};
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering::Relaxed;

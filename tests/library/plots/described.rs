@@ -3,12 +3,13 @@
 use super::over_seeds::{key, runs};
 use super::{Run, assert_nothing_overlaps, assert_well_formed, texts};
 use netsplit::fault::Fault;
-use netsplit::node::NodeId;
-use netsplit::plot::sweep::{self, Runs, SweepData};
-use netsplit::plot::{Drawing, Measure, Plot, PlotError, Reference, Sweep};
+use netsplit::internal::figures;
+use netsplit::internal::figures::SweepData;
+use netsplit::plot::{Drawing, Measure, Plot, PlotError, Reference, Runs, Sweep};
 use netsplit::prelude::*;
 use netsplit::process::Outcome;
-use netsplit::time::Duration;
+use netsplit::simulation::NodeId;
+use netsplit::simulation::time::Duration;
 use std::sync::LazyLock;
 
 /// Draws two designs under three loads. Only `b` is always available.
@@ -75,7 +76,7 @@ fn each_key_has_its_effect() {
             .contains(r#"width="400pt" height="300pt" stroke-linejoin="round" viewBox="0 0 800 600""#)
     );
     for size in ["slide", "column"] {
-        for name in sweep::names().into_iter().filter(|name| !name.contains("-against-st")) {
+        for name in figures::names().into_iter().filter(|name| !name.contains("-against-st")) {
             assert_well_formed(
                 &draw(&format!("{name}, size={size}, legend=[]").parse().expect(name)).expect(name).svg(),
             );
@@ -210,7 +211,7 @@ fn each_setting_shows_its_own_fault() {
 #[test]
 fn the_manual_has_the_description_of_each_preset() {
     let manual = include_str!("../../../docs/plots.md");
-    for name in sweep::names() {
+    for name in figures::names() {
         let row = manual.split(&format!("\n| `{name}` | `")).nth(1).expect(name);
         let described: Plot = row.split('`').next().and_then(|text| text.parse().ok()).expect(name);
         assert!(draw(&described.name(name)) == draw(&Plot::default().preset(name)), "{name}");

@@ -2,8 +2,8 @@
 
 use super::over_seeds::{key, runs};
 use super::{assert_nothing_overlaps, texts};
-use netsplit::plot::sweep::{Runs, SweepData};
-use netsplit::plot::{Drawing, Plot};
+use netsplit::internal::figures::SweepData;
+use netsplit::plot::{Drawing, Plot, Runs};
 
 /// Draws three loads for each of so many designs.
 fn draw(designs: usize, description: &str) -> Drawing {

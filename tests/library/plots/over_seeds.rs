@@ -2,13 +2,14 @@
 
 use super::{Run, assert_nothing_overlaps, assert_well_formed, partition, preset, scattered, texts};
 use netsplit::fault::Fault;
-use netsplit::node::NodeId;
-use netsplit::plot::Drawing;
-use netsplit::plot::sweep::{self, Key, Runs, SweepData};
+use netsplit::internal::figures;
+use netsplit::internal::figures::{Key, SweepData};
+use netsplit::observe::record::What;
+use netsplit::plot::{Drawing, Runs};
 use netsplit::prelude::*;
 use netsplit::process::Outcome;
-use netsplit::record::What;
-use netsplit::time::Duration;
+use netsplit::simulation::NodeId;
+use netsplit::simulation::time::Duration;
 
 /// Returns runs of ten seconds that invoke `load` operations per second. Either all operations succeed and some reads
 /// are stale, or operations fail during the crash. The crash is at the same time in all runs, the partition is not.
@@ -61,7 +62,7 @@ fn a_line_for_each_setting_has_its_name_and_the_faults_of_all_runs() {
     let sweep = SweepData { title: "Two stores", keys: &keys, settings: settings.iter().collect() };
     let suitable =
         ["latency-cdf", "latency-over-time", "availability", "throughput", "availability-against-staleness"];
-    assert_eq!(sweep::suitable(&sweep), suitable);
+    assert_eq!(figures::suitable(&sweep), suitable);
     for name in suitable {
         let figure = sweep.draw(&preset(name)).expect(name);
         assert_well_formed(&figure.svg());
@@ -94,7 +95,7 @@ fn the_order_of_runs_changes_no_figure() {
     let figures = |seeds: Vec<u64>| {
         let runs = runs(&[], 20, true, seeds.into_iter());
         let sweep = SweepData { title: "Title", keys: &[], settings: vec![&runs] };
-        let names = sweep::suitable(&sweep);
+        let names = figures::suitable(&sweep);
         names.into_iter().map(|name| sweep.draw(&preset(name)).expect(name)).collect::<Vec<_>>()
     };
     assert_eq!(figures(vec![1, 2, 3, 4, 5, 6, 7]), figures(vec![7, 3, 1, 5, 2, 6, 4]));
@@ -166,7 +167,7 @@ fn forty_settings_of_long_names_still_have_a_readable_key() {
     assert_nothing_overlaps(&figure.svg());
     let written = Vec::from_iter(texts(&figure.svg()).into_iter().map(|(text, _)| text));
     assert!(names.iter().all(|name| written.contains(name)), "{written:?}");
-    assert_eq!(sweep::suitable(&sweep), ["availability-against-staleness"]);
+    assert_eq!(figures::suitable(&sweep), ["availability-against-staleness"]);
 }
 
 #[test]
@@ -174,7 +175,7 @@ fn a_figure_without_data_says_so() {
     let nothing = Runs::new(&["1".to_string()], seconds(1), Some(seconds(1)));
     let other = Runs::new(&["1".to_string(), "2".to_string()], seconds(1), Some(seconds(1)));
     let (one, two) = ([key("a", &["1"])], [key("a", &["1"]), key("b", &["2"])]);
-    for name in sweep::names() {
+    for name in figures::names() {
         let (keys, runs) = if name.starts_with("heat") { (&two[..], &other) } else { (&one[..], &nothing) };
         let figure =
             SweepData { title: "Title", keys, settings: vec![runs] }.draw(&preset(name)).expect(name);
@@ -241,7 +242,7 @@ fn latency_against_load_is_suitable_if_the_key_sets_the_load() {
         let keys = [key(name, &["1", "3"])];
         let settings = [runs(&["1"], 20, true, 0..2), runs(&["3"], 40, true, 0..2)];
         let sweep = SweepData { title: "Title", keys: &keys, settings: settings.iter().collect() };
-        sweep::suitable(&sweep).contains(&"latency-against-load")
+        figures::suitable(&sweep).contains(&"latency-against-load")
     };
     assert_eq!(["back_off", "clients", "client.arrivals.open"].map(suits), [false, true, true]);
 }
@@ -337,7 +338,7 @@ fn gauges_have_a_line_for_each_setting() {
     }
     let keys = [key("clients", &["1", "2", "3"])];
     let sweep = SweepData { title: "Title", keys: &keys, settings: settings.iter().collect() };
-    assert!(sweep::suitable(&sweep).contains(&"gauges-over-time"));
+    assert!(figures::suitable(&sweep).contains(&"gauges-over-time"));
 }
 
 #[test]

@@ -1,12 +1,12 @@
 //! Calls: ids, timeouts, retries, and what observers see of them.
 
 use super::{Add, counter};
+use netsplit::checker::history::History;
 use netsplit::client::{Client, ClientOptions, RequestId, Script};
-use netsplit::history::History;
-use netsplit::metrics::Metrics;
+use netsplit::observe::metrics::Metrics;
+use netsplit::observe::record::{Observer, Record};
 use netsplit::process::{Mark, Outcome};
-use netsplit::record::{Observer, Record};
-use netsplit::time::Time;
+use netsplit::simulation::time::Time;
 use netsplit::{prelude::*, service::*};
 
 /// Keeps the ids of calls, and answers each with its number after 100 ms.

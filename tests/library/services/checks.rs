@@ -4,7 +4,7 @@ use super::{Add, Counter, assert_has, counter, panic_of};
 use netsplit::check::explain::{Explanation, Suspect};
 use netsplit::client::{Client, Script};
 use netsplit::explorer::Verdict;
-use netsplit::time::Time;
+use netsplit::simulation::time::Time;
 use netsplit::{nemesis, prelude::*, service::*};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};

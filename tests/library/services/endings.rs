@@ -2,7 +2,7 @@
 
 use netsplit::check::Sweep;
 use netsplit::fault::{Fault, FaultPlan};
-use netsplit::time::Time;
+use netsplit::simulation::time::Time;
 use netsplit::{nemesis, prelude::*, service::*};
 
 /// A client beside a server that answers nothing, and that has a heartbeat if it is `busy`.

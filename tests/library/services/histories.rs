@@ -1,10 +1,10 @@
 //! Calls between servers enter histories only on request, or if there are no clients.
 
 use super::{Add, assert_has, counter, panic_of};
+use netsplit::check::Promise;
 use netsplit::checker::Specification;
+use netsplit::checker::history::History;
 use netsplit::explorer::Verdict;
-use netsplit::history::History;
-use netsplit::promise::Promise;
 use netsplit::{prelude::*, service::*};
 
 struct Counts;

@@ -1,8 +1,8 @@
 //! Operations that consist of several calls.
 
 use super::{Add, assert_has, counter, panic_of};
-use netsplit::history::History;
-use netsplit::metrics::Metrics;
+use netsplit::checker::history::History;
+use netsplit::observe::metrics::Metrics;
 use netsplit::process::Outcome;
 use netsplit::{nemesis, prelude::*, service::*};
 

@@ -1,18 +1,17 @@
 //! Failures of services: unknown outcomes, shrinking, triggers and diagrams.
 
 use super::{Add, Counter, assert_has, counter, panic_of};
-use netsplit::check::experiment::{End, Experiment, NO_PANIC};
-use netsplit::check::regressions::Kept;
-use netsplit::check::{Small, Sweep};
+use netsplit::check::shrink::Case;
+use netsplit::check::{Property, Small, Sweep};
 use netsplit::checker::Specification;
 use netsplit::client::{Client, Same, Script};
 use netsplit::fault::Fault;
-use netsplit::metrics::Metrics;
+use netsplit::internal::experiment::{End, Experiment, NO_PANIC};
+use netsplit::internal::regressions::Kept;
+use netsplit::observe::metrics::Metrics;
 use netsplit::process::Outcome;
-use netsplit::property::Property;
-use netsplit::shrink::Case;
 use netsplit::simulation::Checks;
-use netsplit::time::Time;
+use netsplit::simulation::time::Time;
 use netsplit::{nemesis, prelude::*, service::*};
 use std::time::Duration;
 

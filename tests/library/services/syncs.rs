@@ -1,7 +1,7 @@
 //! Other tasks run while one awaits a sync.
 
-use netsplit::node::Handle;
-use netsplit::time::Time;
+use netsplit::simulation::Handle;
+use netsplit::simulation::time::Time;
 use netsplit::{prelude::*, service::*};
 
 /// Appends and syncs each number that it receives. Its state has those that are durable.

@@ -3,7 +3,7 @@
 use super::{assert_has, panic_of};
 use futures_util::stream::{FuturesUnordered, StreamExt};
 use netsplit::distribution::exponential;
-use netsplit::time::{Duration, Time};
+use netsplit::simulation::time::{Duration, Time};
 use netsplit::{prelude::*, service::*};
 use std::collections::BTreeSet;
 use std::future::{pending, poll_fn};
@@ -130,7 +130,7 @@ fn an_async_node_gets_the_random_numbers_and_clocks_that_a_process_gets() {
         sim.redraw_number(node, 7, 99);
         sim.run_for(seconds(3));
         sim.drift_clock(node, 100_000);
-        sim.jump_clock(node, netsplit::clock::Offset::ahead(seconds(7)));
+        sim.jump_clock(node, netsplit::simulation::clock::Offset::ahead(seconds(7)));
         sim.run_for(seconds(20));
         sim[node].clone()
     }

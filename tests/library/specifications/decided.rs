@@ -2,12 +2,12 @@
 
 use super::history;
 use netsplit::checker::files::{CheckedFile, Consistency, Fail};
+use netsplit::checker::history::{Datum, History};
 use netsplit::checker::specifications::{Queue, QueueOperation, QueueResponse, Store};
 use netsplit::checker::{Budget, linearizable};
 use netsplit::client::{KeyValueOperation, KeyValueResponse, RequestId};
-use netsplit::history::{Datum, History};
-use netsplit::node::NodeId;
 use netsplit::process::Outcome;
+use netsplit::simulation::NodeId;
 
 const ONE_STEP: Budget<'_> = Budget { steps: 1, bytes: 1 << 20, stop: None };
 

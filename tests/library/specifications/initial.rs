@@ -3,7 +3,7 @@
 use super::history;
 use netsplit::checker::Budget;
 use netsplit::checker::files::{CheckedFile, Consistency, Fail};
-use netsplit::history::Datum;
+use netsplit::checker::history::Datum;
 
 #[track_caller]
 fn is_linearizable(specification: &str, initial: impl Into<Datum>, text: &str) -> bool {

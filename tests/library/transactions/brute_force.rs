@@ -1,7 +1,7 @@
 //! Levels of isolation by brute force: is there an execution in which every transaction reads what it has read?
 
+use netsplit::checker::history::Datum;
 use netsplit::checker::transactions::{Action, Isolation, Step, TransactionHistory};
-use netsplit::history::Datum;
 use netsplit::process::Outcome;
 use std::collections::BTreeMap;
 

@@ -1,8 +1,8 @@
 //! What the guarantees promise, as conditions on what processes have delivered.
 
 use super::{Guarantee, Member, Post};
+use netsplit::check::Property;
 use netsplit::prelude::*;
-use netsplit::property::Property;
 use std::collections::BTreeSet;
 
 impl Member {

@@ -3,10 +3,10 @@
 use super::checks::{all_deliver, delivered_in_order, one_order};
 use super::{Member, Message, TOO_EARLY};
 use crate::links::{Frame, Links};
+use netsplit::check::Property;
 use netsplit::distribution::{Distribution, exponential};
 use netsplit::prelude::*;
-use netsplit::property::Property;
-use netsplit::sorted::{Map, Set};
+use netsplit::process::sorted::{Map, Set};
 use netsplit_scenario::model::{Model, Setup, Tolerance};
 use serde::{Deserialize, Serialize};
 

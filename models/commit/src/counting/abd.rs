@@ -7,7 +7,7 @@
 
 use super::register::{self, Message, NOTHING};
 use netsplit::prelude::*;
-use netsplit::sorted::{Map, Set};
+use netsplit::process::sorted::{Map, Set};
 
 /// The number of a value: a count, and the server that wrote it.
 type Number = (u64, NodeId);

@@ -1,9 +1,9 @@
 //! The command's model of TwoPhase.
 
 use crate::two_phase::{self, ResourceManager, TransactionManager};
+use netsplit::check::Property;
 use netsplit::explorer::Exploration;
 use netsplit::nemesis;
-use netsplit::property::Property;
 use netsplit::simulation::Simulation;
 use netsplit_scenario::model::{Model, Setup, Tolerance};
 

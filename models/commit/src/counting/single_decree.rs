@@ -5,7 +5,7 @@
 
 use super::register::{self, Message};
 use netsplit::prelude::*;
-use netsplit::sorted::{Map, Set};
+use netsplit::process::sorted::{Map, Set};
 
 /// A round, and the server that leads it.
 type Ballot = (u64, NodeId);

@@ -3,10 +3,10 @@
 use super::{Acceptor, Decision, Message, ResourceManager, TransactionId};
 use crate::two_phase_commit::clients::{ClientMessage, add_clients, default_options};
 use crate::two_phase_commit::{Ledger, Locks, Outcomes, TIME_IN_DOUBT, agree, nobody_is_in_doubt};
+use netsplit::check::{Phase, Property};
 use netsplit::client::ClientOptions;
 use netsplit::prelude::*;
-use netsplit::property::{Phase, Property};
-use netsplit::sorted::{LargeMap, Map, Set};
+use netsplit::process::sorted::{LargeMap, Map, Set};
 use netsplit_scenario::model::{Model, MoreParameters, NewParameters, Setup, Timer, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;

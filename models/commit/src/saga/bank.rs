@@ -3,7 +3,7 @@
 use super::{Entry, Event, Message, Mistake, Outbox, Parameters, Payment, Step};
 use netsplit::client::RequestId;
 use netsplit::prelude::*;
-use netsplit::sorted::{LargeMap, Set};
+use netsplit::process::sorted::{LargeMap, Set};
 use std::sync::Arc;
 
 /// The gauge with the money that a bank has debited, and of which it does not know whether it was credited.

@@ -2,7 +2,7 @@
 
 use super::{Entry, Event, Message, Outbox};
 use netsplit::prelude::*;
-use netsplit::sorted::Set;
+use netsplit::process::sorted::Set;
 use std::time::Duration;
 
 /// The event bus.

@@ -1,11 +1,11 @@
 //! The saga model: its parameters, its nodes, its clients, its properties and its injected bugs.
 
 use super::{Bank, Bus, Entry, Event, Message, Step};
+use netsplit::check::Property;
 use netsplit::client::{Client, ClientOptions, Draws, Protocol, Reply, RequestId, Workload};
 use netsplit::prelude::*;
-use netsplit::property::Property;
-use netsplit::sorted::{LargeSet, Map};
-use netsplit::world::Checkpoint;
+use netsplit::process::sorted::{LargeSet, Map};
+use netsplit::simulation::Checkpoint;
 use netsplit_scenario::model::{Model, Setup, Timer, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;

@@ -1,13 +1,12 @@
 //! The model of a multi-version store: its parameters, its nodes, its clients and its promises.
 
 use super::{Isolation, Key, Message, Plan, Reads, Store, Worker};
+use netsplit::check::{Promise, Property};
+use netsplit::checker::history::Datum;
 use netsplit::checker::transactions::{self, Action, Step};
 use netsplit::client::{Client, ClientOptions, Draws, Protocol, Reply, RequestId, Workload};
-use netsplit::history::Datum;
 use netsplit::prelude::*;
-use netsplit::promise::Promise;
-use netsplit::property::Property;
-use netsplit::sorted::{LargeMap, Map};
+use netsplit::process::sorted::{LargeMap, Map};
 use netsplit_scenario::model::{Model, Setup, Timer, Tolerance};
 
 netsplit_scenario::parameters! {

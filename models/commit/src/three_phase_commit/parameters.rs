@@ -3,11 +3,11 @@
 use super::{Decision, Message, Site, State, TransactionId};
 use crate::two_phase_commit::clients::{ClientMessage, add_clients, default_options};
 use crate::two_phase_commit::{Ledger, Locks, Outcomes, StartAt, agree, nobody_is_in_doubt};
+use netsplit::check::Property;
 use netsplit::client::ClientOptions;
 use netsplit::nemesis;
 use netsplit::prelude::*;
-use netsplit::property::Property;
-use netsplit::sorted::{LargeMap, Map, Set};
+use netsplit::process::sorted::{LargeMap, Map, Set};
 use netsplit_scenario::model::{Model, MoreParameters, NewParameters, Setup, Timer, Tolerance};
 use std::time::Duration;
 

@@ -1,10 +1,10 @@
 //! Checks over all nodes of a two-phase commit: what its properties are made of.
 
 use super::{Coordinator, Decision, Ledger, LogEntry, Participant, TransactionId};
+use netsplit::check::Property;
 use netsplit::prelude::*;
-use netsplit::property::Property;
-use netsplit::sorted::LargeMap;
-use netsplit::world::Checkpoint;
+use netsplit::process::sorted::LargeMap;
+use netsplit::simulation::Checkpoint;
 use std::borrow::Cow;
 
 /// Returns the ledger of `node`. That of a crashed node is read from its storage.

@@ -7,8 +7,8 @@
 //! there are no deadlocks, but transactions that begin together at different participants can abort each other for ever.
 
 use super::{Ledger, TransactionId};
-use netsplit::fingerprint::fingerprint;
 use netsplit::prelude::*;
+use netsplit::process::fingerprint;
 use std::time::Duration;
 
 /// The duration for which a transaction waits for a key that it has found locked.

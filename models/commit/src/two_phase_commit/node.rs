@@ -4,7 +4,7 @@ use super::protocol::{self, InquiryDue, Ledger, Variant, VotesDue};
 use super::{Decision, Locks, LogEntry, Message, Mistake, TransactionId, Voter, status};
 use netsplit::prelude::*;
 use netsplit::process::Mark;
-use netsplit::sorted::{LargeMap, Map, Set};
+use netsplit::process::sorted::{LargeMap, Map, Set};
 use std::time::Duration;
 
 /// The coordinator of any number of transactions.

@@ -3,7 +3,7 @@
 use super::checks::all_nodes;
 use super::{Coordinator, Decision, Participant, TransactionId, ledger};
 use netsplit::prelude::*;
-use netsplit::sorted::LargeSet;
+use netsplit::process::sorted::LargeSet;
 use netsplit_models_common::words::{counted, counted_are, halted, nodes_are};
 use netsplit_scenario::model::Ended;
 

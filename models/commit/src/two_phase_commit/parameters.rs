@@ -6,10 +6,10 @@ use super::{
     Coordinator, Decision, Locks, Message, Mistake, Outcomes, Participant, TransactionId, atomic,
     nobody_is_in_doubt,
 };
+use netsplit::check::Property;
 use netsplit::client::{Arrivals, ClientOptions};
-use netsplit::node::Handle;
 use netsplit::prelude::*;
-use netsplit::property::Property;
+use netsplit::simulation::Handle;
 use netsplit_scenario::model::{
     ClientTable, Ended, Model, MoreParameters, NewParameters, Setup, Timer, Tolerance,
 };

@@ -2,11 +2,11 @@
 
 use netsplit::client::ClientOptions;
 use netsplit::distribution::uniform;
-use netsplit::metrics::Metrics;
 use netsplit::nemesis::{self, Nemesis};
 use netsplit::network::{Link, Probability};
+use netsplit::observe::metrics::Metrics;
 use netsplit::prelude::*;
-use netsplit::time::Duration;
+use netsplit::simulation::time::Duration;
 use netsplit_models_commit::paxos_commit::{self, PaxosCommit};
 use netsplit_models_commit::three_phase_commit::{self, ThreePhaseCommit};
 use netsplit_models_commit::two_phase_commit::{Decision, Ledger, TransactionId};

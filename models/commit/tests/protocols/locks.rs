@@ -1,8 +1,8 @@
 //! Transactions that wait for locks.
 
-use netsplit::check::experiment::Trial;
+use netsplit::internal::experiment::Trial;
 use netsplit_models_commit::prelude::*;
-use netsplit_scenario::runner::Observe;
+use netsplit_scenario::internal::runner::Observe;
 use std::mem::ManuallyDrop;
 
 /// Each model, with the message delays of a transaction from its client and back.

@@ -1,7 +1,7 @@
 //! The saga: what happens to money while a bank is down, refuses it, or hears of it twice.
 
 use netsplit::fault::Edit;
-use netsplit::metrics::Metrics;
+use netsplit::observe::metrics::Metrics;
 use netsplit::prelude::*;
 use netsplit::process::Outcome;
 use netsplit_models_commit::saga::{Bank, Message, Mistake, Parameters, Saga};

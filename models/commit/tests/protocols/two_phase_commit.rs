@@ -5,12 +5,11 @@
 mod checks;
 
 use netsplit::fault::Edit;
-use netsplit::metrics::{Gauge, Metrics};
-use netsplit::node::Handle;
+use netsplit::observe::metrics::{Gauge, Metrics};
 use netsplit::prelude::*;
 use netsplit::process::Outcome;
-use netsplit::simulation::{Mailbox, Observed};
-use netsplit::time::{Duration, Time};
+use netsplit::simulation::time::{Duration, Time};
+use netsplit::simulation::{Handle, Mailbox, Observed};
 use netsplit_models_commit::two_phase_commit::*;
 use netsplit_scenario::model::{Model, Setup};
 

@@ -1,9 +1,9 @@
 //! Presumed nothing, abort and commit (Mohan, Lindsay and Obermarck, 1986).
 
-use netsplit::check::experiment::Trial;
-use netsplit::metrics::Metrics;
+use netsplit::internal::experiment::Trial;
+use netsplit::observe::metrics::Metrics;
 use netsplit_models_commit::prelude::*;
-use netsplit_scenario::runner::Observe;
+use netsplit_scenario::internal::runner::Observe;
 use std::mem::ManuallyDrop;
 
 const VARIANTS: [&str; 3] = ["presumed_nothing", "presumed_abort", "presumed_commit"];

@@ -6,8 +6,8 @@
 use super::Data;
 use netsplit::client::RequestId;
 use netsplit::prelude::*;
+use netsplit::process::sorted::LargeMap;
 use netsplit::process::{AnyMessage, Notice, Value};
-use netsplit::sorted::LargeMap;
 use std::fmt;
 
 /// A process that stores and forwards ids of payloads. It must skip the entries of its log that do not decode.

@@ -3,7 +3,7 @@
 use super::{Connection, Event, Frame, Framed, Peer, Timer, Transport};
 use netsplit::prelude::*;
 use netsplit::process::Value;
-use netsplit::sorted::{Map, Set};
+use netsplit::process::sorted::{Map, Set};
 use std::time::Duration;
 
 /// The connections of a process that is a client, a server, or both.

@@ -2,7 +2,7 @@
 
 use super::{counted, counted_are};
 use netsplit::client::{Activity, KeyValueOperation, KeyValueResponse, Protocol, RequestId};
-use netsplit::metrics::Metrics;
+use netsplit::observe::metrics::Metrics;
 use netsplit::process::Outcome;
 
 /// Returns a key with its value: `x = 1`. A value is the number of the operation that wrote it.

@@ -3,8 +3,8 @@
 use super::{Answers, Message, Replica, Writer};
 use crate::majority;
 use crate::preconditions::can_recover;
+use netsplit::check::Property;
 use netsplit::prelude::*;
-use netsplit::property::Property;
 use netsplit_scenario::model::{Model, Setup, Timer, Tolerance};
 use std::time::Duration;
 

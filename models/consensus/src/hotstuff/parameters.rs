@@ -1,10 +1,10 @@
 //! The model of Fast-HotStuff: its parameters, its nodes and its properties.
 
 use super::{Block, Message, Name, Replica, View};
+use netsplit::check::{Phase, Property};
 use netsplit::prelude::*;
-use netsplit::property::{Phase, Property};
-use netsplit::sorted::Map;
-use netsplit::world::Checkpoint;
+use netsplit::process::sorted::Map;
+use netsplit::simulation::Checkpoint;
 use netsplit_scenario::model::{Model, Setup, Timer, Tolerance};
 use std::time::Duration;
 

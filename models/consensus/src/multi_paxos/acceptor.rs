@@ -6,7 +6,7 @@
 use super::{Command, Replica, Slot};
 use crate::paxos::Ballot;
 use netsplit::process::Context;
-use netsplit::sorted::Map;
+use netsplit::process::sorted::Map;
 use serde::{Deserialize, Serialize};
 
 /// A command accepted in a ballot.

@@ -2,10 +2,9 @@
 
 use super::{Command, Replica, Requests, Slot};
 use crate::key_value;
-use netsplit::node::Handle;
 use netsplit::prelude::*;
-use netsplit::sorted::Map;
-use netsplit::world::Checkpoint;
+use netsplit::process::sorted::Map;
+use netsplit::simulation::{Checkpoint, Handle};
 
 /// The commands that replicas have learned so far, for [`agree`].
 #[derive(Clone, Debug, Default, Hash)]

@@ -1,7 +1,7 @@
 //! Messages and logs in the words of a lecture.
 
 use super::{Command, Message, Slot, Vote};
-use netsplit::sorted::Map;
+use netsplit::process::sorted::Map;
 use netsplit_models_common::words::store;
 
 pub(super) fn label(message: &Message) -> String {

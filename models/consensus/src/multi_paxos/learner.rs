@@ -5,7 +5,7 @@
 
 use super::{Command, Slot};
 use netsplit::client::{KeyValueOperation, KeyValueResponse, RequestId};
-use netsplit::sorted::{LargeMap, Map};
+use netsplit::process::sorted::{LargeMap, Map};
 
 /// The largest number of commands in one answer to a replica that catches up.
 const BATCH: usize = 100;

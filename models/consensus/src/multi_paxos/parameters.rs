@@ -5,11 +5,10 @@ use super::{Learned, Message, Options, Replica, Requests, agree, latest_leader};
 use crate::key_value;
 use crate::paxos::QuorumParameters;
 use crate::preconditions::{clients_reach, has_no_partial_partition};
+use netsplit::check::{Promise, Property};
 use netsplit::checker::specifications::Store;
 use netsplit::client::{ClientOptions, KeyValueOptions};
 use netsplit::prelude::*;
-use netsplit::promise::Promise;
-use netsplit::property::Property;
 use netsplit::simulation::Target;
 use netsplit_scenario::model::{Ended, Model, MoreParameters, NewParameters, Setup, Timer, Tolerance};
 use serde::{Deserialize, Serialize};
@@ -187,6 +186,6 @@ impl Model for MultiPaxos {
     fn outcome(&self, run: &Ended<'_>) -> Vec<String> {
         let describe =
             || crate::outcome::describe(run, "ballot", |replica: &Replica| replica.leads()?.number());
-        netsplit::node::Names::of(run.world()).scope(describe)
+        netsplit::simulation::Names::of(run.world()).scope(describe)
     }
 }

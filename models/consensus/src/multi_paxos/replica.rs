@@ -16,7 +16,7 @@ use batches::{AcceptBatch, Batches};
 use election::Candidacy;
 use netsplit::client::{KeyValueOperation, RequestId};
 use netsplit::prelude::*;
-use netsplit::sorted::{Map, Set};
+use netsplit::process::sorted::{Map, Set};
 use std::time::Duration;
 
 /// The options of a replica.

@@ -2,9 +2,9 @@
 
 use super::protocol::{self, Phase};
 use super::{Backoff, Message, Mistake, Quorums, Timer, Value, Vote, status};
-use netsplit::node::Nodes;
 use netsplit::prelude::*;
 use netsplit::process::Outcome;
+use netsplit::simulation::Nodes;
 use std::time::Duration;
 
 /// An acceptor: remembers the highest ballot that it has promised, and its last vote.

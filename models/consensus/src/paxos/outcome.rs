@@ -2,9 +2,9 @@
 
 use super::text::{shown, values};
 use super::{Acceptor, Proposer, Quorums, Vote, Votes, quorums};
-use netsplit::node::Names;
 use netsplit::prelude::*;
-use netsplit::sorted::Map;
+use netsplit::process::sorted::Map;
+use netsplit::simulation::Names;
 use netsplit_models_common::words::{counted, halted, nodes_are};
 use netsplit_scenario::model::Ended;
 

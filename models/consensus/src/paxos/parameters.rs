@@ -2,12 +2,11 @@
 
 use super::text::shown;
 use super::{Acceptor, Backoff, Consensus, Message, Mistake, Proposer, QuorumParameters, Value, Votes};
+use netsplit::check::{Promise, Property};
 use netsplit::client::ClientOptions;
 use netsplit::prelude::*;
-use netsplit::promise::Promise;
-use netsplit::property::Property;
-use netsplit::sorted::{Map, Set};
-use netsplit::world::Checkpoint;
+use netsplit::process::sorted::{Map, Set};
+use netsplit::simulation::Checkpoint;
 use netsplit_scenario::model::{Ended, Model, MoreParameters, NewParameters, Setup, Timer, Tolerance};
 use std::time::Duration;
 

@@ -4,7 +4,7 @@
 
 use super::{Ballot, Message, Quorums, Value, Vote};
 use netsplit::prelude::*;
-use netsplit::sorted::{Map, Set};
+use netsplit::process::sorted::{Map, Set};
 use std::time::Duration;
 
 /// The names of the records with an acceptor's promise and its last vote.

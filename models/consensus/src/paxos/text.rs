@@ -3,7 +3,7 @@
 
 use super::protocol::Phase;
 use super::{Acceptor, Ballot, Message, Proposer, Value, Vote, protocol};
-use netsplit::node::place_of;
+use netsplit::simulation::place_of;
 use netsplit_models_common::at;
 use std::fmt;
 

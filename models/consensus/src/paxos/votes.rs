@@ -3,8 +3,8 @@
 use super::text::{shown, values};
 use super::{Acceptor, Proposer, Quorums, Value, Vote, quorums};
 use netsplit::prelude::*;
-use netsplit::sorted::{Map, Set};
-use netsplit::world::Checkpoint;
+use netsplit::process::sorted::{Map, Set};
+use netsplit::simulation::Checkpoint;
 
 /// The acceptors that have cast each vote.
 #[derive(Clone, Debug, Default, Hash)]

@@ -2,11 +2,10 @@
 
 use super::{Administrator, Entry, Index, Operator, Requests, Server, Service, Term};
 use crate::key_value::{self, StateMachine};
-use netsplit::node::Group;
+use netsplit::check::Property;
 use netsplit::prelude::*;
-use netsplit::property::Property;
-use netsplit::sorted::Map;
-use netsplit::world::Checkpoint;
+use netsplit::process::sorted::Map;
+use netsplit::simulation::{Checkpoint, Group};
 
 /// Returns the safety properties of the servers for which `is_own` is true.
 pub(super) fn safety<S: Service>(

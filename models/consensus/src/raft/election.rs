@@ -4,7 +4,7 @@
 use super::server::{Progress, Role, Timer};
 use super::{Command, Index, Mistake, Reads, Rpc, Server, Service, Term};
 use netsplit::prelude::*;
-use netsplit::sorted::Set;
+use netsplit::process::sorted::Set;
 use std::time::Duration;
 
 /// How long a server without a leader waits if [connections](Service::CONNECTIONS) tell it that the leader is gone: the short timeout of

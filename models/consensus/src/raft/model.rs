@@ -10,11 +10,10 @@ use super::{
 };
 use crate::key_value;
 use crate::preconditions::clients_reach;
+use netsplit::check::{Phase, Promise, Property};
 use netsplit::checker::specifications::Store;
 use netsplit::client::ClientOptions;
 use netsplit::prelude::*;
-use netsplit::promise::Promise;
-use netsplit::property::{Phase, Property};
 use netsplit::simulation::Target;
 use netsplit_scenario::model::{Ended, Model, MoreParameters, NewParameters, Setup, Timer, Tolerance};
 use serde::{Deserialize, Serialize};

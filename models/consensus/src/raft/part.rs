@@ -3,13 +3,12 @@
 use super::checks::{latest_leader, safety};
 use super::{Parameters, Requests, Server};
 use crate::key_value::StateMachine;
+use netsplit::check::Promise;
 use netsplit::checker::specifications::Store;
 use netsplit::client::{KeyValueOperation, KeyValueResponse, Protocol, Reply, RequestId};
-use netsplit::node::Group;
 use netsplit::prelude::*;
-use netsplit::promise::Promise;
 use netsplit::service::{AnyMessage, Exchange};
-use netsplit::simulation::{Checks, Engine};
+use netsplit::simulation::{Checks, Engine, Group};
 use netsplit_models_common::part::expect_valid;
 
 /// Adds the replicas `name-0`, `name-1` and so on, with their [`checks`]. The parameters of clients, spares and the operator have no

@@ -5,7 +5,7 @@ use crate::key_value::StateMachine;
 use crate::lease::Lease;
 use crate::majority;
 use netsplit::prelude::*;
-use netsplit::sorted::{Map, Set};
+use netsplit::process::sorted::{Map, Set};
 use netsplit_models_common::transport::{self, Framed, Sockets};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;

@@ -89,7 +89,7 @@ pub struct Request {
 impl fmt::Debug for Request {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         // In reports, a request is a number, which could be taken for the index of its entry.
-        let noun = if netsplit::node::prints_names() { "request " } else { "" };
+        let noun = if netsplit::simulation::prints_names() { "request " } else { "" };
         write!(f, "{noun}{:?}", self.request)
     }
 }

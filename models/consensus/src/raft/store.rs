@@ -3,14 +3,13 @@
 use super::checks::{leader_among, safety};
 use super::table::{Call, Operation, Response, Table, TableMessage};
 use super::{Message, Parameters, Server};
+use netsplit::check::Promise;
 use netsplit::checker::{MapAccess, MapCalls};
 use netsplit::client::{Reply, RequestId};
-use netsplit::node::{Group, Nodes};
 use netsplit::prelude::*;
 use netsplit::process::Value;
-use netsplit::promise::Promise;
 use netsplit::service::{AnyMessage, Exchange, Node, PendingCall};
-use netsplit::simulation::{Checks, Engine};
+use netsplit::simulation::{Checks, Engine, Group, Nodes};
 use netsplit_models_common::part::{self, Data};
 use std::collections::BTreeMap;
 use std::fmt;

@@ -3,7 +3,7 @@
 use super::{Effect, Server, Service};
 use netsplit::client::RequestId;
 use netsplit::prelude::*;
-use netsplit::sorted::LargeMap;
+use netsplit::process::sorted::LargeMap;
 use netsplit_models_common::part::Data;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;

@@ -1,9 +1,9 @@
 //! The model of MongoDB's reconfiguration: its parameters, its nodes, its properties and its injected bugs.
 
 use super::{Configuration, Message, Role, Server, Term};
+use netsplit::check::{Phase, Property};
 use netsplit::prelude::*;
-use netsplit::property::{Phase, Property};
-use netsplit::sorted::Map;
+use netsplit::process::sorted::Map;
 use netsplit_scenario::model::{Model, Setup, Timer, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;

@@ -3,9 +3,9 @@
 use super::{Log, Message, Operation, Replica, Status};
 use crate::majority;
 use crate::preconditions::{can_recover, has_no_partial_partition};
+use netsplit::check::{Phase, Property};
 use netsplit::prelude::*;
-use netsplit::property::{Phase, Property};
-use netsplit::sorted::Map;
+use netsplit::process::sorted::Map;
 use netsplit_scenario::model::{Model, Setup, Timer, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;

@@ -4,7 +4,7 @@ use super::view_change::VIEW;
 use super::{Log, Message, Replica, Status, Timer, View};
 use crate::majority;
 use netsplit::prelude::*;
-use netsplit::sorted::Map;
+use netsplit::process::sorted::Map;
 
 /// The record with the number of crashes, by which a replica tells new answers from old ones.
 const CRASHES: &str = "crashes";

@@ -3,7 +3,7 @@
 use super::{Log, Message, Mistake, Replica, Status, Timer, View};
 use crate::majority;
 use netsplit::prelude::*;
-use netsplit::sorted::Set;
+use netsplit::process::sorted::Set;
 
 /// The record with the number of the view.
 pub(super) const VIEW: &str = "view";

@@ -5,8 +5,8 @@ mod paxos;
 mod quorums;
 mod raft;
 
-use netsplit_scenario::file::Scenario;
-use netsplit_scenario::runner::Runner;
+use netsplit_scenario::internal::file::Scenario;
+use netsplit_scenario::internal::runner::Runner;
 
 /// Some parameters can be set only in a scenario.
 fn runner(text: &str) -> Result<Runner, String> {

@@ -1,13 +1,13 @@
 //! Multi-Paxos: leader changes, catching up, sweeps, and the latency of a commit over a measured network.
 
+use netsplit::check::{Phase, Property};
 use netsplit::client::{Arrivals, ClientOptions, KeyValueOperation, RequestId};
 use netsplit::distribution::constant;
-use netsplit::metrics::Metrics;
 use netsplit::nemesis;
-use netsplit::node::Handle;
+use netsplit::network::topology::Topology;
+use netsplit::observe::metrics::Metrics;
 use netsplit::prelude::*;
-use netsplit::property::{Phase, Property};
-use netsplit::topology::Topology;
+use netsplit::simulation::Handle;
 use netsplit_models_common::key_value::StoreClient;
 use netsplit_models_consensus::multi_paxos::{
     Command, Learned, Message, MultiPaxos, Parameters, Replica, Requests, Vote, agree, latest_leader, leader,

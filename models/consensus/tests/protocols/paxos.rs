@@ -2,13 +2,13 @@
 
 use netsplit::distribution::uniform;
 use netsplit::explorer::Exploration;
-use netsplit::metrics::Metrics;
 use netsplit::nemesis::{clock_drifts, crashes, partitions, pauses, slow_links};
-use netsplit::node::Handle;
+use netsplit::network::topology::Topology;
+use netsplit::observe::metrics::Metrics;
+use netsplit::observe::record::{Observer, Record, What};
 use netsplit::prelude::*;
 use netsplit::process::Outcome;
-use netsplit::record::{Observer, Record, What};
-use netsplit::topology::Topology;
+use netsplit::simulation::Handle;
 use netsplit_models_consensus::paxos::{
     Acceptor, Backoff, Ballot, Message, Parameters, Paxos, Proposer, Vote, Votes,
 };

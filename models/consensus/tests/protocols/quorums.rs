@@ -1,8 +1,8 @@
 //! Separate quorums for the two phases of Paxos and Multi-Paxos.
 
 use crate::runner;
-use netsplit::check::experiment::Trial;
-use netsplit_scenario::runner::Observe;
+use netsplit::internal::experiment::Trial;
+use netsplit_scenario::internal::runner::Observe;
 use netsplit_tests::sample;
 
 /// Returns whether any of the first seeds violates a check.

@@ -3,7 +3,7 @@
 use super::{Call, Message, Request};
 use crate::raft::{Effect, Server, Service};
 use netsplit::prelude::*;
-use netsplit::sorted::Map;
+use netsplit::process::sorted::Map;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::time::Duration;

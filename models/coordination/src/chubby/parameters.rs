@@ -2,9 +2,9 @@
 
 use super::Locks;
 use crate::raft::{self, Index, Message, Server};
+use netsplit::check::Property;
 use netsplit::prelude::*;
-use netsplit::property::Property;
-use netsplit::world::Checkpoint;
+use netsplit::simulation::Checkpoint;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 

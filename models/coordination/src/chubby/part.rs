@@ -4,10 +4,9 @@ use super::parameters::fairness;
 use super::{Call, Locks, Message, Parameters, Request};
 use crate::raft::{self, leader_among, leader_of};
 use netsplit::client::{Reply, RequestId};
-use netsplit::node::Group;
 use netsplit::prelude::*;
 use netsplit::service::{AnyMessage, Exchange};
-use netsplit::simulation::{Checks, Engine};
+use netsplit::simulation::{Checks, Engine, Group};
 use netsplit_models_common::part::expect_valid;
 use std::time::Duration;
 

@@ -18,7 +18,7 @@
 use super::SUSPECTED;
 use super::parameters::{Detector, HeartbeatMistake, HeartbeatParameters};
 use netsplit::prelude::*;
-use netsplit::sorted::{Map, Set};
+use netsplit::process::sorted::{Map, Set};
 use std::collections::VecDeque;
 use std::time::Duration;
 

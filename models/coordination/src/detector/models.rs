@@ -4,11 +4,11 @@ pub use super::parameters::{Detector, HeartbeatMistake, HeartbeatParameters, Swi
 
 use super::heartbeat::{self, Heartbeat, MOST_PHI, Monitor};
 use super::swim::{self, Report, State};
+use netsplit::check::Property;
 use netsplit::nemesis;
 use netsplit::prelude::*;
-use netsplit::property::Property;
-use netsplit::sorted::Set;
-use netsplit::world::Checkpoint;
+use netsplit::process::sorted::Set;
+use netsplit::simulation::Checkpoint;
 use netsplit_scenario::model::{Model, Setup, Timer, Tolerance};
 
 const ACCURACY: &str = "only members that were down are suspected";

@@ -9,7 +9,7 @@ use std::time::Duration;
 #[serde(rename_all = "snake_case")]
 pub enum Detector {
     /// After this time without a heartbeat.
-    Timeout(#[serde(with = "netsplit::time::span")] Duration),
+    Timeout(#[serde(with = "netsplit::simulation::time::span")] Duration),
     /// When φ reaches this value.
     Phi(u32),
     /// When φ reaches this value, with exponentially distributed intervals, as in Cassandra.

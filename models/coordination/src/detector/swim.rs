@@ -25,7 +25,7 @@
 use super::SUSPECTED;
 use super::parameters::{SwimMistake, SwimParameters};
 use netsplit::prelude::*;
-use netsplit::sorted::Map;
+use netsplit::process::sorted::Map;
 
 /// What is known of a member. Of two reports, the greater one counts: that of the higher incarnation, and otherwise the worse.
 #[derive(Clone, Copy, Debug, Default, Hash, PartialEq, Eq, PartialOrd, Ord)]

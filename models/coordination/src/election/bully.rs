@@ -26,7 +26,7 @@ mod procedure;
 use super::parameters::{BullyParameters as Parameters, Mistake};
 use super::{Elector, LEADERS};
 use netsplit::prelude::*;
-use netsplit::sorted::Set;
+use netsplit::process::sorted::Set;
 use procedure::Asks;
 use std::time::Duration;
 

@@ -22,7 +22,7 @@
 use super::parameters::{RingMistake, RingParameters};
 use super::{Elector, LEADERS};
 use netsplit::prelude::*;
-use netsplit::sorted::Map;
+use netsplit::process::sorted::Map;
 use std::time::Duration;
 
 /// The messages between neighbours.

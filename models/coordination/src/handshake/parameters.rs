@@ -1,10 +1,10 @@
 //! The model of the handshake: its parameters, its nodes and its properties.
 
 use super::{Agent, Liar, Message};
+use netsplit::check::Property;
 use netsplit::nemesis;
 use netsplit::prelude::*;
-use netsplit::property::Property;
-use netsplit::sorted::{Map, Set};
+use netsplit::process::sorted::{Map, Set};
 use netsplit_scenario::model::{Model, Setup, Tolerance};
 use std::time::Duration;
 

@@ -1,9 +1,9 @@
 //! The lock model: its parameters, its nodes, its properties and its injected bugs.
 
 use super::{Lock, Message, Store, Worker};
+use netsplit::check::Property;
 use netsplit::nemesis;
 use netsplit::prelude::*;
-use netsplit::property::Property;
 use netsplit_scenario::model::{Model, Setup, Timer, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;

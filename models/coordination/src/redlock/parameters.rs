@@ -2,11 +2,11 @@
 
 use super::{Message, Owner, Sentinel, Store, Worker};
 use crate::lock::parameters::one_holds;
+use netsplit::check::Property;
 use netsplit::nemesis;
 use netsplit::prelude::*;
-use netsplit::property::Property;
+use netsplit::process::sorted::Set;
 use netsplit::simulation::Target;
-use netsplit::sorted::Set;
 use netsplit_scenario::model::{Model, Setup, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;

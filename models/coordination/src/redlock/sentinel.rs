@@ -20,7 +20,7 @@
 
 use super::{Message, Parameters};
 use netsplit::prelude::*;
-use netsplit::sorted::Map;
+use netsplit::process::sorted::Map;
 use std::sync::Arc;
 
 /// The master, and the number of fail-overs so far.

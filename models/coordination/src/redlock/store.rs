@@ -2,7 +2,7 @@
 
 use super::{Master, Message, Mistake, Offset, Owner, Parameters, Persistence};
 use netsplit::prelude::*;
-use netsplit::sorted::Set;
+use netsplit::process::sorted::Set;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;

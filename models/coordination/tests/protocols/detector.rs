@@ -1,9 +1,9 @@
 //! Failure detectors: how soon they notice a crash, and how often they are wrong.
 
 use netsplit::distribution::log_normal;
-use netsplit::metrics::Metrics;
+use netsplit::observe::metrics::Metrics;
 use netsplit::prelude::*;
-use netsplit::time::Time;
+use netsplit::simulation::time::Time;
 use netsplit_models_coordination::detector::heartbeat::Monitor;
 use netsplit_models_coordination::detector::models::{Detector, HeartbeatParameters, SwimParameters};
 use netsplit_models_coordination::detector::swim::{Member, State};

@@ -1,11 +1,11 @@
 //! Locks in Redis: who may hold them, who gets them next, and what breaks them.
 
 use netsplit::distribution::uniform;
-use netsplit::metrics::Metrics;
 use netsplit::nemesis::{self, Nemesis};
 use netsplit::network::{Link, Probability};
+use netsplit::observe::metrics::Metrics;
 use netsplit::prelude::*;
-use netsplit::time::Duration;
+use netsplit::simulation::time::Duration;
 use netsplit_models_coordination::redlock::{Message, Mistake, Parameters, Persistence, Redlock, Worker};
 use netsplit_scenario::model::{Model, Setup};
 

@@ -6,8 +6,8 @@ use super::{
 };
 use netsplit::client::RequestId;
 use netsplit::prelude::*;
-use netsplit::sorted::{LargeSet, Map, Set};
-use netsplit::world::Checkpoint;
+use netsplit::process::sorted::{LargeSet, Map, Set};
+use netsplit::simulation::Checkpoint;
 use std::time::Duration;
 
 /// Returns the leader of a partition and its replica, if the controller is up and the leader knows that it leads.

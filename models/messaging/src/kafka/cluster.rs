@@ -1,10 +1,10 @@
 //! One Kafka cluster among several: its leaders, and the check that it brings as a part.
 
 use super::{Broker, Controller, OffsetAndEpoch, Partition, Replica};
+use netsplit::check::Property;
 use netsplit::prelude::*;
-use netsplit::property::Property;
+use netsplit::process::sorted::Map;
 use netsplit::simulation::Checks;
-use netsplit::sorted::Map;
 
 /// Finds the processes of one cluster.
 #[derive(Clone, Copy)]

@@ -6,7 +6,7 @@ use crate::manual::WasProcessed;
 use netsplit::distribution::Distribution;
 use netsplit::prelude::*;
 use netsplit::process::Mark;
-use netsplit::sorted::Map;
+use netsplit::process::sorted::Map;
 use netsplit_models_common::transport::{self, Sockets};
 use std::collections::VecDeque;
 use std::time::Duration;

@@ -2,7 +2,7 @@
 
 use super::{Message, Partition, PartitionRegistration};
 use netsplit::prelude::*;
-use netsplit::sorted::{Map, Set};
+use netsplit::process::sorted::{Map, Set};
 use netsplit_models_common::transport::{self, Sockets};
 use serde::{Deserialize, Serialize};
 use std::fmt;

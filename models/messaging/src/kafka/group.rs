@@ -18,7 +18,7 @@ pub(crate) use membership::{Assignment, Group, GroupOptions};
 use super::{Message, OffsetAndEpoch, Partition};
 use membership::MemberId;
 use netsplit::prelude::*;
-use netsplit::sorted::Map;
+use netsplit::process::sorted::Map;
 use netsplit_models_common::transport::{self, Sockets};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;

@@ -2,7 +2,7 @@
 
 use super::Partition;
 use netsplit::prelude::*;
-use netsplit::sorted::Map;
+use netsplit::process::sorted::Map;
 
 /// The leaders that a client knows. It asks them, or any broker for a partition whose leader it does not know.
 #[derive(Clone, Debug, Hash)]

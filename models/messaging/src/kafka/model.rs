@@ -7,8 +7,8 @@ use super::checks::{
 use super::consumer::ConsumerOptions;
 use super::producer::ProducerOptions;
 use super::{Acks, Broker, Consumer, GroupCoordinator, Kafka, Message, Mistake, Parameters, Producer};
+use netsplit::check::Property;
 use netsplit::prelude::*;
-use netsplit::property::Property;
 use netsplit::simulation::Target;
 use netsplit_models_common::transport::Sockets;
 use netsplit_scenario::model::{Model, Setup, Tolerance};

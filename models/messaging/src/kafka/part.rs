@@ -4,10 +4,9 @@ use super::checks::first_leader;
 use super::cluster::Cluster;
 use super::{Acks, Broker, Message, OffsetAndEpoch, Parameters, Partition, Record};
 use netsplit::client::{Reply, RequestId};
-use netsplit::node::Group;
 use netsplit::prelude::*;
 use netsplit::service::{AnyMessage, Exchange};
-use netsplit::simulation::{Checks, Engine};
+use netsplit::simulation::{Checks, Engine, Group};
 use netsplit_models_common::part::expect_valid;
 
 /// Adds the brokers `name-0`, `name-1` and so on, with `name-controller` and their [`checks`]. The parameters of producers and consumers

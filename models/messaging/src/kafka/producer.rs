@@ -11,8 +11,8 @@ use super::{Acks, Message, Partition, Record};
 use crate::manual::Manual;
 use netsplit::client::{Arrivals, Burst, RequestId};
 use netsplit::prelude::*;
+use netsplit::process::sorted::{LargeMap, Map};
 use netsplit::process::{Mark, Outcome};
-use netsplit::sorted::{LargeMap, Map};
 use netsplit_models_common::transport::{self, Event, Sockets};
 use std::time::Duration;
 

@@ -4,7 +4,7 @@ use super::broker::{Broker, BrokerOptions, BrokerTimer};
 use super::log::{Change, Log, OffsetAndEpoch, Record};
 use super::{Acks, Message, Offset, Partition, PartitionRegistration};
 use netsplit::prelude::*;
-use netsplit::sorted::{Map, Set};
+use netsplit::process::sorted::{Map, Set};
 use netsplit_models_common::transport::Sockets;
 
 /// A replica of a partition.

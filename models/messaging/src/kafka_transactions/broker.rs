@@ -4,7 +4,7 @@ use super::log::{Entry, IsolationLevel, Log, ProducerEpoch};
 use super::{Message, TopicPartition};
 use crate::kafka::Offset;
 use netsplit::prelude::*;
-use netsplit::sorted::Map;
+use netsplit::process::sorted::Map;
 use netsplit_models_common::transport::{self, Sockets};
 
 /// A broker.

@@ -2,7 +2,7 @@
 
 use super::{Cluster, Message, ProducerEpoch, TopicPartition};
 use netsplit::prelude::*;
-use netsplit::sorted::{Map, Set};
+use netsplit::process::sorted::{Map, Set};
 use netsplit_models_common::transport::{self, Sockets};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;

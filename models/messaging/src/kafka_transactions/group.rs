@@ -7,7 +7,7 @@ use super::{Message, ProducerEpoch, TopicPartition};
 use crate::kafka::group::{Assignment, Group, GroupOptions, GroupTimer, SessionOver};
 use crate::kafka::{GroupProtocol, Offset, Partition};
 use netsplit::prelude::*;
-use netsplit::sorted::{Map, Set};
+use netsplit::process::sorted::{Map, Set};
 use netsplit_models_common::transport::Sockets;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;

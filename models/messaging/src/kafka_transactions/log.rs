@@ -3,7 +3,7 @@
 use crate::kafka::Offset;
 use netsplit::client::RequestId;
 use netsplit::prelude::*;
-use netsplit::sorted::{Map, Set};
+use netsplit::process::sorted::{Map, Set};
 use netsplit_models_common::at;
 use serde::{Deserialize, Serialize};
 use std::fmt;

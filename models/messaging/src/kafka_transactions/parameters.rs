@@ -7,10 +7,10 @@ use super::{
     TransactionCoordinator,
 };
 use crate::kafka::consumer::REQUEST_TIMEOUT;
+use netsplit::check::Property;
 use netsplit::client::{Arrivals, RequestId};
 use netsplit::distribution::{Distribution, constant};
 use netsplit::prelude::*;
-use netsplit::property::Property;
 use netsplit::simulation::Target;
 use netsplit_scenario::model::{Model, Setup, Tolerance};
 use serde::{Deserialize, Serialize};

@@ -5,7 +5,7 @@ use crate::kafka::{Offset, Partition};
 use netsplit::client::RequestId;
 use netsplit::distribution::Distribution;
 use netsplit::prelude::*;
-use netsplit::sorted::{Map, Set};
+use netsplit::process::sorted::{Map, Set};
 use netsplit_models_common::transport::{self, Sockets};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;

@@ -5,8 +5,8 @@ use super::{Frame, Message, Packet, Parameters, Session, Topic, Transport};
 use crate::manual::Manual;
 use netsplit::client::RequestId;
 use netsplit::prelude::*;
+use netsplit::process::sorted::{Map, Set};
 use netsplit::process::{Mark, Outcome};
-use netsplit::sorted::{Map, Set};
 use netsplit_models_common::transport::{self, Event};
 use serde::{Deserialize, Serialize};
 

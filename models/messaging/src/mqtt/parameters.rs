@@ -2,12 +2,12 @@
 
 use super::checks::{arrived, due, is_acknowledged, know_who_is_online, subscribers};
 use super::{Client, Frame, Server};
+use netsplit::check::Property;
 use netsplit::distribution::{Distribution, constant};
 use netsplit::nemesis;
 use netsplit::prelude::*;
-use netsplit::property::Property;
+use netsplit::process::sorted::LargeSet;
 use netsplit::simulation::Target;
-use netsplit::sorted::LargeSet;
 use netsplit_scenario::model::{Model, Setup, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;

@@ -2,7 +2,7 @@
 
 use super::{Frame, Message, Mistake, Packet, Parameters, Session, Topic, Transport};
 use netsplit::prelude::*;
-use netsplit::sorted::Map;
+use netsplit::process::sorted::Map;
 use netsplit_models_common::transport::{self, Event};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;

@@ -1,7 +1,7 @@
 //! The state of a session (section 4.1), and the delivery protocols (section 4.3). Client and server are equal in this.
 
 use super::{Message, Packet};
-use netsplit::sorted::{LargeMap, Set};
+use netsplit::process::sorted::{LargeMap, Set};
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 

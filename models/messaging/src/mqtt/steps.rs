@@ -3,8 +3,8 @@
 use super::Message;
 use netsplit::check::Script;
 use netsplit::client::RequestId;
-use netsplit::node::NodeId;
-use netsplit::sorted::Set;
+use netsplit::process::sorted::Set;
+use netsplit::simulation::NodeId;
 
 /// The fact that an operation publishes a message.
 #[derive(Clone, Debug, Hash)]

@@ -2,10 +2,10 @@
 
 use super::checks::{acknowledged, fewest_received, has_load, published, received, subscribers};
 use super::{Client, Frame, Hub, Message, Pattern, Timer};
+use netsplit::check::Property;
 use netsplit::distribution::{Distribution, constant};
 use netsplit::nemesis;
 use netsplit::prelude::*;
-use netsplit::property::Property;
 use netsplit::simulation::Target;
 use netsplit_models_common::transport::BUFFER;
 use netsplit_scenario::model::{Count, Model, Setup, Tolerance};

@@ -20,8 +20,8 @@
 //! The defaults are those of NATS 2.12. Left out: replicas, limits of streams, and `Nak`.
 
 use super::Message;
-use netsplit::node::NodeId;
-use netsplit::sorted::{Map, Set};
+use netsplit::process::sorted::{Map, Set};
+use netsplit::simulation::NodeId;
 
 /// The most messages that a subscriber has not acknowledged.
 const MAX_ACK_PENDING: usize = 1_000;

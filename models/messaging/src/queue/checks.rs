@@ -4,8 +4,8 @@ use super::protocol::broker::LogEntry;
 use super::protocol::consumer::Effect;
 use super::{Broker, Consumer, Durability, Guarantee, MessageId, Producer};
 use netsplit::prelude::*;
-use netsplit::sorted::{LargeMap, LargeSet, Map};
-use netsplit::world::Checkpoint;
+use netsplit::process::sorted::{LargeMap, LargeSet, Map};
+use netsplit::simulation::Checkpoint;
 
 /// What consumers have processed so far, according to their logs.
 #[derive(Clone, Debug, Default, Hash)]

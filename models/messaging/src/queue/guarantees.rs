@@ -2,12 +2,11 @@
 
 use super::protocol::broker::LogEntry;
 use super::{Broker, BrokerOptions, Confirm, Durability, Guarantee, MessageId};
+use netsplit::check::Property;
 use netsplit::prelude::*;
 use netsplit::process::Value;
-use netsplit::property::Property;
-use netsplit::simulation::Checks;
-use netsplit::sorted::{LargeMap, LargeSet};
-use netsplit::world::Checkpoint;
+use netsplit::process::sorted::{LargeMap, LargeSet};
+use netsplit::simulation::{Checkpoint, Checks};
 use netsplit_models_common::part::{Carrier, Data};
 
 /// Returns the checks that a broker with these options must pass.

@@ -3,11 +3,10 @@
 use super::part::{Full, Publish};
 use super::{Broker, Message, Parameters, Subscription, guarantees};
 use netsplit::client::{Reply, RequestId};
-use netsplit::node::Nodes;
 use netsplit::prelude::*;
 use netsplit::process::Value;
 use netsplit::service::{AnyMessage, Exchange, Node, PendingCall};
-use netsplit::simulation::Engine;
+use netsplit::simulation::{Engine, Nodes};
 use netsplit_models_common::part::{self, Carrier, Data, Parcel};
 use std::fmt;
 use std::marker::PhantomData;

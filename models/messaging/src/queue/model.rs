@@ -5,9 +5,9 @@ use super::{
     Confirm, Guarantee, Message, Order, Parameters, Processed, Producer, Queue, add_cluster, count_lost,
     count_repeated, nothing_is_processed_twice, processed_in_order,
 };
+use netsplit::check::Property;
+use netsplit::observe::record::kind_of;
 use netsplit::prelude::*;
-use netsplit::property::Property;
-use netsplit::record::kind_of;
 use netsplit_scenario::model::{Count, Ended, Model, Setup, Timer, Tolerance};
 
 impl Model for Queue {

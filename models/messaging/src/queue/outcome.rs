@@ -2,10 +2,10 @@
 
 use super::protocol::broker::LogEntry;
 use super::{Broker, Consumer, MessageId, Processed};
-use netsplit::metrics::Operation;
+use netsplit::observe::metrics::Operation;
 use netsplit::prelude::*;
 use netsplit::process::Outcome;
-use netsplit::sorted::{LargeMap, LargeSet, Map};
+use netsplit::process::sorted::{LargeMap, LargeSet, Map};
 use netsplit_models_common::words::{counted, counted_are, halted};
 use netsplit_scenario::model::Ended;
 

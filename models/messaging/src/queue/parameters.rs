@@ -6,8 +6,8 @@ use super::{
 };
 use netsplit::client::Arrivals;
 use netsplit::distribution::{Distribution, constant, exponential};
-use netsplit::node::Handle;
 use netsplit::prelude::*;
+use netsplit::simulation::Handle;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 

@@ -4,8 +4,8 @@ use super::{Consumer, DeliveryTag, Node, Publisher, VirtualHost};
 use crate::raft::leader_of;
 use netsplit::client::RequestId;
 use netsplit::prelude::*;
-use netsplit::sorted::{LargeMap, LargeSet, Map};
-use netsplit::world::Checkpoint;
+use netsplit::process::sorted::{LargeMap, LargeSet, Map};
+use netsplit::simulation::Checkpoint;
 use std::time::Duration;
 
 /// A message in a queue.

@@ -6,7 +6,7 @@ use crate::raft;
 use netsplit::client::RequestId;
 use netsplit::prelude::*;
 use netsplit::process::Mark;
-use netsplit::sorted::{LargeMap, Set};
+use netsplit::process::sorted::{LargeMap, Set};
 use netsplit_models_common::transport::{self, Framed, Sockets};
 use std::sync::Arc;
 

@@ -6,10 +6,10 @@ use super::{
     consumers_lose_nothing, count_lost, count_repeated,
 };
 use crate::raft::{self, Message, leader_of};
+use netsplit::check::Property;
 use netsplit::client::{ClientOptions, RequestId};
 use netsplit::distribution::{Distribution, constant};
 use netsplit::prelude::*;
-use netsplit::property::Property;
 use netsplit::simulation::Target;
 use netsplit_scenario::model::{Count, Model, Setup, Tolerance};
 use serde::{Deserialize, Serialize};

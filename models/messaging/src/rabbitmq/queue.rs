@@ -3,7 +3,7 @@
 use super::Parameters;
 use netsplit::client::RequestId;
 use netsplit::prelude::*;
-use netsplit::sorted::LargeMap;
+use netsplit::process::sorted::LargeMap;
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 

@@ -11,7 +11,7 @@ use crate::raft::Effect;
 use delivery::Delivery;
 use netsplit::client::RequestId;
 use netsplit::prelude::*;
-use netsplit::sorted::{LargeMap, LargeSet, Map};
+use netsplit::process::sorted::{LargeMap, LargeSet, Map};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 

@@ -3,8 +3,8 @@
 use super::{DeliveryGuarantee, Pane, Partition, Record, Sink, Task, TimeWindow, Timing, Transaction};
 use netsplit::client::RequestId;
 use netsplit::prelude::*;
-use netsplit::sorted::{LargeMap, LargeSet};
-use netsplit::world::Checkpoint;
+use netsplit::process::sorted::{LargeMap, LargeSet};
+use netsplit::simulation::Checkpoint;
 
 /// The events in the log, and those that results have.
 #[derive(Clone, Debug, Default, Hash)]

@@ -2,7 +2,7 @@
 
 use super::{Checkpoint, Message};
 use netsplit::prelude::*;
-use netsplit::sorted::Set;
+use netsplit::process::sorted::Set;
 use std::time::Duration;
 
 /// The record with the attempt and the last complete checkpoint.

@@ -5,11 +5,11 @@ use super::{
     JobManager, Message, Partition, Published, Record, Sink, Source, Task, Timestamp, Timing, WindowOperator,
     counted_once,
 };
+use netsplit::check::Property;
 use netsplit::client::{Arrivals, Client, ClientOptions, Draws, Protocol, Reply, RequestId, Workload};
 use netsplit::distribution::exponential;
 use netsplit::prelude::*;
-use netsplit::property::Property;
-use netsplit::time::Time;
+use netsplit::simulation::time::Time;
 use netsplit_scenario::model::{Model, Setup, Timer, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;

@@ -3,8 +3,8 @@
 use super::{Message, Record};
 use netsplit::client::RequestId;
 use netsplit::prelude::*;
-use netsplit::sorted::LargeSet;
-use netsplit::time::Time;
+use netsplit::process::sorted::LargeSet;
+use netsplit::simulation::time::Time;
 
 /// The gauge with the number of events that the source has not read.
 pub const UNREAD: &str = "unread events";

@@ -3,7 +3,7 @@
 use super::task::{Operator, TaskContext};
 use super::{Checkpoint, DeliveryGuarantee, Element, Message, Pane};
 use netsplit::prelude::*;
-use netsplit::sorted::Map;
+use netsplit::process::sorted::Map;
 use serde::{Deserialize, Serialize};
 
 /// What was published together. The log of the sink's node is the table with the results, and does not belong to its state.

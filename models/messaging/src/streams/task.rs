@@ -3,7 +3,7 @@
 use super::{Checkpoint, Element, Message, Mistake, Parameters, Record, Timestamp};
 use netsplit::prelude::*;
 use netsplit::process::Value;
-use netsplit::sorted::Map;
+use netsplit::process::sorted::Map;
 use serde::{Serialize, de::DeserializeOwned};
 use std::collections::VecDeque;
 use std::sync::Arc;

@@ -3,7 +3,7 @@
 use super::task::{Operator, TaskContext};
 use super::{Element, Pane, Parameters, Record, Timestamp, Timing};
 use netsplit::prelude::*;
-use netsplit::sorted::Map;
+use netsplit::process::sorted::Map;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 

@@ -4,10 +4,10 @@ mod connections;
 
 use netsplit::client::Arrivals;
 use netsplit::distribution::constant;
-use netsplit::metrics::Metrics;
 use netsplit::nemesis;
+use netsplit::observe::metrics::Metrics;
 use netsplit::prelude::*;
-use netsplit::sorted::Map;
+use netsplit::process::sorted::Map;
 use netsplit_models_messaging::kafka::checks::{
     Acknowledged, Progress, first_leader, leader, leaders_have_acknowledged_records, no_record_is_skipped,
     works,

@@ -1,9 +1,9 @@
 //! MQTT: what each quality of service costs and promises, retained messages, and last wills.
 
-use netsplit::metrics::Metrics;
 use netsplit::nemesis::{crashes, flapping, partitions, pauses, slow_links};
+use netsplit::observe::metrics::Metrics;
 use netsplit::prelude::*;
-use netsplit::time::Duration;
+use netsplit::simulation::time::Duration;
 use netsplit_models_messaging::mqtt::{Client, Frame, Inbox, Mqtt, Parameters};
 use netsplit_scenario::model::{Model, Setup};
 use netsplit_tests::sized;

@@ -2,11 +2,11 @@
 
 use netsplit::client::RequestId;
 use netsplit::fault::Fault;
-use netsplit::metrics::Metrics;
 use netsplit::nemesis::{crashes, flapping, isolations, partitions, pauses};
+use netsplit::observe::metrics::Metrics;
 use netsplit::prelude::*;
 use netsplit::process::Outcome;
-use netsplit::time::Duration;
+use netsplit::simulation::time::Duration;
 use netsplit_models_messaging::pubsub::parameters::{JetStreamParameters, NatsParameters, ZeroMqParameters};
 use netsplit_models_messaging::pubsub::{Client, Frame, Hub, JetStream, Nats, Pattern, ZeroMq};
 use netsplit_models_messaging::rabbitmq::{Consumer, Parameters as RabbitMqParameters, RabbitMq};

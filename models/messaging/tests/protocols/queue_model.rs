@@ -2,11 +2,11 @@
 
 use netsplit::distribution::{constant, exponential};
 use netsplit::fault::Edit;
-use netsplit::metrics::Metrics;
 use netsplit::nemesis::{crashes, partitions, pauses, slow_links};
+use netsplit::observe::metrics::Metrics;
 use netsplit::prelude::*;
 use netsplit::process::Outcome;
-use netsplit::time::{Duration, Time};
+use netsplit::simulation::time::{Duration, Time};
 use netsplit_models_messaging::queue::{
     Broker, Cluster, Confirm, Consumer, ConsumerOptions, Durability, Guarantee, Known, LINE, Message,
     MessageId, Parameters, Processed, Producer, Queue, Window, add_cluster, lost, nothing_is_processed_twice,

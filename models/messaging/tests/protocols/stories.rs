@@ -2,7 +2,7 @@
 
 use netsplit::client::RequestId;
 use netsplit::fault::Fault;
-use netsplit::metrics::Metrics;
+use netsplit::observe::metrics::Metrics;
 use netsplit_models_messaging::prelude::*;
 use netsplit_models_messaging::pubsub::parameters::{NatsParameters, ZeroMqParameters};
 use netsplit_scenario::model::{Model, Setup};

@@ -3,8 +3,8 @@
 use netsplit::client::{Arrivals, ClientOptions};
 use netsplit::distribution::{constant, exponential};
 use netsplit::fault::Edit;
-use netsplit::metrics::Metrics;
 use netsplit::network::Link;
+use netsplit::observe::metrics::Metrics;
 use netsplit::prelude::*;
 use netsplit::process::Outcome;
 use netsplit_models_messaging::streams::{

@@ -3,11 +3,11 @@
 use super::{Balancer, Policy};
 use crate::calls::{self, Message, Rpc, Service};
 use crate::hashing::{Hashing, Placement};
+use netsplit::check::Property;
 use netsplit::client::{Arrivals, Client, ClientOptions};
 use netsplit::distribution::{Decimal, Distribution, exponential};
 use netsplit::prelude::*;
-use netsplit::property::Property;
-use netsplit::sorted::LargeMap;
+use netsplit::process::sorted::LargeMap;
 use netsplit_scenario::model::{Model, Setup, Timer, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;

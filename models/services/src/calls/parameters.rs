@@ -1,12 +1,12 @@
 //! The model of calls: its parameters, its nodes and its properties.
 
 use super::{Message, Service, StatusCode};
+use netsplit::check::{Phase, Property};
 use netsplit::client::{Arrivals, Backoff, Client, ClientOptions, Protocol, Reply, RequestId};
 use netsplit::distribution::{Decimal, Distribution, constant, exponential};
-use netsplit::node::Handle;
 use netsplit::prelude::*;
 use netsplit::process::station::{Order, Station};
-use netsplit::property::{Phase, Property};
+use netsplit::simulation::Handle;
 use netsplit_scenario::model::{Model, MoreParameters, NewParameters, Setup, Timer, Tolerance};
 use std::sync::Arc;
 use std::time::Duration;

@@ -4,7 +4,7 @@ use super::{Message, Parameters, Service, StatusCode, Timer};
 use netsplit::client::RequestId;
 use netsplit::distribution::Decimal;
 use netsplit::prelude::*;
-use netsplit::sorted::{LargeMap, Map};
+use netsplit::process::sorted::{LargeMap, Map};
 use netsplit_models_common::transport::Sockets;
 use std::sync::Arc;
 

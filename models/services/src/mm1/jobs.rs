@@ -3,7 +3,7 @@
 use super::Message;
 use netsplit::client::{Activity, Draws, Protocol, Reply, RequestId, Workload};
 use netsplit::distribution::{Decimal, Distribution};
-use netsplit::time::format_span;
+use netsplit::simulation::time::format_span;
 use std::fmt;
 use std::time::Duration;
 

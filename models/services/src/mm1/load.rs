@@ -1,7 +1,7 @@
 //! The parameters that can set the load in place of the utilization. Zero is a value of each, so they are `"none"` unless they are set.
 
 use netsplit::distribution::Decimal;
-use netsplit::time::{format_span, parse_span};
+use netsplit::simulation::time::{format_span, parse_span};
 use serde::{Deserialize, Serialize};
 use std::str::FromStr;
 use std::time::Duration;

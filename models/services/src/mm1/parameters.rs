@@ -2,12 +2,12 @@
 
 use super::jobs::{Jobs, Requests};
 use super::{ArrivalRate, Message, QUEUE_LENGTH, Rate, Station, ThinkTime, protocol, theory};
+use netsplit::check::Property;
 use netsplit::client::{Arrivals, Client, ClientOptions};
 use netsplit::distribution::{Decimal, Distribution, constant, exponential, mixture};
-use netsplit::metrics::{Operation, Prediction};
+use netsplit::observe::metrics::{Operation, Prediction};
 use netsplit::prelude::*;
 use netsplit::process::station::{self, Order};
-use netsplit::property::Property;
 use netsplit_models_common::words::{counted, halted};
 use netsplit_scenario::model::{Ended, Model, Setup, Tolerance};
 use serde::{Deserialize, Serialize};

@@ -4,7 +4,7 @@ mod by_size;
 
 use super::{BUSY_SERVERS, Parameters, QUEUE_LENGTH, System, WAITING_TIME};
 use netsplit::distribution::{Decimal, Distribution};
-use netsplit::metrics::Prediction;
+use netsplit::observe::metrics::Prediction;
 use netsplit::process::station::Order;
 
 /// A chain that needs more states has no steady state that a run could reach.

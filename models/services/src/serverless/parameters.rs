@@ -2,11 +2,11 @@
 
 use super::Platform;
 use crate::calls::{self, Message, Rpc, Service};
+use netsplit::check::Property;
 use netsplit::client::{Arrivals, Client, ClientOptions};
 use netsplit::distribution::{Distribution, constant, exponential};
 use netsplit::prelude::*;
-use netsplit::property::Property;
-use netsplit::sorted::Map;
+use netsplit::process::sorted::Map;
 use netsplit_scenario::model::{Model, Setup, Timer, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;

@@ -1,10 +1,10 @@
 //! Spreading load: published waiting times, and how many keys move when servers change.
 
 use netsplit::distribution::{constant, exponential};
-use netsplit::metrics::Metrics;
 use netsplit::network::Link;
+use netsplit::observe::metrics::Metrics;
 use netsplit::prelude::*;
-use netsplit::time::Duration;
+use netsplit::simulation::time::Duration;
 use netsplit_models_common::hashing::{Hashing, Placement, jump};
 use netsplit_models_services::balancing::{Balancing, Parameters, Policy};
 use netsplit_scenario::model::{Model, Setup};

@@ -4,11 +4,11 @@
 //! intervals.
 
 use netsplit::distribution::{Decimal, constant, exponential, mixture};
-use netsplit::metrics::{Metrics, Operation};
 use netsplit::network::Link;
+use netsplit::observe::metrics::{Metrics, Operation};
 use netsplit::prelude::*;
 use netsplit::process::Outcome;
-use netsplit::time::{Duration, Time};
+use netsplit::simulation::time::{Duration, Time};
 use netsplit_models_services::calls::{Calls, Message, Parameters, Service};
 use netsplit_scenario::model::{Model, Setup};
 use netsplit_tests::sample;

@@ -1,9 +1,9 @@
 //! Functions on demand: cold starts against closed forms.
 
 use netsplit::distribution::{constant, exponential};
-use netsplit::metrics::Metrics;
+use netsplit::observe::metrics::Metrics;
 use netsplit::prelude::*;
-use netsplit::time::Duration;
+use netsplit::simulation::time::Duration;
 use netsplit_models_services::serverless::{Parameters, Serverless};
 use netsplit_scenario::model::{Model, Setup};
 

@@ -2,7 +2,7 @@
 
 use super::{Invalidation, Message, Value};
 use netsplit::prelude::*;
-use netsplit::sorted::Map;
+use netsplit::process::sorted::Map;
 use std::time::Duration;
 
 /// A cache. It has nothing after a crash.

@@ -3,12 +3,12 @@
 use super::{Database, Frontend, Invalidation, Memcache, Message, Requests};
 use crate::hashing::{Hashing, Placement};
 use crate::key_value;
+use netsplit::check::Property;
 use netsplit::client::Arrivals;
 use netsplit::client::{ClientOptions, KeyValueOptions};
 use netsplit::nemesis;
 use netsplit::prelude::*;
-use netsplit::property::Property;
-use netsplit::sorted::Map;
+use netsplit::process::sorted::Map;
 use netsplit_scenario::model::{Model, Setup, Timer, Tolerance};
 use std::time::Duration;
 

@@ -1,8 +1,8 @@
 //! The model of Chord's ring: its parameters, its nodes and its properties.
 
 use super::{Message, Node};
+use netsplit::check::Property;
 use netsplit::prelude::*;
-use netsplit::property::Property;
 use netsplit_scenario::model::{Model, Setup, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;

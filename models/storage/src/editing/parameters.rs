@@ -1,9 +1,9 @@
 //! The model of a text that several people edit: its parameters, its nodes and its properties.
 
 use super::{Letter, Place, Text, Writer};
+use netsplit::check::Property;
 use netsplit::nemesis;
 use netsplit::prelude::*;
-use netsplit::property::Property;
 use netsplit_scenario::model::{Model, Setup, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;

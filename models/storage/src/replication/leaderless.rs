@@ -8,7 +8,7 @@ use crate::crdt::{Causal, Data, Item};
 use netsplit::client::{KeyValueOperation, KeyValueResponse, RequestId};
 use netsplit::prelude::*;
 use netsplit::process::Mark;
-use netsplit::sorted::Map;
+use netsplit::process::sorted::Map;
 use std::sync::Arc;
 
 /// The most deltas that a replica keeps. The whole state is smaller than many of them.

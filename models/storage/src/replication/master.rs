@@ -2,7 +2,7 @@
 
 use super::{Message, View};
 use netsplit::prelude::*;
-use netsplit::sorted::Map;
+use netsplit::process::sorted::Map;
 use std::time::Duration;
 
 /// What the master knows of a replica that is up.

@@ -7,7 +7,7 @@ use crate::key_value::StateMachine;
 use crate::lease::Lease;
 use netsplit::client::{KeyValueOperation, KeyValueResponse, RequestId};
 use netsplit::prelude::*;
-use netsplit::sorted::Map;
+use netsplit::process::sorted::Map;
 use std::sync::Arc;
 
 /// The timers of a replica.

@@ -4,7 +4,7 @@ use super::{Config, Message, Parameters, Shard};
 use crate::hashing::{Hashing, Placement};
 use crate::key_value::StateMachine;
 use netsplit::prelude::*;
-use netsplit::sorted::Map;
+use netsplit::process::sorted::Map;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 

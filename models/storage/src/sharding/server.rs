@@ -4,7 +4,7 @@ use super::{Config, Message, Shard};
 use crate::key_value::StateMachine;
 use netsplit::client::{KeyValueOperation, KeyValueResponse, RequestId};
 use netsplit::prelude::*;
-use netsplit::sorted::Map;
+use netsplit::process::sorted::Map;
 use serde::{Deserialize, Serialize};
 
 /// What a server does to a shard. Its log has all of them.

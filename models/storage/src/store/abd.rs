@@ -4,11 +4,10 @@ use super::checks::{READ, Told, WRITTEN, stays_stored};
 use super::{AfterRead, Contact, Message, Mistake, Numbers, Options, Requests};
 use crate::key_value;
 use crate::majority;
+use netsplit::check::{Promise, Property};
 use netsplit::checker::specifications::Store;
 use netsplit::client::{ClientOptions, KeyValueOptions};
 use netsplit::prelude::*;
-use netsplit::promise::Promise;
-use netsplit::property::Property;
 use netsplit_scenario::model::{Ended, Model, Setup, Timer, Tolerance};
 use std::time::Duration;
 

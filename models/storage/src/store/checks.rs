@@ -4,8 +4,8 @@ use super::{AfterRead, Contact, Numbered, Replica, Requests};
 use crate::key_value::StoreClient;
 use netsplit::client::{KeyValueOperation, KeyValueResponse, RequestId};
 use netsplit::prelude::*;
-use netsplit::sorted::{LargeMap, LargeSet, Map, Set};
-use netsplit::world::Checkpoint;
+use netsplit::process::sorted::{LargeMap, LargeSet, Map, Set};
+use netsplit::simulation::Checkpoint;
 use netsplit_models_common::words::store::assignment;
 
 /// What clients were told, and therefore must stay stored.

@@ -3,12 +3,11 @@
 use super::checks::{Told, WRITTEN, can_repair, stays_stored, stored_anywhere, stored_everywhere};
 use super::{AfterRead, Contact, Message, Mistake, Numbers, Options, Replica, Requests};
 use crate::key_value;
+use netsplit::check::{Phase, Promise, Property};
 use netsplit::checker::convergence::Convergence;
 use netsplit::checker::specifications::Store;
 use netsplit::client::{ClientOptions, KeyValueOptions, KeyValueWorkload};
 use netsplit::prelude::*;
-use netsplit::promise::Promise;
-use netsplit::property::{Phase, Property};
 use netsplit_scenario::model::{Ended, Model, MoreParameters, NewParameters, Setup, Timer, Tolerance};
 use std::time::Duration;
 

@@ -4,7 +4,7 @@ use super::protocol::{self, Step};
 use super::{Message, Numbered, Numbers, Options, Timer, status};
 use netsplit::client::RequestId;
 use netsplit::prelude::*;
-use netsplit::sorted::Map;
+use netsplit::process::sorted::Map;
 
 /// A replica, or a node that only coordinates if it is not one of `replicas`.
 #[derive(Clone, Hash)]

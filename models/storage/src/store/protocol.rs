@@ -17,8 +17,8 @@ use super::{Message, Numbered, Options};
 use backoff::Backoff;
 use netsplit::client::RequestId;
 use netsplit::prelude::*;
-use netsplit::sorted::Map;
-use netsplit::storage::StorageError;
+use netsplit::process::sorted::Map;
+use netsplit::process::storage::StorageError;
 
 /// A process that can run these rules.
 pub(super) trait Node: Process<Message = Message, Timer = Timer> {}

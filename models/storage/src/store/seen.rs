@@ -1,7 +1,7 @@
 //! The set of requests that a replica has seen. It only grows, and each crash hashes and copies it, so both must be cheap.
 
 use netsplit::client::RequestId;
-use netsplit::fingerprint::fingerprint;
+use netsplit::process::fingerprint;
 use std::fmt;
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;

@@ -1,11 +1,11 @@
 //! Caches: whether reads are stale, and how many reads a cache saves the database.
 
+use netsplit::check::Promise;
 use netsplit::client::ClientOptions;
 use netsplit::distribution::uniform;
 use netsplit::nemesis;
 use netsplit::network::{Link, Probability};
 use netsplit::prelude::*;
-use netsplit::promise::Promise;
 use netsplit_models_storage::cache::{Cache, Invalidation, Parameters};
 use netsplit_scenario::model::{Model, Setup};
 

@@ -1,5 +1,6 @@
 //! Replication: what each scheme promises, what it loses when the primary fails, and how conflicting writes merge.
 
+use netsplit::check::Promise;
 use netsplit::checker::convergence::Convergence;
 use netsplit::checker::sessions::Guarantee;
 use netsplit::checker::specifications::Store;
@@ -10,7 +11,6 @@ use netsplit::distribution::{Decimal, uniform};
 use netsplit::nemesis;
 use netsplit::network::{Link, Probability};
 use netsplit::prelude::*;
-use netsplit::promise::Promise;
 use netsplit_models_storage::crdt::{Causal, Data};
 use netsplit_models_storage::replication::master::Master;
 use netsplit_models_storage::replication::{Message, Mistake, Parameters, Replication, Scheme};

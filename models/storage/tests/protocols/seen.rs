@@ -4,8 +4,8 @@
 mod private;
 
 use netsplit::client::RequestId;
-use netsplit::fingerprint::fingerprint;
-use netsplit::node::NodeId;
+use netsplit::process::fingerprint;
+use netsplit::simulation::NodeId;
 use private::Seen;
 use std::collections::BTreeSet;
 

@@ -1,10 +1,10 @@
 //! Shards that move: what clients notice, and how many shards a change moves.
 
+use netsplit::check::Promise;
 use netsplit::checker::specifications::Store;
 use netsplit::client::{ClientOptions, KeyValueOptions, Keys};
 use netsplit::nemesis;
 use netsplit::prelude::*;
-use netsplit::promise::Promise;
 use netsplit_models_common::hashing::Hashing;
 use netsplit_models_storage::sharding::controller::Controller;
 use netsplit_models_storage::sharding::server::Server;

@@ -5,12 +5,12 @@ use netsplit::client::{KeyValueOperation, KeyValueOptions, KeyValueResponse};
 use netsplit::distribution::Decimal;
 use netsplit::explorer::{Explored, Verdict};
 use netsplit::fault::Edit;
-use netsplit::metrics::Metrics;
 use netsplit::network::{Link, Probability};
+use netsplit::observe::metrics::Metrics;
+use netsplit::observe::staleness::Staleness;
 use netsplit::prelude::*;
 use netsplit::process::Outcome;
-use netsplit::staleness::Staleness;
-use netsplit::time::Duration;
+use netsplit::simulation::time::Duration;
 use netsplit_models_common::key_value;
 use netsplit_models_consensus::multi_paxos::{self, MultiPaxos};
 use netsplit_models_storage::store::{Abd, AbdParameters, AfterRead, Dynamo, DynamoParameters, Message};
@@ -283,7 +283,9 @@ fn compare<M: Model>(store: &M, parameters: &M::Parameters) -> (f64, f64, f64) {
     sim.run_for(seconds(10));
     let metrics = sim.observer(metrics);
     let share = |in_minority: bool| {
-        let during = |time: netsplit::time::Time| (12..28).contains(&(time.as_nanoseconds() / 1_000_000_000));
+        let during = |time: netsplit::simulation::time::Time| {
+            (12..28).contains(&(time.as_nanoseconds() / 1_000_000_000))
+        };
         let side = |client: NodeId| minority.contains(&client) == in_minority;
         let asked = metrics.operations().iter().filter(|op| during(op.invoked) && side(op.client));
         let answered =

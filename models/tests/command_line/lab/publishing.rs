@@ -379,7 +379,7 @@ fn a_link_to_the_playground_has_the_files_of_its_command_or_a_warning_says_why_n
     let sweep = ["sweep", "zoo/commit_presumed", "--seeds", "0..10", "--fail-fast", "--out", "found"];
     command(&desk.0, &sweep).capture().assert_code(1);
     let mut found = fs::read_dir(desk.0.join("found")).unwrap().map(|entry| entry.unwrap().path());
-    let failure = found.find(|file| netsplit_scenario::failure::file::is_failure(file)).unwrap();
+    let failure = found.find(|file| netsplit_scenario::internal::failure::file::is_failure(file)).unwrap();
     fs::rename(failure, desk.0.join("course/failure.json")).unwrap();
 
     for (command, files) in [

@@ -1,7 +1,7 @@
 //! Generates the changes that lead from a model or a scenario to a neighbour.
 
 use super::subject::{Subject, mean_of};
-use netsplit::time::{Duration, format_span, milliseconds};
+use netsplit::simulation::time::{Duration, format_span, milliseconds};
 use rand::RngExt;
 use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;

@@ -1,13 +1,12 @@
 //! The models and scenarios, with the effective values of their keys.
 
 use netsplit::distribution::Distribution;
-use netsplit::time::Duration;
+use netsplit::simulation::time::Duration;
 use netsplit_scenario::Models;
-use netsplit_scenario::file::Scenario;
-use netsplit_scenario::file::overrides::Setting;
-use netsplit_scenario::file::shipped;
-use netsplit_scenario::following::with_following_times;
-use netsplit_scenario::short_forms::of_model;
+use netsplit_scenario::internal::file::overrides::Setting;
+use netsplit_scenario::internal::file::{Scenario, shipped};
+use netsplit_scenario::internal::following::with_following_times;
+use netsplit_scenario::internal::short_forms::of_model;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use toml::Value;

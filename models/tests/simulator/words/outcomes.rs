@@ -1,7 +1,7 @@
 //! An outcome agrees with the measures of its run, and with the way in which the run goes on.
 
-use netsplit::check::experiment::Trial;
-use netsplit_scenario::runner::{Finished, Observe};
+use netsplit::internal::experiment::Trial;
+use netsplit_scenario::internal::runner::{Finished, Observe};
 use std::collections::BTreeSet;
 
 const SEEDS: u64 = 60;
@@ -66,7 +66,8 @@ fn participants_are_blocked_only_if_they_stay_in_doubt() {
         let more = format!("{one}{}{restart}", fault(5 + seed / 2, &removal("coordinator", seed)));
         let [now, later] = [100, 3_000].map(|duration| run("two-phase-commit", duration, &more, seed));
 
-        let last_second = netsplit::time::Time::ZERO + netsplit::time::seconds(2)..later.end;
+        let last_second =
+            netsplit::simulation::time::Time::ZERO + netsplit::simulation::time::seconds(2)..later.end;
         let stays_in_doubt = later.metrics.totals()["in doubt"].over(last_second).maximum > 0;
         assert_eq!(line(&now, "blocked").is_some(), stays_in_doubt, "{seed}: {:?}", now.outcome);
         seen.insert((seed % 4, stays_in_doubt));

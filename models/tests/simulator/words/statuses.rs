@@ -1,10 +1,10 @@
 //! The status of a node agrees with the messages that it sends and the responses that it records.
 
-use netsplit::check::experiment::Trial;
 use netsplit::client::{KeyValueResponse, RequestId};
+use netsplit::internal::experiment::Trial;
+use netsplit::observe::record::{Observer, Record, What};
 use netsplit::prelude::*;
 use netsplit::process::{AnyValue, Outcome};
-use netsplit::record::{Observer, Record, What};
 use netsplit_models::{multi_paxos, paxos, queue, store, two_phase_commit};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -100,7 +100,11 @@ fn check(model: &str, parameters: &str, phrases: usize, oracle: Oracle) {
             witness = Some(sim.observe(Witness { oracle, names, statuses, restarted, checked, wrong }));
         });
         let run = run.expect("a run");
-        assert!(run.checks.iter().all(netsplit::judge::Checked::holds), "seed {seed}: {:?}", run.checks);
+        assert!(
+            run.checks.iter().all(netsplit::internal::judge::Checked::holds),
+            "seed {seed}: {:?}",
+            run.checks
+        );
 
         let witness = run.sim.observer(witness.expect("an observer"));
         assert!(witness.wrong.is_empty(), "seed {seed}: {:#?}", witness.wrong);

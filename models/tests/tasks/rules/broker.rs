@@ -1,8 +1,8 @@
 //! The rules about the broker, in the lesson on queues.
 
 use super::{Rule, Run, all, check, check_explanation};
-use netsplit::node::NodeId;
-use netsplit::time::{Duration, milliseconds};
+use netsplit::simulation::NodeId;
+use netsplit::simulation::time::{Duration, milliseconds};
 use netsplit_models::queue::Message::{self, Acknowledge, Confirmed, Deliver, Publish, Restarted};
 use netsplit_models::queue::{MessageId, Processed};
 

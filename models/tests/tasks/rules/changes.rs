@@ -1,12 +1,12 @@
 //! The changes in the menus of a lesson's run, as `menu.js`, `actions.js` and `cuts.js` in `web/controls` make them.
 
 use super::run::{Run, Setup};
+use netsplit::check::shrink::{Case, Spell};
 use netsplit::fault::{Change, Edit, Fault};
 use netsplit::network::links::Links;
-use netsplit::node::{NodeId, role_of};
-use netsplit::record::kind_of;
-use netsplit::shrink::{Case, Spell};
-use netsplit::time::{Duration, Time, milliseconds, seconds};
+use netsplit::observe::record::kind_of;
+use netsplit::simulation::time::{Duration, Time, milliseconds, seconds};
+use netsplit::simulation::{NodeId, role_of};
 use netsplit_tests::sample;
 use serde_json::json;
 use std::collections::BTreeSet;

@@ -1,7 +1,7 @@
 //! The rules of the lesson on Paxos. Its runs have three acceptors.
 
 use super::{Event, Rule, Run, all, assert_refuted, check, check_explanation};
-use netsplit::node::NodeId;
+use netsplit::simulation::NodeId;
 use netsplit_models::paxos::Message::{self, Accept, Accepted, Prepare, Promise, Rejected};
 use netsplit_models::paxos::{Ballot, Proposer, Vote};
 use std::collections::{BTreeMap, BTreeSet};

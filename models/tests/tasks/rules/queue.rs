@@ -2,11 +2,11 @@
 
 use super::changes::{Offer, with_fault};
 use super::{Rule, Run, Setup, all, assert_refuted, check, check_explanation};
+use netsplit::check::shrink::Case;
 use netsplit::fault::Fault;
-use netsplit::node::NodeId;
 use netsplit::process::station::Order;
-use netsplit::shrink::Case;
-use netsplit::time::{Time, milliseconds};
+use netsplit::simulation::NodeId;
+use netsplit::simulation::time::{Time, milliseconds};
 use netsplit_models::mm1::Message;
 
 const ORDERS: [(&str, Order); 5] = [

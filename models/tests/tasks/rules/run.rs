@@ -1,19 +1,17 @@
 //! A changed run of a lesson, as rules see it.
 
 use crate::{runner, shipped};
-use netsplit::check::experiment::Trial;
+use netsplit::check::shrink::Case;
 use netsplit::fault::Fault;
-use netsplit::metrics::Metrics;
+use netsplit::internal::experiment::Trial;
 use netsplit::network::Address;
-use netsplit::node::NodeId;
+use netsplit::observe::metrics::Metrics;
+use netsplit::observe::record::{Observer, Record, What};
 use netsplit::process::AnyValue;
-use netsplit::record::{Observer, Record, What};
-use netsplit::shrink::Case;
-use netsplit::simulation::{Engine, Observed};
-use netsplit::time::Time;
-use netsplit::world::World;
+use netsplit::simulation::time::Time;
+use netsplit::simulation::{Engine, NodeId, Observed, World};
 use netsplit_command::Portable;
-use netsplit_scenario::runner::{Observe, Runner};
+use netsplit_scenario::internal::runner::{Observe, Runner};
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 

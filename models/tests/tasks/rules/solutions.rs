@@ -3,13 +3,13 @@
 use super::changes::{Offer, SETTLING, each_run};
 use super::{Rule, Run, Setup};
 use crate::{runner, with_section};
-use netsplit::check::experiment::Trial;
+use netsplit::check::shrink::Case;
 use netsplit::fault::{Change, Edit};
-use netsplit::shrink::Case;
-use netsplit::time::{Duration, Time, format_span};
-use netsplit_scenario::file::tasks::TaskEntry;
-use netsplit_scenario::page::tasks;
-use netsplit_scenario::runner::{Observe, Runner};
+use netsplit::internal::experiment::Trial;
+use netsplit::simulation::time::{Duration, Time, format_span};
+use netsplit_scenario::internal::file::tasks::TaskEntry;
+use netsplit_scenario::internal::page::tasks;
+use netsplit_scenario::internal::runner::{Observe, Runner};
 use std::cell::LazyCell;
 use std::hash::{DefaultHasher, Hash, Hasher};
 

@@ -3,7 +3,7 @@
 use super::{Event, Rule, Run, all, check, check_explanation};
 use netsplit::client::KeyValueResponse::{Read, Written};
 use netsplit::client::RequestId;
-use netsplit::node::NodeId;
+use netsplit::simulation::NodeId;
 use netsplit_models::store::Message::{self, Done, Got, Put, Request, Stored};
 use netsplit_models::store::Replica;
 use std::collections::BTreeSet;

@@ -2,8 +2,8 @@
 
 use super::{Event, Rule, Run, all, assert_refuted, check, check_explanation};
 use netsplit::fault::Fault;
-use netsplit::node::NodeId;
-use netsplit::time::{Duration, milliseconds};
+use netsplit::simulation::NodeId;
+use netsplit::simulation::time::{Duration, milliseconds};
 use netsplit_models::two_phase_commit::Decision::{self, Abort, Commit};
 use netsplit_models::two_phase_commit::Message::{self, Decided, Inquire, Prepare, Prepared};
 use netsplit_models::two_phase_commit::{TransactionId, ledger};

@@ -2,10 +2,10 @@
 
 use super::{Message, Receiver, Sender};
 use crate::delivery::Delivery;
+use netsplit::check::Property;
 use netsplit::nemesis;
 use netsplit::prelude::*;
-use netsplit::property::Property;
-use netsplit::sorted::{Map, Set};
+use netsplit::process::sorted::{Map, Set};
 use netsplit_scenario::model::{Model, Setup, Timer, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;

@@ -1,10 +1,10 @@
 //! The model of HTTP: its parameters, its nodes and its properties.
 
 use super::{Message, Proxy, Resource, Server};
+use netsplit::check::Property;
 use netsplit::client::{Arrivals, Client, ClientOptions, Protocol, Reply, RequestId};
 use netsplit::distribution::{Distribution, constant, exponential};
 use netsplit::prelude::*;
-use netsplit::property::Property;
 use netsplit_scenario::model::{Model, Setup, Timer, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;

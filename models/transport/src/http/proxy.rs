@@ -2,7 +2,7 @@
 
 use super::{CONNECTION, Message, Mistake, Mode, Packet, Parameters, Resource, Transport};
 use netsplit::prelude::*;
-use netsplit::sorted::Map;
+use netsplit::process::sorted::Map;
 use netsplit_models_common::transport::{self, Event, Peer};
 use std::collections::VecDeque;
 use std::sync::Arc;

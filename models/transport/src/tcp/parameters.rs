@@ -2,10 +2,10 @@
 
 use super::{Congestion, Host, Router, Segment, State, Timeout};
 use crate::delivery::Delivery;
+use netsplit::check::{Phase, Property};
 use netsplit::prelude::*;
-use netsplit::property::{Phase, Property};
-use netsplit::sorted::Map;
-use netsplit::world::Checkpoint;
+use netsplit::process::sorted::Map;
+use netsplit::simulation::Checkpoint;
 use netsplit_scenario::model::{Model, Setup, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;

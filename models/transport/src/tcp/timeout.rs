@@ -1,7 +1,7 @@
 //! The retransmission timeout, after RFC 6298.
 
 use netsplit::prelude::*;
-use netsplit::time::Time;
+use netsplit::simulation::time::Time;
 use std::time::Duration;
 
 /// The granularity G of the clock.

@@ -2,9 +2,9 @@
 
 use netsplit::distribution::constant;
 use netsplit::fault::Edit;
-use netsplit::metrics::Metrics;
 use netsplit::nemesis::{one_way_partitions, partitions, pauses, slow_links};
 use netsplit::network::{Link, Probability};
+use netsplit::observe::metrics::Metrics;
 use netsplit::prelude::*;
 use netsplit_models_transport::arq::Protocol::{GoBackN, SelectiveRepeat, StopAndWait};
 use netsplit_models_transport::arq::{Arq, Message, Parameters, Protocol, Receiver, Sender};

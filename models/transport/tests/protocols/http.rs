@@ -2,11 +2,11 @@
 
 use netsplit::distribution::{Distribution, constant, exponential, mixture};
 use netsplit::fault::Edit;
-use netsplit::metrics::Metrics;
 use netsplit::network::Link;
+use netsplit::observe::metrics::Metrics;
 use netsplit::prelude::*;
 use netsplit::process::Outcome;
-use netsplit::time::Duration;
+use netsplit::simulation::time::Duration;
 use netsplit_models_transport::http::{Http, Mode, Parameters};
 use netsplit_scenario::model::{Model, Setup};
 

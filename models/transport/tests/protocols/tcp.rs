@@ -1,8 +1,8 @@
 //! TCP: each test is a sentence of an RFC, or a result that textbooks give.
 
 use netsplit::fault::Edit;
-use netsplit::metrics::Metrics;
 use netsplit::nemesis::{crashes, partitions, pauses, slow_links};
+use netsplit::observe::metrics::Metrics;
 use netsplit::prelude::*;
 use netsplit::process::Outcome;
 use netsplit_models_transport::tcp::{CWND, Host, Mistake, Parameters, SSTHRESH, Segment, State, Tcp};

@@ -1,7 +1,7 @@
 //! Grades as a table, and in the formats of other programs.
 
 use crate::results::junit::{Outcome, Suite};
-use netsplit::plot::sweep::csv_cell;
+use netsplit::internal::figures::csv_cell;
 use netsplit_course::class::Row;
 use netsplit_course::test::{Failure, Test};
 use serde_json::{Value, json};

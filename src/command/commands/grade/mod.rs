@@ -20,7 +20,7 @@ use netsplit_course::privacy::Privacy;
 use netsplit_course::submission::{self, Found};
 use netsplit_course::test::{self, Test};
 use netsplit_course::{compiler, executable, solution};
-use netsplit_scenario::models::Models;
+use netsplit_scenario::Models;
 use serde_json::{Value, json};
 use std::fs;
 use std::path::{Path, PathBuf};

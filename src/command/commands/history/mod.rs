@@ -19,12 +19,12 @@ use directory::find;
 use netsplit::checker::files::{
     CannotCheck, CheckedFile, Consistency, Fail, Initial, SPECIFICATIONS, proposals,
 };
+use netsplit::checker::history::recorded::HistoryError;
+use netsplit::checker::history::{Datum, Kind, RecordedHistory};
 use netsplit::checker::{Budget, Progress, Verdict, Witness};
-use netsplit::history::recorded::HistoryError;
-use netsplit::history::{Datum, Kind, RecordedHistory};
-use netsplit::time::parse_span;
-use netsplit_scenario::did_you_mean::{closest, unknown};
-use netsplit_scenario::file::read_text;
+use netsplit::simulation::time::parse_span;
+use netsplit_scenario::internal::did_you_mean::{closest, unknown};
+use netsplit_scenario::internal::file::read_text;
 use serde_json::json;
 use std::collections::BTreeSet;
 use std::io::Write;

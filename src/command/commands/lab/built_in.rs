@@ -7,7 +7,7 @@ use crate::results::document::document;
 use crate::results::lessons::Lesson;
 use crate::results::text::{Course, manual_files};
 use anyhow::Result;
-use netsplit_scenario::file::shipped;
+use netsplit_scenario::internal::file::shipped;
 use std::cell::RefCell;
 use std::path::{Path, PathBuf};
 

@@ -8,8 +8,9 @@ use crate::results::url;
 use crate::system::output::Directory;
 use crate::system::terminal::{progress_bar, say, warn};
 use anyhow::{Result, bail};
-use netsplit::page::{Engine, base64};
-use netsplit_scenario::file::{Scenario, inputs};
+use netsplit::internal::viewer::base64;
+use netsplit::simulation::page::Engine;
+use netsplit_scenario::internal::file::{Scenario, inputs};
 use std::path::Path;
 
 pub(super) fn export(lab: &Lab<'_>, mut site: Site, out: &Path, wasm: Option<&Path>) -> Result<()> {

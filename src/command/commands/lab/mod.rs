@@ -17,9 +17,9 @@ use crate::results::lessons::Lesson;
 use crate::settings::Settings;
 use crate::system::terminal::say_aside;
 use anyhow::{Context, Result, anyhow};
-use netsplit_scenario::did_you_mean::unknown;
-use netsplit_scenario::file::shipped;
-use netsplit_scenario::models::Models;
+use netsplit_scenario::Models;
+use netsplit_scenario::internal::did_you_mean::unknown;
+use netsplit_scenario::internal::file::shipped;
 use site::{Lab, Site};
 use std::path::{Path, PathBuf};
 

@@ -5,10 +5,10 @@ use super::wasm::why_not_in_browser;
 use crate::results::markdown::playground::{Files, PAGE};
 use anyhow::{Context, Result, bail, ensure};
 use netsplit_scenario::Models;
-use netsplit_scenario::file::overrides::Setting;
-use netsplit_scenario::file::{Scenario, read_text};
-use netsplit_scenario::following::with_following_times;
-use netsplit_scenario::runner::Runner;
+use netsplit_scenario::internal::file::overrides::Setting;
+use netsplit_scenario::internal::file::{Scenario, read_text};
+use netsplit_scenario::internal::following::with_following_times;
+use netsplit_scenario::internal::runner::Runner;
 use std::fs;
 use std::path::{Path, PathBuf};
 

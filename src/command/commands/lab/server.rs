@@ -3,8 +3,8 @@
 //! | request | answer |
 //! |---|---|
 //! | `GET /PATH` | the item of the site; a run is at `/NAME/` |
-//! | `POST /NAME/run` with `{"settings": ["replicas=5"], "seed": "8"}` | the run of a seed, as [JSON](netsplit::page) |
-//! | the same with `"case": "seed 7\ndrop n3>n1#4"` instead | the run of a [`Case`](netsplit::shrink::Case) |
+//! | `POST /NAME/run` with `{"settings": ["replicas=5"], "seed": "8"}` | the run of a seed, as [JSON](netsplit::simulation::page) |
+//! | the same with `"case": "seed 7\ndrop n3>n1#4"` instead | the run of a [`Case`](netsplit::check::shrink::Case) |
 //!
 //! Errors are answered as text. The server listens on loopback only, and refuses requests that name another host or come
 //! from another origin, so that no web site can reach it through the browser.

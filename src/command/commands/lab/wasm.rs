@@ -4,7 +4,7 @@
 
 use anyhow::{Context, Result, bail, ensure};
 use netsplit::ENGINE;
-use netsplit_scenario::runner::Runner;
+use netsplit_scenario::internal::runner::Runner;
 use std::path::{Path, PathBuf};
 use std::{env, fs};
 
@@ -38,7 +38,7 @@ pub(super) fn why_not_in_browser(runner: &Runner) -> Option<&'static str> {
 pub(super) fn read(file: Option<&Path>) -> Result<Vec<u8>> {
     let path = path(file)?;
     let shown = path.display();
-    netsplit_scenario::file::inputs::record(&path);
+    netsplit_scenario::internal::file::inputs::record(&path);
     let module = fs::read(&path).with_context(|| format!("{shown}: cannot read the WebAssembly"))?;
 
     let Some((version, engine)) = version_of(&module) else {

@@ -6,7 +6,7 @@ use super::verdicts::detail;
 use crate::results::gaps;
 use crate::results::junit::{Outcome, Suite};
 use crate::system::terminal::program;
-use netsplit::check::tally::{CheckTally, Extent, Gap, Status, Verdict};
+use netsplit::internal::tally::{CheckTally, Extent, Gap, Status, Verdict};
 
 /// Returns a suite for each row.
 pub(super) fn suites(sweep: &SweepResults) -> Vec<Suite> {

@@ -2,11 +2,12 @@
 
 use super::plan::Plan;
 use crate::system::terminal::{is_new, say_aside};
-use netsplit::plot::sweep::{self, Key};
+use netsplit::internal::figures;
+use netsplit::internal::figures::Key;
 use netsplit::plot::{Kind, Measure, Plot, PlotError};
-use netsplit_scenario::file::Scenario;
-use netsplit_scenario::file::overrides::Setting;
-use netsplit_scenario::runner::Runner;
+use netsplit_scenario::internal::file::Scenario;
+use netsplit_scenario::internal::file::overrides::Setting;
+use netsplit_scenario::internal::runner::Runner;
 
 /// `netsplit plot` draws no more figures unless the user lists them.
 const MAX_FIGURES: usize = 2;
@@ -37,7 +38,7 @@ pub(super) fn fit(plan: &Plan, scenario: &mut Scenario, keys: &[Key], has_figure
 
     if plan.only_measures {
         // A figure over the varied key must stay, so it comes first. Without one, the listed figures are about something else.
-        scenario.plots.listed.sort_by_key(|(_, plot)| !sweep::against_key(keys, &[plot]).is_empty());
+        scenario.plots.listed.sort_by_key(|(_, plot)| !figures::against_key(keys, &[plot]).is_empty());
         let room = if added(plan, scenario, keys).is_empty() { MAX_FIGURES } else { 0 };
         scenario.plots.listed.truncate(room);
     }
@@ -50,7 +51,7 @@ pub(super) fn added(plan: &Plan, scenario: &Scenario, keys: &[Key]) -> Vec<(Stri
         return Vec::new();
     }
 
-    let mut added = sweep::against_key(keys, &Vec::from_iter(plots.listed.iter().map(|(_, plot)| plot)));
+    let mut added = figures::against_key(keys, &Vec::from_iter(plots.listed.iter().map(|(_, plot)| plot)));
     if plan.only_measures && added.is_empty() && plots.listed.is_empty() {
         added.push(Plot::default().preset("latency-cdf"));
         if has_faults(scenario) {
@@ -78,7 +79,7 @@ pub(super) fn blocking(plan: &Plan, runners: &[&Runner]) -> Option<(String, Plot
         return None;
     }
 
-    let against_key = sweep::against_key(&plan.free_keys(), &[]).pop();
+    let against_key = figures::against_key(&plan.free_keys(), &[]).pop();
     let plot = against_key.unwrap_or_else(|| Plot::default().x(Measure::Time));
     let name = duration.replace(' ', "-");
 

@@ -6,9 +6,9 @@ use crate::arguments::ScenarioArguments;
 use crate::resolve::Rules;
 use crate::settings::note_foreign_key;
 use anyhow::Result;
-use netsplit::time::Duration;
-use netsplit_scenario::file::{Scenario, format_long};
-use netsplit_scenario::models::Models;
+use netsplit::simulation::time::Duration;
+use netsplit_scenario::Models;
+use netsplit_scenario::internal::file::{Scenario, format_long};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Returns the inputs of the rows with these values.

@@ -4,11 +4,11 @@ use super::plan::Plan;
 use super::row::Row;
 use crate::system::terminal::warn;
 use anyhow::{Context, Result, bail};
-use netsplit::check::experiment::Trial;
-use netsplit::plot::sweep::SweepData;
-use netsplit_scenario::did_you_mean::{closest, unknown};
-use netsplit_scenario::file::Scenario;
-use netsplit_scenario::runner::Observe;
+use netsplit::internal::experiment::Trial;
+use netsplit::internal::figures::SweepData;
+use netsplit_scenario::internal::did_you_mean::{closest, unknown};
+use netsplit_scenario::internal::file::Scenario;
+use netsplit_scenario::internal::runner::Observe;
 
 /// A dry run may add at most one to so many runs.
 const RUNS_PER_DRY_RUN: u64 = 10;

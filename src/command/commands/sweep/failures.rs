@@ -8,10 +8,10 @@ use crate::system::terminal::{program_name, report, say_aside, warn};
 use crate::system::{interrupt, progress};
 use anyhow::Result;
 use netsplit::check::shrink::Options as Search;
-use netsplit::judge::first_violated;
-use netsplit_scenario::failure::Counterexample;
-use netsplit_scenario::page::whole;
-use netsplit_scenario::runner::Runner;
+use netsplit::internal::judge::first_violated;
+use netsplit_scenario::internal::failure::Counterexample;
+use netsplit_scenario::internal::page::whole;
+use netsplit_scenario::internal::runner::Runner;
 use std::collections::BTreeMap;
 
 /// The runs from the stop of shrinking to the report: the candidate in progress, and the smallest case for its size, its names, its

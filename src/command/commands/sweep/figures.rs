@@ -8,11 +8,12 @@ use crate::results::undrawn::Undrawn;
 use crate::system::output::Directory;
 use crate::system::terminal::{program, quoted, report};
 use anyhow::{Context, Result, ensure};
-use netsplit::plot::sweep::{self, SweepData};
+use netsplit::internal::figures;
+use netsplit::internal::figures::SweepData;
 use netsplit::plot::{Drawing, Measure, Plot};
-use netsplit::time::Time;
-use netsplit_scenario::file::is_same_file;
-use netsplit_scenario::file::time_scale::noted;
+use netsplit::simulation::time::Time;
+use netsplit_scenario::internal::file::is_same_file;
+use netsplit_scenario::internal::file::time_scale::noted;
 use std::collections::BTreeSet;
 use std::path::Path;
 
@@ -21,7 +22,7 @@ pub(crate) fn prepare(out: &Path, files: &[&str], plan: &Plan, rows: &[Row]) -> 
     let scenario = &rows[0].runner.scenario;
     let keys = plan.free_keys();
     let mut names = scenario.plots.check(Some(&keys))?;
-    let presets = if files.is_empty() && !names.is_empty() { Vec::new() } else { sweep::names() };
+    let presets = if files.is_empty() && !names.is_empty() { Vec::new() } else { figures::names() };
     names.extend(choice::added(plan, scenario, &keys).into_iter().map(|(name, _)| name));
     names.extend(blocking(plan, rows).map(|(name, _)| name));
     Directory::prepare(out, files, &Vec::from_iter(names.iter().map(String::as_str).chain(presets)))
@@ -81,7 +82,7 @@ pub(crate) fn draw(plan: &Plan, rows: &mut [Row]) -> Figures {
     if plan.only_measures && rows.iter().all(is_undisturbed) {
         chosen.truncate(1);
     }
-    let mut suitable = sweep::suitable_with_load(&sweep, varies_load(rows));
+    let mut suitable = figures::suitable_with_load(&sweep, varies_load(rows));
     if scenario.plots.listed.is_empty() && !plan.only_measures {
         chosen.extend(
             suitable.drain(..).map(|name| (name.to_string(), scenario.plots.style.clone().preset(name))),
@@ -215,13 +216,13 @@ fn describe(Row { runner, measured, theory, .. }: &mut Row) {
 fn varies_load(rows: &[Row]) -> bool {
     let loads =
         BTreeSet::from_iter(rows.iter().map(|row| load_parameters(&row.runner.scenario.content.parameters)));
-    loads.len() > 1 || rows[0].values.iter().any(|(key, _)| sweep::sets_load(key))
+    loads.len() > 1 || rows[0].values.iter().any(|(key, _)| figures::sets_load(key))
 }
 
 fn load_parameters(table: &toml::Table) -> Vec<String> {
     let mut values = Vec::new();
     for (key, value) in table {
-        if sweep::sets_load(key) {
+        if figures::sets_load(key) {
             values.push(value.to_string());
         } else if let Some(inner) = value.as_table() {
             values.extend(load_parameters(inner));

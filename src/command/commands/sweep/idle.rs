@@ -5,7 +5,7 @@
 use super::plan::Plan;
 use super::row::Row;
 use anyhow::{Result, bail};
-use netsplit_scenario::runner::Runner;
+use netsplit_scenario::internal::runner::Runner;
 use std::collections::BTreeSet;
 
 /// Checks the varied keys by all that is known: the scenarios of the rows, and the runs that they have.

@@ -2,10 +2,11 @@
 
 use crate::results::operations::Operations;
 use crate::results::received::Received;
-use netsplit::metrics::Outcomes;
-use netsplit::plot::sweep::{Runs, Wanted};
-use netsplit::time::Time;
-use netsplit_scenario::runner::Finished;
+use netsplit::internal::figures::Wanted;
+use netsplit::observe::metrics::Outcomes;
+use netsplit::plot::Runs;
+use netsplit::simulation::time::Time;
+use netsplit_scenario::internal::runner::Finished;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 

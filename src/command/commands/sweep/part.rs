@@ -11,10 +11,10 @@ use crate::released;
 use crate::system::terminal::say_aside;
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use netsplit::check::seeds::Part;
-use netsplit::check::tally::Tally;
-use netsplit::fingerprint::fingerprint;
-use netsplit::plot::sweep::Examples;
-use netsplit_scenario::file::Scenario;
+use netsplit::internal::figures::Examples;
+use netsplit::internal::tally::Tally;
+use netsplit::process::fingerprint;
+use netsplit_scenario::internal::file::Scenario;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -268,7 +268,7 @@ impl Progress {
             // `to_writer` would escape the long strings in this crate, which is not optimized.
             let line = Line { tally: &row.tally, measured: &row.measured, examples: row.examples.as_ref() };
             let line = serde_json::to_value(line)?;
-            write!(writer, "\n{}", netsplit::mask::masked(&line.to_string()))?;
+            write!(writer, "\n{}", netsplit::internal::mask::masked(&line.to_string()))?;
         }
         Ok(())
     }
@@ -331,7 +331,9 @@ fn lines(path: &Path) -> Result<Option<Lines<BufReader<File>>>> {
 /// Gives saved checks their names back, in which a secret may be masked.
 fn unmask_names(saved: &mut Tally, own: &Tally) {
     for check in &mut saved.checks {
-        if let Some(own) = own.checks.iter().find(|own| netsplit::mask::masked(&own.name) == check.name) {
+        if let Some(own) =
+            own.checks.iter().find(|own| netsplit::internal::mask::masked(&own.name) == check.name)
+        {
             check.name.clone_from(&own.name);
         }
     }

@@ -5,7 +5,7 @@ use crate::Exit;
 use anyhow::{Result, ensure};
 use clap::builder::Resettable;
 use clap::{Arg, Id};
-use netsplit_scenario::models::Models;
+use netsplit_scenario::Models;
 
 /// Turns a flag of `sweep` into that of `plot`.
 pub(crate) fn adapt(flag: Arg) -> Arg {

@@ -3,7 +3,7 @@
 use super::plan::Plan;
 use super::row::Row;
 use crate::system::terminal::{WIDTH, say, say_wrapped};
-use netsplit::plot::sweep::{Column, Key, SweepData, Table};
+use netsplit::internal::figures::{Column, Key, SweepData, Table};
 
 /// Headings are broken into lines of the first of these widths with which the table fits, or else the last.
 const HEADING_WIDTHS: [usize; 4] = [WIDTH, 24, 18, 12];

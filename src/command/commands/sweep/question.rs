@@ -9,7 +9,7 @@ use super::row::Row;
 use crate::system::written::numbered;
 use anyhow::{Context, Result, bail};
 use netsplit::check::seeds::Part;
-use netsplit::fingerprint::fingerprint;
+use netsplit::process::fingerprint;
 use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};

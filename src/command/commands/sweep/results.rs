@@ -13,10 +13,10 @@ use crate::system::interrupt;
 use crate::system::output::Directory;
 use crate::system::terminal::{report, say, warn};
 use anyhow::{Result, ensure};
-use netsplit::check::Budgets;
-use netsplit::check::driver::{Driver, FailFast};
 use netsplit::check::seeds::Part;
-use netsplit::plot::sweep::SweepData;
+use netsplit::internal::Budgets;
+use netsplit::internal::driver::{Driver, FailFast};
+use netsplit::internal::figures::SweepData;
 use std::path::PathBuf;
 use std::sync::OnceLock;
 

@@ -3,9 +3,9 @@
 use crate::arguments::ScenarioArguments;
 use crate::resolve::Rules;
 use anyhow::Result;
-use netsplit_scenario::file::overrides::path_of;
-use netsplit_scenario::file::{Content, Scenario};
-use netsplit_scenario::models::Models;
+use netsplit_scenario::Models;
+use netsplit_scenario::internal::file::overrides::path_of;
+use netsplit_scenario::internal::file::{Content, Scenario};
 
 /// Keys and their values.
 pub(super) type Values = Vec<(String, String)>;

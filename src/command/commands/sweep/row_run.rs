@@ -2,11 +2,11 @@
 
 use super::measured::Measured;
 use netsplit::check::shrink::Case;
-use netsplit::check::tally::Tally;
-use netsplit::judge::Checked;
-use netsplit::plot::sweep::{Examples, Wanted};
-use netsplit_scenario::file::Scenario;
-use netsplit_scenario::runner::Finished;
+use netsplit::internal::figures::{Examples, Wanted};
+use netsplit::internal::judge::Checked;
+use netsplit::internal::tally::Tally;
+use netsplit_scenario::internal::file::Scenario;
+use netsplit_scenario::internal::runner::Finished;
 use std::mem::take;
 
 pub(super) struct RowRun {

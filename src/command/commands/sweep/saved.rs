@@ -26,7 +26,7 @@ impl Saved {
         let Part { number, of } = progress.part();
         let whole = out.join("part.jsonl");
         let path = if of == 1 { whole.clone() } else { out.join(format!("part-{number}-of-{of}.jsonl")) };
-        netsplit_scenario::file::inputs::set_apart(out);
+        netsplit_scenario::internal::file::inputs::set_apart(out);
         // Reports a directory that cannot be written before the runs.
         PartialFile::create(&path)?;
         let mut saved = Saved { path, is_current: false, is_earlier: false, old: None };

@@ -9,9 +9,9 @@ use crate::arguments::command_line;
 use crate::system::interrupt;
 use crate::system::output::Directory;
 use crate::system::terminal::program;
-use netsplit::check::driver::Ending;
-use netsplit::check::tally::{Extent, Status, Verdicts};
-use netsplit_scenario::runner::Runner;
+use netsplit::internal::driver::Ending;
+use netsplit::internal::tally::{Extent, Status, Verdicts};
+use netsplit_scenario::internal::runner::Runner;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 pub(crate) struct SweepResults {

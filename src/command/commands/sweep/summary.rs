@@ -13,12 +13,11 @@ use crate::results::operations::{QUEUED, rate, rounded, three_digits};
 use crate::results::received::Per;
 use crate::system::output::say_written;
 use crate::system::terminal::{program, say, say_caveats, say_factors, say_title, say_under};
-use netsplit::check::finding::Finding;
-use netsplit::check::tally::{CheckTally, Extent, Gap, Verdict};
-use netsplit::metrics::gauge_label;
-use netsplit::plot::Measure;
-use netsplit::plot::sweep::OverSeeds;
-use netsplit::plot::sweep::{Runs, Table, Warning, csv_cell, estimate_cells};
+use netsplit::internal::figures::{Table, Warning, csv_cell, estimate_cells};
+use netsplit::internal::finding::Finding;
+use netsplit::internal::tally::{CheckTally, Extent, Gap, Verdict};
+use netsplit::observe::metrics::gauge_label;
+use netsplit::plot::{Measure, OverSeeds, Runs};
 use serde_json::{Map, Value as Json, json};
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -189,7 +188,7 @@ fn check_json(sweep: &SweepResults, row: &Row, check: &CheckTally) -> Json {
 fn reason(finding: &Finding) -> String {
     match finding.nondeterminism {
         Some(_) => finding.summary(),
-        None => netsplit_scenario::runner::reason(&finding.violated),
+        None => netsplit_scenario::internal::runner::reason(&finding.violated),
     }
 }
 

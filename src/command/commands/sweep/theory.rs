@@ -1,9 +1,9 @@
 //! Asks the model of a row for its closed forms.
 
 use super::plan::Plan;
-use netsplit::plot::sweep::Theory;
-use netsplit_scenario::models::Models;
-use netsplit_scenario::runner::Runner;
+use netsplit::internal::figures::Theory;
+use netsplit_scenario::Models;
+use netsplit_scenario::internal::runner::Runner;
 
 /// A sweep with more rows has enough points for a smooth curve, and would take long to read them all again.
 const MAX_ROWS: usize = 100;

@@ -4,9 +4,9 @@ use super::row::{Failure, Row, models};
 use super::state::SweepResults;
 use crate::results::{assertions, gaps};
 use crate::system::terminal::{program, say, say_document, say_fitted};
-use netsplit::check::experiment::BECOMES_READY;
-use netsplit::check::report::Document;
-use netsplit::check::tally::{CheckTally, Extent, Gap, Status, Unjudged, Verdict};
+use netsplit::internal::experiment::BECOMES_READY;
+use netsplit::internal::report::Document;
+use netsplit::internal::tally::{CheckTally, Extent, Gap, Status, Unjudged, Verdict};
 use netsplit::plot::Measure;
 
 /// The indentation of the details of a verdict.

@@ -6,10 +6,11 @@ use crate::resolve::{Named, resolve};
 use crate::results::lessons::Lesson;
 use crate::system::terminal::say;
 use anyhow::{Context, Result};
-use netsplit::page::Parameter;
-use netsplit_scenario::file::{TEMPLATE, read_text, shipped};
-use netsplit_scenario::models::{AnyModel, Models};
-use netsplit_scenario::short_forms;
+use netsplit::simulation::page::Parameter;
+use netsplit_scenario::Models;
+use netsplit_scenario::internal::file::{TEMPLATE, read_text, shipped};
+use netsplit_scenario::internal::models::AnyModel;
+use netsplit_scenario::internal::short_forms;
 use std::path::Path;
 
 /// The max number of parameters in the template of a model.

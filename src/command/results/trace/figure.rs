@@ -3,10 +3,11 @@
 use super::TraceOptions;
 use crate::system::terminal::{say_aside, warn};
 use anyhow::{Context, Result, bail, ensure};
-use netsplit::judge::Checked;
-use netsplit::page::Recording;
-use netsplit::plot::{Drawing, SpaceTime, Undrawable};
-use netsplit::time::{Time, format_span, parse_span};
+use netsplit::internal::figures::{SpaceTime, Undrawable};
+use netsplit::internal::judge::Checked;
+use netsplit::plot::Drawing;
+use netsplit::simulation::page::Recording;
+use netsplit::simulation::time::{Time, format_span, parse_span};
 use std::ops::RangeInclusive;
 
 pub(super) type Interval = RangeInclusive<Time>;

@@ -2,9 +2,9 @@
 
 use crate::system::output::PartialFile;
 use anyhow::Result;
-use netsplit::mask::masked;
-use netsplit::node::Names;
-use netsplit::record::{Observer, Record, What, kind_of, text_up_to};
+use netsplit::internal::mask::masked;
+use netsplit::observe::record::{Observer, Record, What, kind_of, text_up_to};
+use netsplit::simulation::Names;
 use serde_json::json;
 use std::cell::RefCell;
 use std::io::{self, Write};

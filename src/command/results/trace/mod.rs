@@ -9,11 +9,11 @@ use crate::system::terminal::warn;
 use anyhow::{Context, Result, bail, ensure};
 use figure::Interval;
 use lines::Lines;
-use netsplit::judge::Checked;
-use netsplit::page::{Format, Recording};
+use netsplit::internal::judge::Checked;
 use netsplit::simulation::Engine;
-use netsplit_scenario::page::warn_if_cut;
-use netsplit_scenario::runner::{Observe, Runner};
+use netsplit::simulation::page::{Format, Recording};
+use netsplit_scenario::internal::page::warn_if_cut;
+use netsplit_scenario::internal::runner::{Observe, Runner};
 use std::io::Write;
 use std::path::{Path, PathBuf};
 

@@ -148,7 +148,7 @@ fn decimal(name: &str, number: f64) -> Decimal {
 impl Distribution {
     /// Returns the sample for `number`, a uniform 64-bit random number.
     ///
-    /// Log-normal and Pareto samples are limited to ten years, so that [`Time`](crate::time::Time) does not
+    /// Log-normal and Pareto samples are limited to ten years, so that [`Time`](crate::simulation::time::Time) does not
     /// overflow.
     #[inline]
     pub fn sample(&self, number: u64) -> Duration {

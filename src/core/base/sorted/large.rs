@@ -389,7 +389,7 @@ impl<'de, T: Deserialize<'de> + Ord> Deserialize<'de> for LargeSet<T> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::fingerprint::fingerprint;
+    use crate::process::fingerprint;
     use proptest::prelude::*;
     use std::collections::{BTreeMap, BTreeSet};
 

@@ -419,7 +419,7 @@ impl<'de, T: Deserialize<'de>> Deserialize<'de> for Set<T> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::fingerprint::fingerprint;
+    use crate::process::fingerprint;
     use proptest::prelude::*;
     use std::collections::{BTreeMap, BTreeSet};
 

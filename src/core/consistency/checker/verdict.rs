@@ -15,7 +15,7 @@ pub enum Verdict {
 }
 
 impl Verdict {
-    /// Returns the verdict that a history is wrong for this reason, for a [promise](crate::promise::Promise::of) of your own.
+    /// Returns the verdict that a history is wrong for this reason, for a [promise](crate::check::Promise::of) of your own.
     pub fn violated(sentence: impl Into<String>) -> Self {
         Verdict::Violated(Box::new(Witness { sentence: sentence.into(), ..Witness::default() }))
     }

@@ -21,7 +21,7 @@ const RECORDS_PER_POLL: u64 = 4_096;
 
 /// The observer that has the metrics of a run.
 #[derive(Default)]
-#[allow(missing_debug_implementations, reason = "internal")]
+#[allow(missing_docs, missing_debug_implementations, reason = "internal")]
 pub struct Folding {
     /// They lack all that is folded.
     pub metrics: Metrics,

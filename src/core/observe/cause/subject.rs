@@ -1,6 +1,7 @@
 //! The things that the error of a property names, such as `order 17`, and whether a text is about them.
 
-use crate::base::node::{Names, NodeId};
+use crate::base::names::Names;
+use crate::base::node::NodeId;
 use crate::base::sorted::Set;
 
 /// A number after one of these words counts things, and names none.

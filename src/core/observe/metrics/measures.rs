@@ -52,7 +52,7 @@ pub struct Measures {
     pub time_served: Fraction,
     /// The longest time for which one client was not served.
     pub longest_outage: Duration,
-    /// The reads that were [stale](crate::staleness).
+    /// The reads that were [stale](crate::observe::staleness).
     pub stale_reads: Fraction,
     /// The latencies of the operations that succeeded, sorted.
     pub latencies: Vec<Duration>,

@@ -22,8 +22,8 @@ pub(crate) use words::{COPY, TEMPLATES};
 
 use super::record::DropReason;
 use crate::base::index::Index;
-use crate::base::names::{Listed, Prefixes};
-use crate::base::node::{Names, NodeId};
+use crate::base::names::{Listed, Names, Prefixes};
+use crate::base::node::NodeId;
 use crate::base::sorted::{Map, Set};
 use crate::base::time::{Duration, Time};
 use crate::faults::fault::{Fault, InForce};

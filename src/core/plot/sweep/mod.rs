@@ -18,27 +18,10 @@ mod theory;
 mod warning;
 mod words;
 
-pub use crate::measure::counts::{Counts, OverSeeds, estimate_cells, share_text};
-pub use crate::measure::runs::Runs;
-pub use crate::tables::csv::csv_cell;
 pub use data::{Key, SweepData};
+pub use defaults::{against_key, sets_load, suitable, suitable_with_load};
+pub use example::Example;
 pub use warning::Warning;
-
-#[doc(hidden)]
-pub use crate::measure::{
-    examples::Examples,
-    fold::{Folded, Folding, Wanted},
-    theory::Theory,
-    windows::default_window,
-};
-#[doc(hidden)]
-pub use {
-    super::basis::Basis,
-    super::spot::{Datum, Spot},
-    super::table::{Cell, Column, Table},
-    defaults::{against_key, sets_load, suitable, suitable_with_load},
-    example::Example,
-};
 
 use super::chart::{Caption, Chart, Quantity, Scope, Series};
 use super::description::Plot;
@@ -50,10 +33,8 @@ use super::released::Figure;
 use super::values::{Kind, Names};
 use crate::measure::grouping::{Grouping, LATENCY, STAGES};
 use crate::measure::quantity::Measure;
-
-#[doc(hidden)]
-#[deprecated(note = "use `SweepData`")]
-pub type Sweep<'a> = SweepData<'a>;
+use crate::measure::runs::Runs;
+use crate::tables::csv::csv_cell;
 
 impl Plot {
     /// Checks that the figure can show a sweep over `keys`, and returns the name of its files.

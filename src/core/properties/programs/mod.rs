@@ -1,6 +1,6 @@
 //! The properties that only real programs have.
 
-#[doc(hidden)]
+#[allow(missing_docs, reason = "internal")]
 pub mod assertions;
-#[doc(hidden)]
+#[allow(missing_docs, reason = "internal")]
 pub mod ending;

@@ -1,7 +1,7 @@
 //! The whole explanation of a run, as `netsplit explain` prints it.
 
 use super::{Causes, Comparison, Decided, Effort, SingleFaults};
-use crate::base::node::Names;
+use crate::base::names::Names;
 use crate::properties::judge::Checked;
 use crate::replay::finding::headline;
 use crate::replay::shrink::{Options, Shrunk};

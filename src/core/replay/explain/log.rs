@@ -1,6 +1,7 @@
 //! The events of a run, named so that those of two runs can be compared.
 
-use crate::base::node::{Names, NodeId};
+use crate::base::names::Names;
+use crate::base::node::NodeId;
 use crate::base::sorted::LargeMap;
 use crate::base::time::Time;
 use crate::observe::trace::{Kind, Trace};

@@ -19,7 +19,7 @@ pub(crate) use trace::MAX_STATE_BYTES;
 pub use trace::Trace;
 
 use crate::base::caught::caught;
-use crate::base::node::Names;
+use crate::base::names::Names;
 use crate::faults::nemesis::Tolerance;
 use crate::properties::judge::Checked;
 use crate::properties::property::When;

@@ -1,7 +1,7 @@
 //! Repeats a failing run, to tell what led to its violation.
 
 use crate::base::caught::caught;
-use crate::base::node::Names;
+use crate::base::names::Names;
 use crate::observe::cause::Cause;
 use crate::observe::diagram::Diagram;
 use crate::observe::story::Story;

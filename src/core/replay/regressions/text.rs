@@ -1,4 +1,4 @@
-//! The text of a kept failure: the lines of a [`Case`](crate::shrink::Case), with names for nodes, and with a tie after a
+//! The text of a kept failure: the lines of a [`Case`](crate::check::shrink::Case), with names for nodes, and with a tie after a
 //! fault or an edit. Nodes can also be written as ids, as in the files of version 0.1.0.
 //!
 //! ```text

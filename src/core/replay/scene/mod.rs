@@ -8,7 +8,7 @@ mod choice;
 pub(crate) use choice::{Ending, observe_parts};
 
 use crate::base::caught::caught;
-use crate::base::node::Names;
+use crate::base::names::Names;
 use crate::base::time::Time;
 use crate::observe::cause::Cause;
 use crate::observe::trace::{Detail, Trace};

@@ -21,7 +21,7 @@ impl Default for Options {
 
 /// The limits of a search, and how its caller follows it.
 #[doc(hidden)]
-#[allow(missing_debug_implementations, reason = "internal")]
+#[allow(missing_docs, missing_debug_implementations, reason = "internal")]
 pub struct Shrinking<'s> {
     pub options: Options,
     /// The max number of events that its runs take without a gain.

@@ -1,7 +1,8 @@
 //! Describes a case for readers. `text.rs` has the format that is stored.
 
 use super::{Base, Case, Drawn, Redraw};
-use crate::base::node::{Names, NodeId};
+use crate::base::names::Names;
+use crate::base::node::NodeId;
 use crate::base::time::{Time, format_span};
 use crate::faults::fault::Edit;
 use crate::viewer::Recording;

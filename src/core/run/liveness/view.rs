@@ -2,7 +2,7 @@
 
 use super::clients::{Clients, Wait, operations};
 use super::clock::{Clock, Moment};
-use crate::base::node::Names;
+use crate::base::names::Names;
 use crate::base::sorted::Set;
 use crate::base::time::{Duration, format_span};
 use crate::observe::record::text_up_to;

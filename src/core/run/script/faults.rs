@@ -3,7 +3,8 @@
 use super::log::Action;
 use super::nodes::list;
 use super::{Script, or_fail};
-use crate::base::node::{Names, NodeId};
+use crate::base::names::Names;
+use crate::base::node::NodeId;
 use crate::base::time::Duration;
 use crate::faults::fault::Fault;
 use crate::network::links::Links;

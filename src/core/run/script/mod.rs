@@ -15,7 +15,8 @@ pub use faults::Applied;
 pub(crate) use report::Listing;
 
 use super::experiment::{End, Experiment};
-use crate::base::node::{Names, NodeId};
+use crate::base::names::Names;
+use crate::base::node::NodeId;
 use crate::base::time::{Duration, Time, format_span, seconds};
 use crate::network::Address;
 use crate::properties::property::Answer;

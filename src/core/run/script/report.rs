@@ -1,7 +1,7 @@
 //! Lists the steps of a script for a report, each with its events.
 
 use super::log::{Action, Event, Log, Step};
-use crate::base::node::Names;
+use crate::base::names::Names;
 use crate::base::sort::ColdSort;
 use crate::base::sorted::LargeSet;
 use crate::base::time::Time;

@@ -24,7 +24,7 @@ pub(crate) struct Sequence<'r> {
     pub periods: Map<usize, Period<'r>>,
     /// The start and the end of each timer that is drawn while it runs out, by the row at which it fires.
     pub countdowns: Map<usize, (Time, Time)>,
-    /// The number of [minor](crate::record::is_minor) messages that are left out.
+    /// The number of [minor](crate::observe::record::is_minor) messages that are left out.
     pub folded: usize,
     /// The number of repeated messages that are left out.
     pub repeated: usize,

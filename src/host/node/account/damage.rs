@@ -5,12 +5,12 @@ use super::{Account, clock, shortened};
 use crate::packet::Purpose;
 use crate::wire::Topic;
 use netsplit::fault::{DnsFault, Fault};
-use netsplit::links::Links;
-use netsplit::node::{Names, NodeId};
-use netsplit::page::{Entry, EntryKind};
+use netsplit::internal::viewer::{Entry, EntryKind};
+use netsplit::network::links::Links;
+use netsplit::observe::record::DropReason;
 use netsplit::process::sorted::{Map, Set};
-use netsplit::record::DropReason;
-use netsplit::time::Time;
+use netsplit::simulation::time::Time;
+use netsplit::simulation::{Names, NodeId};
 
 /// The most faults that get a row.
 const MAX_FAULTS: usize = 5;

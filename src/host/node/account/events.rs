@@ -8,10 +8,10 @@ use crate::operations::FailedRequest;
 use crate::packet::{Packet, Purpose, Segment};
 use crate::wire::{Label, Topic};
 use netsplit::fault::Fault;
-use netsplit::node::NodeId;
+use netsplit::observe::record::{DropReason, Observer, Record, What, is_minor, kind_of, text_up_to};
 use netsplit::process::AnyValue;
-use netsplit::record::{DropReason, Observer, Record, What, is_minor, kind_of, text_up_to};
-use netsplit::time::Time;
+use netsplit::simulation::NodeId;
+use netsplit::simulation::time::Time;
 use netsplit_linux::internal::ThreadEvent;
 
 /// Messages and operations are kept up to this length.

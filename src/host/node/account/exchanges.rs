@@ -1,9 +1,9 @@
 //! The requests between all nodes, each with its outcome.
 
 use crate::wire::{Derived, Id};
-use netsplit::node::NodeId;
-use netsplit::sorted::{LargeMap, Map};
-use netsplit::time::Time;
+use netsplit::process::sorted::{LargeMap, Map};
+use netsplit::simulation::NodeId;
+use netsplit::simulation::time::Time;
 
 /// A request, or an attempt to connect.
 pub(super) struct Exchange {

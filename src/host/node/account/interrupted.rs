@@ -6,8 +6,8 @@ use super::events::LONGEST;
 use super::exchanges::Exchange;
 use super::{Account, clock, shortened};
 use netsplit::fault::Fault;
-use netsplit::page::Entry;
-use netsplit::time::Time;
+use netsplit::internal::viewer::Entry;
+use netsplit::simulation::time::Time;
 use std::cmp::Reverse;
 
 /// The most requests that get a row, and the most calls that are listed for each.

@@ -11,16 +11,15 @@ use super::Host;
 use super::checks::hosts;
 use crate::wire::Topic;
 use events::{Events, Line, Message};
-use netsplit::check::experiment::BECOMES_READY;
+use netsplit::check::When;
 use netsplit::fault::Fault;
-use netsplit::node::NodeId;
-use netsplit::page::{Entry, EntryKind};
-use netsplit::property::When;
-use netsplit::record::Observer;
-use netsplit::simulation::programs::Violated;
-use netsplit::sorted::Map;
-use netsplit::time::Time;
-use netsplit::world::World;
+use netsplit::internal::experiment::BECOMES_READY;
+use netsplit::internal::programs::Violated;
+use netsplit::internal::viewer::{Entry, EntryKind};
+use netsplit::observe::record::Observer;
+use netsplit::process::sorted::Map;
+use netsplit::simulation::time::Time;
+use netsplit::simulation::{NodeId, World};
 use std::cmp::Reverse;
 
 /// The lines of an account. With the heading of a report, they fill a screen of 25.

@@ -2,9 +2,9 @@
 
 use super::Account;
 use super::events::Line;
-use netsplit::page::Entry;
-use netsplit::sorted::{LargeMap, LargeSet};
-use netsplit::time::Time;
+use netsplit::internal::viewer::Entry;
+use netsplit::process::sorted::{LargeMap, LargeSet};
+use netsplit::simulation::time::Time;
 use std::cmp::Reverse;
 
 /// Parts of the words with which programs report trouble, and changes of their role.

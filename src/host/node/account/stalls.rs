@@ -3,10 +3,10 @@
 use super::{Account, shortened};
 use crate::node::checks::hosts;
 use crate::node::threads::describe;
-use netsplit::node::NodeId;
-use netsplit::page::{Entry, EntryKind};
+use netsplit::internal::viewer::{Entry, EntryKind};
 use netsplit::process::sorted::Set;
-use netsplit::time::{Duration, Time, format_span};
+use netsplit::simulation::NodeId;
+use netsplit::simulation::time::{Duration, Time, format_span};
 use netsplit_linux::internal::{Position, Stall, ThreadEvent};
 use std::cmp::Reverse;
 

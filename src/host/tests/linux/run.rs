@@ -1,7 +1,7 @@
 //! Compiles the programs, and runs a case natively or as nodes.
 
-use netsplit::node::Handle;
 use netsplit::prelude::*;
+use netsplit::simulation::Handle;
 use netsplit_host::{Host, Packet};
 use std::fs::{self, File};
 use std::io::{self, Read, Write};

@@ -81,7 +81,7 @@ fn the_wall_clock_can_jump_to_before_the_start() {
     let mut sim = Simulation::<Packet>::new(1);
     let node = sim.add("node", shell("sleep 2; date +%s; sleep 3; date +%s"));
     sim.run_for(seconds(1));
-    sim.jump_clock(node, netsplit::clock::Offset::behind(seconds(60)));
+    sim.jump_clock(node, netsplit::simulation::clock::Offset::behind(seconds(60)));
     sim.run_for(seconds(9));
     let printed: Vec<&str> = sim[node].lines().iter().map(|line| line.text.as_str()).collect();
     assert_eq!(printed, [-58, -55].map(|seconds| (1_767_225_600 + seconds).to_string()));

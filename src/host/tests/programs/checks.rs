@@ -1,12 +1,11 @@
 //! The checks that programs bring into a sweep, their accounts, and the records that they read.
 
 use super::*;
-use netsplit::check::Sweep;
-use netsplit::check::experiment::{End, Experiment, Trial};
-use netsplit::check::finding::Trace;
-use netsplit::property::Property;
-use netsplit::shrink::Failure;
-use netsplit::time::Time;
+use netsplit::check::shrink::Failure;
+use netsplit::check::{Property, Sweep};
+use netsplit::internal::experiment::{End, Experiment, Trial};
+use netsplit::internal::finding::Trace;
+use netsplit::simulation::time::Time;
 use netsplit_host::checks::{ends_with_status, no_program_fails};
 use netsplit_host::harness::Harness;
 

@@ -1,7 +1,7 @@
 //! Steps of the wall clock. No test may set the real one, so the expected times were recorded on Linux 6.12 in a virtual machine.
 
 use super::*;
-use netsplit::clock::Offset;
+use netsplit::simulation::clock::Offset;
 
 #[test]
 fn a_step_moves_the_deadlines_of_the_wall_clock_and_no_others() {

@@ -3,8 +3,8 @@
 
 use netsplit::distribution::uniform;
 use netsplit::fault::Edit;
-use netsplit::node::Handle;
 use netsplit::prelude::*;
+use netsplit::simulation::Handle;
 use netsplit_host::{Host, Packet};
 use netsplit_tests::skip;
 use std::path::{Path, PathBuf};

@@ -1,9 +1,9 @@
 //! The work that runs of programs save. A real file that changes shows whether a program has really run.
 
 use super::*;
-use netsplit::check::finding::Memo;
 use netsplit::fault::Fault;
-use netsplit::record::{Observer, Record, What};
+use netsplit::internal::finding::Memo;
+use netsplit::observe::record::{Observer, Record, What};
 
 /// Writes a word to a real file. Returns the output of a node that copies it at its first start, and prints the copy every 10 s.
 fn printed(folder: &Path, word: &str, duration: u64) -> String {

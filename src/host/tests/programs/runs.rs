@@ -153,7 +153,7 @@ threading.Thread(target=lambda: (c.pthread_spin_lock(lock), print('got it'))).st
 c.sched_yield(), c.pthread_spin_unlock(lock)";
     let mut sim: Simulation<Packet> = Simulation::new(1);
     let node = sim.add("node", python(script));
-    let story = sim.observe(netsplit::story::Story::whole());
+    let story = sim.observe(netsplit::observe::story::Story::whole());
     sim.run_for(seconds(1));
     assert!(sim.world()[node].has_printed("got it"));
 

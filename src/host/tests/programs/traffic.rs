@@ -1,10 +1,10 @@
 //! Labels and operations that are derived from traffic.
 
 use super::*;
-use netsplit::history::History;
-use netsplit::metrics::Metrics;
+use netsplit::checker::history::History;
+use netsplit::observe::metrics::Metrics;
+use netsplit::observe::story::Story;
 use netsplit::process::Outcome;
-use netsplit::story::Story;
 use netsplit_host::ClientEvent;
 
 const SERVER: &str = "

@@ -2,7 +2,7 @@
 
 use super::registers::Registers;
 use crate::arch::setting::Setting;
-use netsplit::sorted::Map;
+use netsplit::process::sorted::Map;
 use std::arch::x86_64::__cpuid_count;
 use std::sync::Mutex;
 

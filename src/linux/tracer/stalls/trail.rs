@@ -8,7 +8,7 @@ use crate::internal::Route;
 use crate::random::Random;
 use crate::tracer::code::Mappings;
 use crate::tracer::stepper::{Halt, Stepper};
-use netsplit::sorted::{LargeSet, Map};
+use netsplit::process::sorted::{LargeSet, Map};
 
 /// The bytes on both sides of the stack pointer that are searched for return addresses.
 const STACK: u64 = 2_048;

@@ -8,7 +8,7 @@ use crate::file::errors::{NotOneForm, shown};
 use crate::file::{Content, Scenario, parse};
 use anyhow::{Result, anyhow, bail};
 use netsplit::distribution::Distribution;
-use netsplit::page::Parameter;
+use netsplit::simulation::page::Parameter;
 use std::fmt::Debug;
 use toml::{Table, Value};
 

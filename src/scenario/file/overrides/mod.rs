@@ -7,8 +7,8 @@ pub(super) mod effective;
 pub use effective::{Defaults, KnownModels};
 
 use super::FaultLine;
-use crate::shell;
 use anyhow::{Context, Result, anyhow, bail};
+use netsplit::internal::report::shell;
 use std::ops::Range;
 use std::sync::Arc;
 use toml::Spanned;

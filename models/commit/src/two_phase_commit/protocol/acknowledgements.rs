@@ -5,7 +5,7 @@
 use super::{Coordinator, Node, VotesDue};
 use crate::two_phase_commit::{Decision, LogEntry, Message, TransactionId};
 use netsplit::prelude::*;
-use netsplit::sorted::Set;
+use netsplit::process::sorted::Set;
 use std::collections::BTreeMap;
 
 const MAX_BACKOFF: u32 = 64;

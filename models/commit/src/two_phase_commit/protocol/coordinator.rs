@@ -9,7 +9,7 @@ use super::acknowledgements::Unacknowledged;
 use super::{Ledger, Variant};
 use crate::two_phase_commit::{Decision, LogEntry, Message, TransactionId};
 use netsplit::prelude::*;
-use netsplit::sorted::{LargeMap, Map, Set};
+use netsplit::process::sorted::{LargeMap, Map, Set};
 use std::time::Duration;
 
 /// A process that can run these rules.

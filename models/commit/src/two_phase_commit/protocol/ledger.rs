@@ -2,8 +2,8 @@
 
 use crate::two_phase_commit::{Decision, LogEntry, TransactionId};
 use netsplit::prelude::*;
-use netsplit::sorted::{LargeMap, Set};
-use netsplit::storage::StorageError;
+use netsplit::process::sorted::{LargeMap, Set};
+use netsplit::process::storage::StorageError;
 
 /// The transactions that a node has promised, and the outcomes that it knows, as in its log.
 #[derive(Clone, Debug, Default, Hash, PartialEq, Eq)]

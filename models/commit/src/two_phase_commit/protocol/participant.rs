@@ -7,7 +7,7 @@ use super::variant::Ack;
 use super::{Ledger, Variant};
 use crate::two_phase_commit::{Decision, LogEntry, Message, TransactionId};
 use netsplit::prelude::*;
-use netsplit::sorted::Set;
+use netsplit::process::sorted::Set;
 use std::time::Duration;
 
 /// A process that can run these rules.

@@ -4,7 +4,7 @@
 //! interval longer than the last one that was chosen.
 
 use crate::multi_paxos::Slot;
-use netsplit::sorted::Map;
+use netsplit::process::sorted::Map;
 
 /// After so many heartbeats, a proposal is overdue however slow the others were.
 const MAX_AGE: u32 = 32;

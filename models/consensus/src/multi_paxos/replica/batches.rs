@@ -6,7 +6,7 @@ use super::{Replica, Role};
 use crate::multi_paxos::{Command, Message, Slot, Vote};
 use crate::paxos::Ballot;
 use netsplit::prelude::*;
-use netsplit::sorted::{Map, Set};
+use netsplit::process::sorted::{Map, Set};
 
 /// Phase 2a: asks for these votes. One `Accepted` for the first slot answers it.
 ///

@@ -4,7 +4,7 @@ use super::{Ages, Batches, Leadership, Replica, Role, Timer};
 use crate::multi_paxos::{Command, Message, Slot, Vote};
 use crate::paxos::Ballot;
 use netsplit::prelude::*;
-use netsplit::sorted::Map;
+use netsplit::process::sorted::Map;
 
 #[derive(Clone, Debug, Hash)]
 pub(super) struct Candidacy {

@@ -1,7 +1,7 @@
 //! Published results on elections (Ongaro, "Consensus: Bridging Theory and Practice", 2014, chapter 9).
 
 use netsplit::prelude::*;
-use netsplit::time::Time;
+use netsplit::simulation::time::Time;
 use netsplit_models_consensus::raft::{Command, Entry, Message, Parameters, Rpc, Server};
 use netsplit_tests::sized;
 use std::time::Duration;

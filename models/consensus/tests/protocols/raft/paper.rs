@@ -2,9 +2,8 @@
 //! for the peers.
 
 use netsplit::client::{KeyValueOperation, RequestId};
-use netsplit::node::Handle;
 use netsplit::prelude::*;
-use netsplit::simulation::Mailbox;
+use netsplit::simulation::{Handle, Mailbox};
 use netsplit_models_consensus::raft::{
     Change, ClientMessage, Command, Entry, Message, Parameters, Rpc, Server, Term,
 };

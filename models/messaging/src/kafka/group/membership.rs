@@ -3,7 +3,7 @@
 use super::{GroupProtocol, GroupTimer, SessionOver};
 use crate::kafka::Partition;
 use netsplit::prelude::*;
-use netsplit::sorted::{Map, Set};
+use netsplit::process::sorted::{Map, Set};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 

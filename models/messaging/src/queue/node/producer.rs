@@ -8,8 +8,8 @@ use crate::queue::protocol::producer as protocol;
 use crate::queue::{Message, MessageId, ProducerOptions, ProducerTimer, status};
 use netsplit::client::Burst;
 use netsplit::prelude::*;
+use netsplit::process::sorted::LargeSet;
 use netsplit::process::{Mark, Outcome};
-use netsplit::sorted::LargeSet;
 
 /// A producer.
 #[derive(Clone, Hash)]

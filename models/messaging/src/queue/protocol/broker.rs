@@ -11,7 +11,7 @@ use crate::queue::{BrokerOptions, Confirm, Guarantee, Known, Message, MessageId,
 pub use log::LogEntry;
 use log::{Item, Status};
 use netsplit::prelude::*;
-use netsplit::sorted::{LargeMap, LargeSet, Map};
+use netsplit::process::sorted::{LargeMap, LargeSet, Map};
 use std::collections::VecDeque;
 
 /// A process that can run these rules.

@@ -3,7 +3,7 @@
 use crate::queue::{Guarantee, Message, MessageId, ProducerOptions};
 use netsplit::prelude::*;
 use netsplit::process::Outcome;
-use netsplit::sorted::{LargeMap, LargeSet};
+use netsplit::process::sorted::{LargeMap, LargeSet};
 
 /// A process that can run these rules.
 pub trait Node: Process<Message = Message, Timer = ProducerTimer> {}

@@ -3,7 +3,7 @@
 //! With every message, the sender also sends the lowest of its numbers that is still open. All numbers below it are
 //! settled, and the receiver forgets them. So it only remembers as many numbers as are open at a time.
 
-use netsplit::sorted::LargeMap;
+use netsplit::process::sorted::LargeMap;
 
 /// The numbers of one sender that a receiver has seen, each with its status.
 #[derive(Clone, Debug, Hash, PartialEq, Eq)]

@@ -1,7 +1,7 @@
 //! The connections between brokers, and to the controller. Time-outs are Kafka's defaults.
 
 use super::Cluster;
-use netsplit::metrics::{Metrics, Operation};
+use netsplit::observe::metrics::{Metrics, Operation};
 use netsplit::prelude::*;
 use netsplit_models_messaging::kafka::{Broker, Controller, Parameters};
 use std::time::Duration;

@@ -2,7 +2,7 @@
 
 use super::cluster;
 use netsplit::client::{Client, ClientOptions};
-use netsplit::metrics::{Metrics, Operation};
+use netsplit::observe::metrics::{Metrics, Operation};
 use netsplit::prelude::*;
 use netsplit_models_consensus::raft::leader_of;
 use netsplit_models_messaging::rabbitmq::{

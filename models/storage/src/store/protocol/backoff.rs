@@ -5,7 +5,7 @@
 
 use netsplit::client::RequestId;
 use netsplit::prelude::*;
-use netsplit::sorted::{Map, Set};
+use netsplit::process::sorted::{Map, Set};
 use std::fmt;
 use std::hash::{Hash, Hasher};
 

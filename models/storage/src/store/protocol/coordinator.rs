@@ -8,7 +8,7 @@ use super::{Node, Replica};
 use crate::store::{AfterRead, Message, Numbered, Numbers};
 use netsplit::client::{KeyValueOperation, KeyValueResponse, RequestId};
 use netsplit::prelude::*;
-use netsplit::sorted::{Map, Set};
+use netsplit::process::sorted::{Map, Set};
 
 /// A step of an operation.
 #[derive(Clone, Copy)]

@@ -2,10 +2,10 @@
 
 use super::majorities;
 use netsplit::client::{Arrivals, ClientOptions, KeyValueOptions, Keys};
-use netsplit::clock::Offset;
 use netsplit::nemesis;
+use netsplit::observe::staleness::Staleness;
 use netsplit::prelude::*;
-use netsplit::staleness::Staleness;
+use netsplit::simulation::clock::Offset;
 use netsplit_models_common::key_value;
 use netsplit_models_storage::store::{
     Abd, AbdParameters, Dynamo, DynamoParameters, Numbers, Options, Requests, add_replicas,

@@ -3,9 +3,10 @@
 use super::points::Point;
 use crate::commands::sweep::row::Row;
 use crate::system::interrupt;
-use netsplit::page::{Excerpts, Explanation, Recording, Run};
-use netsplit::time::Time;
-use netsplit_scenario::runner::Runner;
+use netsplit::internal::viewer::{Excerpts, Explanation};
+use netsplit::simulation::page::{Recording, Run};
+use netsplit::simulation::time::Time;
+use netsplit_scenario::internal::runner::Runner;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::ops::Range;

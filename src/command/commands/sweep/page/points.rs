@@ -6,10 +6,10 @@ use crate::commands::sweep::plotted;
 use crate::commands::sweep::row::Row;
 use crate::commands::sweep::values::{Stated, billionths, text_of, with_band};
 use crate::results::operations::rate;
-use netsplit::page::Explanation;
-use netsplit::plot::sweep::{Cell, Column, Datum, Example, Examples, Table};
+use netsplit::internal::figures::{Cell, Column, Datum, Example, Examples, Table};
+use netsplit::internal::viewer::Explanation;
 use netsplit::plot::{Drawing, Measure};
-use netsplit::time::Time;
+use netsplit::simulation::time::Time;
 use serde_json::{Value, json};
 
 /// These bound the size of the page without its excerpts.

@@ -2,7 +2,7 @@
 
 use super::placed::Judgement;
 use super::register::{RegisterAccess, explain_read, judge_unique_writes};
-use crate::base::node::prints_names;
+use crate::base::names::prints_names;
 use crate::consistency::checker::{EntryOf, Specification};
 use crate::nodes::client::{KeyValueOperation, KeyValueResponse, RequestId};
 use KeyValueOperation::{Read, Write};

@@ -13,7 +13,7 @@ pub(super) use selection::{trace_from, trace_up_to};
 use super::page;
 use super::place::Place;
 use super::replay::{Replay, Reported, Requested};
-use crate::base::node::Names;
+use crate::base::names::Names;
 use crate::base::warning::warn;
 use crate::faults::fault::FaultPlan;
 use crate::properties::judge::Checked;

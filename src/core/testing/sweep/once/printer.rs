@@ -1,7 +1,8 @@
 //! Prints the events of a replay before their handlers run, so that the user's own lines follow the event that causes them.
 
 use super::selection::{SHORT, Selection, TRACE};
-use crate::base::node::{Names, NodeId};
+use crate::base::names::Names;
+use crate::base::node::NodeId;
 use crate::base::time::Time;
 use crate::nodes::process::AnyValue;
 use crate::observe::record::{Observer, Record, What};

@@ -2,7 +2,7 @@
 
 use super::printer::Printer;
 use crate::base::caught::{caught, showing_panics};
-use crate::base::node::Names;
+use crate::base::names::Names;
 use crate::properties::judge::{Checked, Judge};
 use crate::properties::property::Memory;
 use crate::replay::scene::observe_parts;

@@ -1,7 +1,7 @@
 //! The events that a replay prints.
 
-use crate::base::names::{quoted, role_of};
-use crate::base::node::{Names, NodeId};
+use crate::base::names::{Names, quoted, role_of};
+use crate::base::node::NodeId;
 use crate::base::sorted::Set;
 use crate::base::time::{Time, parse_span};
 use crate::testing::harness::Variable;

@@ -3,8 +3,8 @@
 use super::{Broker, Delivery, Node};
 use crate::queue::{Durability, MessageId, Tag, Window};
 use netsplit::prelude::*;
-use netsplit::sorted::{LargeMap, Map};
-use netsplit::storage::StorageError;
+use netsplit::process::sorted::{LargeMap, Map};
+use netsplit::process::storage::StorageError;
 use serde::{Deserialize, Serialize};
 
 /// An accepted publication of a message. A repetition with another number is another item.
