@@ -5,7 +5,7 @@
 //!
 //! | name | line |
 //! |---|---|
-//! | `growth` | `growth NODES netsplit_ns floor_ns ratio`, for one message in steady state; `--write` updates `reports/figures/growth.csv` |
+//! | `growth` | `growth NODES netsplit_ns floor_ns ratio`, for one message in steady state |
 //! | `models` | `model NAME operations_per_second` |
 //! | `observers` | `OBSERVER WORKLOAD ratio`: the time with the observer to the time without |
 //! | `requests` | `requests ROWS seconds`: the command loads a request trace of three columns with dates |
@@ -60,8 +60,7 @@ fn nanoseconds_per_message(run: impl Fn(u64), messages: u64) -> f64 {
 }
 
 /// Measures a message in systems of ten to a million nodes, with one message each.
-fn growth(is_kept: bool) {
-    let mut csv = "nodes,netsplit_ns,floor_ns\n".to_string();
+fn growth() {
     for nodes in (1..=6).map(|power| 10u32.pow(power)) {
         let messages = u64::from(nodes).max(500_000);
         let (mut ours, mut floors) = (Vec::new(), Vec::new());
@@ -75,11 +74,6 @@ fn growth(is_kept: bool) {
         }
         let (ours, floor) = (median(ours), median(floors));
         println!("growth {nodes} {ours:.0} {floor:.0} {:.3}", floor / ours);
-        csv += &format!("{nodes},{ours:.0},{floor:.0}\n");
-    }
-    if is_kept {
-        let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../reports/figures/growth.csv");
-        std::fs::write(path, csv).expect("the figures can be written");
     }
 }
 
@@ -105,11 +99,10 @@ fn requests() {
 
 fn main() {
     // cargo passes --bench.
-    let (flags, asked): (Vec<String>, Vec<String>) =
-        std::env::args().skip(1).partition(|word| word.starts_with("--"));
+    let asked = Vec::from_iter(std::env::args().skip(1).filter(|word| !word.starts_with("--")));
     let is_asked = |name: &str| asked.is_empty() || asked.iter().any(|part| name.contains(&**part));
     if is_asked("growth") {
-        growth(flags.iter().any(|flag| flag == "--write"));
+        growth();
     }
     if is_asked("models") {
         models::rates();

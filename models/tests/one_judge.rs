@@ -107,8 +107,7 @@ impl Model for Blink {
 }
 
 fn main() -> ExitCode {
-    let is_command =
-        |word: &String| ["run", "sweep", "shrink", "replay", "explain", "soak"].contains(&word.as_str());
+    let is_command = |word: &String| ["run", "sweep", "shrink", "replay", "explain"].contains(&word.as_str());
     if std::env::args().nth(1).as_ref().is_some_and(is_command) {
         return netsplit_command::main(Models::default().with(Blink));
     }
@@ -205,7 +204,6 @@ fn a_signal_in_a_stuck_run_leaves_the_best_result() {
         ("run blink.toml --seed 0", ["interrupted: seed 0 has not ended", "blink.toml --seed 0"]),
         ("run doomed.toml --seed 0", violated),
         ("explain doomed.toml --seed 0", violated),
-        ("soak doomed.toml", [violated[0], "soak doomed.toml --seeds 0..32"]),
         ("sweep doomed.toml --fail-fast --set nemesis.kinds=['pauses']", found),
         ("sweep blink.toml --time 1h", ["seeds from 0,", "interrupted: finished 0 seeds"]),
     ];

@@ -8,6 +8,7 @@ mod support;
 use faulty_step::Events;
 use netsplit::check::shrink::Case;
 use netsplit::internal::experiment::Trial;
+use netsplit_command::Scenario;
 use netsplit_models::paxos::Paxos;
 use netsplit_models::zoo::KNOWN_BUGS;
 use netsplit_scenario::KnownBug;
@@ -17,7 +18,6 @@ use serde_json::Value as Json;
 use std::fs;
 use std::path::PathBuf;
 use std::process::Command;
-use std::time::Duration;
 use support::{Capture, Output, command, empty_directory, netsplit};
 
 /// Creates an empty directory, and returns it as an argument.
@@ -64,7 +64,7 @@ fn the_exit_status_says_whether_each_bug_is_found_and_small() {
     };
     let (code, found) = status(&["lock_no_fencing"]);
     assert!(code == Some(0) && found.contains("shrinking took "), "{found}");
-    let (code, missed) = status(&["lock_no_fencing", "--most-seeds", "1"]);
+    let (code, missed) = status(&["lock_no_fencing", "--max-seeds", "1"]);
     assert!(code == Some(1) && missed.contains("| lock_no_fencing | not found |"), "{missed}");
     let (code, large) = status(&["lock_no_fencing", "--shrink-runs", "1"]);
     assert!(code == Some(1) && !large.contains("not found"), "{large}");
@@ -142,15 +142,9 @@ fn a_report_has_the_decisive_events() {
 }
 
 /// Runs a scenario of the zoo with this case. Returns the message of the violation, if `check` is violated.
-#[allow(deprecated, reason = "the released function must keep working")]
 fn violation(scenario: &str, check: &str, case: &Case) -> Option<String> {
-    let judge = || {
-        netsplit_command::expect(&Paxos, scenario, case.seed, check, |sim| {
-            case.apply(sim).expect("a case of this scenario");
-            Duration::ZERO
-        });
-    };
-    let panic = std::panic::catch_unwind(judge).err()?;
+    let case = format!("check {check}\n{case}");
+    let panic = std::panic::catch_unwind(|| Scenario::of_toml(Paxos, scenario).case(&case).run()).err()?;
     Some(panic.downcast_ref::<String>().expect("a message").clone())
 }
 

@@ -25,8 +25,6 @@ mod varied;
 
 pub use commands::exercises::{Listed, contents, exercise, exercise_page};
 pub use commands::explore::{Looked, look_for};
-#[allow(deprecated)]
-pub use netsplit_scenario::expect;
 pub use netsplit_scenario::{KnownBug, Models, model, parameters, scenarios, test::Scenario};
 #[cfg(not(target_family = "wasm"))]
 #[doc(hidden)]
@@ -40,8 +38,8 @@ use anyhow::Result;
 use arguments::WithImages;
 use clap::{CommandFactory, Parser, Subcommand};
 use commands::{
-    course, explain, explore, grade, history, list, maelstrom, merge, replay, run, shrink, soak, sweep,
-    template, zoo,
+    course, explain, explore, grade, history, list, maelstrom, merge, replay, run, shrink, sweep, template,
+    zoo,
 };
 #[cfg(not(target_family = "wasm"))]
 use commands::{guide, lab};
@@ -177,11 +175,6 @@ It names the parts that are missing.
 Exit status: as for `sweep`, but 3 if parts are missing and no check is violated in the others.
 Example: netsplit merge part-1 part-2 --out out")]
     Merge(WithImages<merge::Options>),
-    /// Run correct models under random harsh settings until one breaks
-    #[command(after_help = "\
-Only checks that must always hold are evaluated: under such conditions a system may stop.
-Example: netsplit soak store_nemesis --set model=dynamo --seeds 20")]
-    Soak(WithImages<soak::Options>),
     /// Find and shrink the known bugs of the models
     #[command(after_help = "\
 Exit status: 0 if every search finds its bug and the median failure is small: at most five faults and messages, and at
@@ -265,7 +258,6 @@ pub fn main(models: Models) -> ExitCode {
         Command::Sweep(options) => sweep::sweep(&models, options.apply()),
         Command::Plot(options) => sweep::plot::plot(&models, options.apply()),
         Command::Merge(options) => merge::merge(&models, &options.apply()),
-        Command::Soak(options) => soak::soak(&models, &options.apply()),
         Command::Explore(options) => explore::run(&models, &options),
         #[cfg(not(target_family = "wasm"))]
         Command::Lab(options) => lab::lab(&models, &options.apply()),

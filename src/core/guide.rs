@@ -70,27 +70,3 @@ pages! {
     watch "watch",
     writing_scenarios "writing-scenarios",
 }
-
-/// Keeps the released modules of pages that are sections of others.
-macro_rules! merged {
-    ($($old:ident => $new:ident,)*) => {
-        $(
-            #[doc = concat!("See [`", stringify!($new), "`].")]
-            #[deprecated = "this page is a section of another one"]
-            pub mod $old {}
-        )*
-    };
-}
-
-merged! {
-    binaries => programs,
-    clusters => output,
-    crashes => program_faults,
-    explain => search,
-    history => program_checks,
-    images => compose,
-    maelstrom => course,
-    parts => services,
-    threads => program_faults,
-    traffic => program_checks,
-}

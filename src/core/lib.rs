@@ -133,7 +133,7 @@ pub mod check {
     pub use crate::replay::scene::Scene;
     pub use crate::run::script::{Applied, Script};
     pub use crate::sweep::Way;
-    pub use crate::testing::released::{Report, Small, Violation};
+    pub use crate::testing::report::{Report, Small, Violation};
     #[cfg(feature = "proptest")]
     pub use crate::testing::strategies;
     pub use crate::testing::sweep::script::Played;

@@ -47,11 +47,6 @@ impl Class<'_> {
         test::read(self.models, &self.files, &["/bin/sh".to_string()])
     }
 
-    #[deprecated = "use `grade_each`, which also hides the tests"]
-    pub fn grade(&self, submissions: &[PathBuf], threads: usize) -> Result<Vec<Row>> {
-        self.grade_each(submissions, &Privacy::new(&[], submissions)?, threads).into_iter().collect()
-    }
-
     /// Grades each submission. After a problem of this machine or of a test, it has an error and no grade.
     pub fn grade_each(&self, submissions: &[PathBuf], privacy: &Privacy, threads: usize) -> Vec<Result<Row>> {
         let rows: Vec<OnceLock<Result<Row>>> = submissions.iter().map(|_| OnceLock::new()).collect();

@@ -5,7 +5,7 @@ use crate::executable::{check, first_line, is_command, start_of};
 use crate::language::{BUILT, Language};
 use anyhow::{Context, Result, bail};
 use netsplit_scenario::internal::trust::Boundary;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::time::Duration;
 use std::{fs, io};
 
@@ -50,17 +50,6 @@ fn check_env_command(directory: &Path) -> Result<()> {
         Some(command) => bail!("{} needs {command:?}, which is not in PATH", file.display()),
         None => Ok(()),
     }
-}
-
-#[deprecated = "use `Privacy::boundary`"]
-pub fn visible(directory: &Path) -> Option<PathBuf> {
-    directory.canonicalize().ok()
-}
-
-#[deprecated = "use `prepare_within`"]
-pub fn prepare(directory: &Path) -> Result<Vec<String>> {
-    let boundary = Boundary { own: directory.canonicalize().ok(), ..Boundary::default() };
-    prepare_within(directory, &boundary, compiler::timeout()?)
 }
 
 /// Compiles the program in `directory`, if it is in a language of the starter code, and returns the command that runs a node.

@@ -58,7 +58,7 @@ mod wire;
 pub use history::{ClientEvent, consistent};
 pub use names::{AddressBook, Identity, address};
 #[doc(hidden)]
-pub use netsplit_linux::internal::cancel;
+pub use netsplit_linux::cancel;
 pub use node::{Host, Line, Runs};
 #[doc(hidden)]
 pub use node::{checks, last_lines, no_dependency_fails, recovery, test_commands};

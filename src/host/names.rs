@@ -3,7 +3,7 @@
 use netsplit::fault::Fault;
 use netsplit::process::sorted::{LargeSet, Map};
 use netsplit::simulation::NodeId;
-use netsplit_linux::internal::Hosts;
+use netsplit_linux::Hosts;
 use std::net::{IpAddr, Ipv4Addr};
 
 /// The address of the first node.

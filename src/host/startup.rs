@@ -8,7 +8,7 @@ use netsplit::process::sorted::Set;
 use netsplit::process::{Context, Process};
 use netsplit::simulation::NodeId;
 use netsplit::simulation::time::{Time, milliseconds, seconds};
-use netsplit_linux::internal::{Event, Turn};
+use netsplit_linux::{Event, Turn};
 use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;

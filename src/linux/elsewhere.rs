@@ -1,8 +1,7 @@
 //! The API on systems other than Linux on x86-64 or ARM64, where starting a program fails.
 #![allow(missing_docs)]
 
-use crate::Snapshot;
-use crate::internal::{Hosts, Input, Program, RealFiles, Turn};
+use crate::{Hosts, Input, Program, RealFiles, Snapshot, Turn};
 use std::io;
 use std::path::{Path, PathBuf};
 

@@ -1,4 +1,4 @@
-//! A simulated Linux kernel for unchanged programs.
+//! A simulated Linux kernel for unchanged programs. It serves netsplit's other crates, and can change in any version.
 //!
 #![doc = include_str!("README.md")]
 
@@ -7,7 +7,6 @@ pub mod limits;
 mod packet;
 mod program;
 mod random;
-mod released;
 mod rootfs;
 mod snapshot;
 mod threads;
@@ -39,41 +38,31 @@ mod tracer;
 #[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
 pub use {
     container::installation::{find_executable, find_program},
+    container::native::native_command,
+    container::real_files::real_files,
+    disk::SharedDisks,
+    machine::{Machine, Running},
+    net::stack::TcpStack,
     sys::function::variable_for,
 };
 
 #[cfg(not(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64"))))]
 mod elsewhere;
 #[cfg(not(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64"))))]
-pub use elsewhere::{find_executable, find_program, variable_for};
+pub use elsewhere::{
+    Machine, Running, SharedDisks, find_executable, find_program, native_command, real_files, variable_for,
+};
 
+pub use cancel::{cancel, is_cancelled};
 pub use packet::{Packet, Payload, Segment};
+pub use program::{Hosts, Program, RealFiles};
 pub use random::Random;
 pub use rootfs::{InImage, RootFile, RootFs, RootKind, Source, User, Volume};
 pub use snapshot::Snapshot;
-pub use turn::{Closed, DiskState, DiskUse, Note, RECORDS};
-
-pub use released::{Event, Hosts, Input, Line, Machine, Program, Running, Turn, find_interpreter};
-
-/// The types that `netsplit-host` uses. They gain fields and variants, which those of the same names in the root cannot.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::cancel::{cancel, is_cancelled};
-    #[cfg(not(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64"))))]
-    pub use crate::elsewhere::{Machine, Running, SharedDisks, native_command, real_files};
-    pub use crate::program::{Hosts, Program, RealFiles};
-    pub use crate::threads::{Position, Route, Stall, ThreadEvent, ThreadFaults};
-    pub use crate::turn::{DnsEntry, Event, Input, Line, Lookup, LookupEvent, MAX_AHEAD, Overrun, Turn};
-    pub use crate::volumes::{SharedMount, SharedVolume, Volumes};
-    #[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
-    pub use crate::{
-        container::native::native_command,
-        container::real_files::real_files,
-        disk::SharedDisks,
-        machine::{Machine, Running},
-        net::stack::TcpStack,
-    };
-}
+pub use threads::{Position, Route, Stall, ThreadEvent, ThreadFaults};
+pub use turn::{Closed, DiskState, DiskUse, DnsEntry, Event, Input, Line, Lookup, LookupEvent};
+pub use turn::{MAX_AHEAD, Note, Overrun, RECORDS, Turn};
+pub use volumes::{SharedMount, SharedVolume, Volumes};
 
 /// The wall clock at the start of a run, 1 January 2026, in nanoseconds since 1970.
 pub const EPOCH: u64 = 1_767_225_600 * SECOND;

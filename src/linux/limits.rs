@@ -10,7 +10,7 @@ pub const THREADS: usize = 2_000;
 pub const OUTPUT_BYTES: usize = 256 << 20;
 /// Lines that a node prints in one boot.
 pub const OUTPUT_LINES: usize = 2_000_000;
-/// Seconds of CPU time without a syscall, only after [`Machine::abort_endless_loops`](crate::internal::Machine::abort_endless_loops).
+/// Seconds of CPU time without a syscall, only after [`Machine::abort_endless_loops`](crate::Machine::abort_endless_loops).
 pub const BUSY_SECONDS: u32 = 3;
 /// The line on stderr that reports [`BUSY_SECONDS`]. A stack trace of the program may follow it.
 pub const ENDLESS_LOOP: &str = "netsplit: aborted the node, which is in an endless loop";

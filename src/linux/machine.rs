@@ -1,11 +1,10 @@
 //! A machine across its boots, and one boot of it.
 
-use crate::Snapshot;
 use crate::container::Container;
-use crate::internal::{Event, Hosts, Input, Program, Turn};
 use crate::kernel::SharedKernel;
 use crate::random::Random;
 use crate::tracer::TracerThread;
+use crate::{Event, Hosts, Input, Program, Snapshot, Turn};
 use std::io;
 use std::path::Path;
 use std::sync::Arc;

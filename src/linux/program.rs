@@ -28,7 +28,7 @@ pub struct Program {
     /// With an image, `name` is one of its files, and the node sees nothing of the real system.
     pub image: Option<crate::InImage>,
     /// The sharing of the image's volumes.
-    pub volumes: crate::internal::Volumes,
+    pub volumes: crate::Volumes,
     /// Canonical paths that are no part of an installation around them, such as the submissions of a class.
     pub private: Vec<PathBuf>,
 }

@@ -22,7 +22,7 @@ pub struct Input {
     pub event: Event,
     /// How the disk behaves during the turn.
     pub disk: DiskState,
-    /// The entry of each of [`Hosts::all`](crate::internal::Hosts::all), or none to change nothing. With entries, the other hosts
+    /// The entry of each of [`Hosts::all`](crate::Hosts::all), or none to change nothing. With entries, the other hosts
     /// leave `/etc/hosts`. The node's own address may change only in the first turn of a boot.
     pub dns: Vec<DnsEntry>,
     /// The faults of threads, if they have changed.

@@ -1,7 +1,6 @@
 //! The parts of a node's volumes that it has in common with other nodes and other runs.
 
-use crate::internal::SharedDisks;
-use crate::{InImage, RootFs, Volume};
+use crate::{InImage, RootFs, SharedDisks, Volume};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};

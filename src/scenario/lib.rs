@@ -33,7 +33,6 @@ mod models;
 mod names;
 #[cfg(feature = "plot")]
 mod page;
-mod released;
 #[allow(missing_docs, missing_debug_implementations, reason = "internal")]
 mod runner;
 mod short_forms;
@@ -45,5 +44,3 @@ mod unfolded;
 
 pub use function::{Definition, Protocol, protocol};
 pub use models::{KnownBug, Models};
-#[allow(deprecated)]
-pub use released::expect;

@@ -2,6 +2,7 @@
 
 use netsplit::check::{Property, Way};
 use netsplit::explorer::Verdict;
+use netsplit::internal::driver::Driver;
 use netsplit::internal::experiment::{End, Experiment};
 use netsplit::internal::faults::FaultSchedule;
 use netsplit::internal::search::Found;
@@ -9,7 +10,6 @@ use netsplit::nemesis;
 use netsplit::prelude::*;
 use netsplit::service::{Async, Request};
 use netsplit::simulation::time::{Duration, Time};
-use std::cell::RefCell;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 
 /// Tells the other node of each tick. Panics at the first if it has a message for that.
@@ -60,10 +60,10 @@ fn experiment<'a>(length: Duration, holds: impl Fn(&World) -> bool + Send + Sync
 }
 
 fn search(experiment: &Experiment<'_>, goes_on: &(dyn Fn() -> bool + Sync)) -> (Option<Found>, Vec<String>) {
-    let remarks = RefCell::new(Vec::new());
-    let say = |remark: &str| remarks.borrow_mut().push(remark.to_string());
-    let found = experiment.beside_seeds(100, &(0..3), 1, goes_on, &say);
-    (found, remarks.into_inner())
+    let is_cancelled = || !goes_on();
+    let driver = Driver { turns: Driver::NO_TURNS, search_states: 100, ..Driver::new(1, &is_cancelled) };
+    let outcome = driver.find_in(experiment, 0..3);
+    (outcome.found, outcome.remarks.iter().map(ToString::to_string).collect())
 }
 
 #[test]

@@ -3,7 +3,7 @@
 //! A page writes a `Question` to the memory at `room(length)`, calls `run()`, and reads as many bytes as that returns at
 //! `answer()`: `{"run": ..}` or `{"error": ".."}`. If a model panics, the instance stops, and `answer()` has the message.
 //!
-//! Built for WASI, it also has the whole command, for the playground.
+//! It also has the whole command, for the playground.
 
 #[cfg(target_os = "wasi")]
 mod command;

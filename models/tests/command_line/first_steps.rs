@@ -57,28 +57,6 @@ fn the_first_command_of_the_readme_prints_one_table() {
 }
 
 #[test]
-fn the_released_name_of_a_merged_page_prints_its_subject() {
-    let directory = empty_directory("merged-pages");
-    for (name, subject) in [
-        ("assertions", "Antithesis"),
-        ("binaries", "Host::program"),
-        ("clusters", "Slurm"),
-        ("crashes", "fsync"),
-        ("environment", "NETSPLIT_SEED"),
-        ("explain", "netsplit explain"),
-        ("history", "netsplit history"),
-        ("images", "--images"),
-        ("maelstrom", "netsplit maelstrom"),
-        ("parts", "Store"),
-        ("platforms", "Windows"),
-        ("threads", "stall"),
-        ("traffic", "HTTP"),
-    ] {
-        netsplit_line(&directory, &format!("guide {name}")).assert_code(0).assert_contains(subject);
-    }
-}
-
-#[test]
 fn the_guide_prints_pages_and_exports_them() {
     let directory = empty_directory("guide");
     assert!(netsplit_line(&directory, "guide").text().contains("| [programs] | "));

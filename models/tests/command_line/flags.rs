@@ -191,17 +191,6 @@ fn the_output_says_how_a_line_was_read() {
 }
 
 #[test]
-fn a_soak_ends_at_its_time_and_keeps_the_settings() {
-    let directory = empty_directory("soak-flags");
-    expect(&directory, "soak paxos --time 0s", 0);
-
-    let line = "soak zoo/paxos_small_quorum --no-shrink --set storage.sync_latency=123us";
-    let printed = expect(&directory, line, 1);
-    let file = printed.split_whitespace().find(|word| word.ends_with(".json")).expect("a failure file");
-    assert!(expect(&directory, &format!("template {file}"), 0).contains("123us"));
-}
-
-#[test]
 #[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn parts_and_pages_keep_the_flags() {
     let directory = empty_directory("kept-flags");

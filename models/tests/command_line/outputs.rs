@@ -164,41 +164,6 @@ fn long_commands_log_their_progress() {
 }
 
 #[test]
-#[ignore = "takes seconds; `.ci/run slow` runs it"]
-fn an_interrupted_soak_does_not_wait_for_the_end_of_a_long_run() {
-    let folder = folder("soak");
-    let child = command(&folder, &["soak", "holds.toml", "--set", "duration=1000h"]).spawn_piped();
-    Command::new("sleep").arg("1").status().expect("it sleeps");
-    terminate(&child);
-    let output = Output::wait(child);
-    assert!(output.stdout.contains("finished  0 runs"), "{output:?}");
-    output.assert_code(130);
-}
-
-#[test]
-#[ignore = "takes seconds; `.ci/run slow` runs it"]
-fn only_a_named_scenario_without_a_check_for_a_soak_is_undecided() {
-    let folder = folder("soak-default");
-    for (scenarios, status) in [(&[][..], 0), (&["cache_nemesis"], 3)] {
-        netsplit(&folder, &[&["soak", "--seeds", "0..4"], scenarios].concat()).assert_code(status);
-    }
-}
-
-#[test]
-fn a_long_soak_also_searches_and_saves_what_it_finds() {
-    let folder = folder("soak-search");
-    let output =
-        netsplit(&folder, &["soak", "zoo/handshake_omits_name", "--seeds", "64..2000", "--jobs", "1"]);
-    let said = output.stdout;
-    assert!(
-        output.status.code() == Some(1) && said.contains("by exhaustive search, after 32 runs"),
-        "{said}"
-    );
-    let saved = said.split_whitespace().last().expect("a path");
-    assert!(netsplit(&folder, &["replay", saved]).stdout.contains("reproduced"), "{said}");
-}
-
-#[test]
 fn an_interrupted_run_leaves_no_files_behind() {
     let folder = folder("partial");
     let before = files(&folder);
@@ -260,7 +225,7 @@ fn each_command_writes_a_page_and_sets_aside_the_results_of_another_run() {
     let saved = format!("out/{failure}");
     fs::write(folder.join("paxos.toml"), "model = \"paxos\"\nduration = \"1s\"\n").expect("a file");
     for arguments in [
-        &["shrink", &saved, "--runs", "10"][..],
+        &["shrink", &saved, "--shrink-runs", "10"][..],
         &["replay", &saved],
         &["explore", "paxos.toml", "--max-states", "100"],
     ] {

@@ -109,7 +109,7 @@ fn a_report_is_that_of_the_file_that_it_names() {
     let input = failure_file(&whole);
     assert!(replays_as_reported(&directory, input, &whole), "{whole}");
 
-    for line in [&format!("run {input}"), &format!("shrink {input}"), "soak zoo/paxos_small_quorum"] {
+    for line in [&format!("run {input}"), &format!("shrink {input}")] {
         let report = netsplit_line(&directory, line).stdout;
         let (_, replay) = report.split_once("  replay  ").expect(&report);
         assert!(replays_as_reported(&directory, failure_file(replay), &report), "{line}: {report}");
@@ -125,7 +125,6 @@ fn a_log_is_enough_to_get_the_failure_file_back() {
         "sweep zoo/lock_no_fencing --seeds 5..9 --search-states 0 --vary loss=0.01,0.02",
         "sweep zoo/paxos_accepts_below_promise --seeds 1 --search-states 2000 --vary duration=9s,8s",
         "sweep zoo/paxos_accepts_below_promise --time 10m --fail-fast --search-states 2000",
-        "soak zoo/paxos_small_quorum --seeds 5..99 --set storage.sync_latency=123us",
         "explore zoo/commit_aborts_alone --timers 3",
     ] {
         let job = empty_directory("replay-job");

@@ -1,7 +1,6 @@
 //! Mistakes that experts found years after a protocol was published, and the corrected protocols under the same faults.
 
 use netsplit::check::Sweep;
-use netsplit::check::shrink::Case;
 use netsplit::prelude::*;
 use netsplit::{distribution::uniform, nemesis};
 use netsplit_models::diskless::{self, Diskless};
@@ -10,8 +9,8 @@ use netsplit_models::raft::Raft;
 use netsplit_models::reconfiguration::{self, Mistake, Reconfiguration};
 use netsplit_models::viewstamped::Viewstamped;
 use netsplit_scenario::model::{Model, Setup};
+use netsplit_scenario::test::Scenario;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::time::Duration;
 
 /// Returns how a model violates its first property.
 fn violation<M>(model: M, parameters: &M::Parameters, seeds: u64) -> Option<String>
@@ -58,19 +57,13 @@ fn replicas_without_disks_keep_what_is_stored() {
 
 /// Returns whether a committed entry is lost in this case: with the mistake, and with the correct model.
 fn loses_entries<M: Model>(model: &M, parameters: &str, mistake: &str, case: &str) -> [bool; 2] {
-    let case: Case = case.parse().expect("a case");
+    let case = format!("check what is committed stays committed\n{case}");
     [mistake, "none"].map(|mistake| {
         let scenario = format!(
             "model = \"{}\"\nduration = \"6s\"\n[parameters]\nmistake = \"{mistake}\"\n{parameters}",
             M::NAME
         );
-        let judge = || {
-            #[allow(deprecated, reason = "the released function must keep working")]
-            netsplit_command::expect(model, &scenario, 1, "what is committed stays committed", |sim| {
-                case.apply(sim).expect("a case of this scenario");
-                Duration::ZERO
-            });
-        };
+        let judge = || Scenario::of_toml(model.clone(), &scenario).case(&case).run();
         catch_unwind(AssertUnwindSafe(judge)).is_err()
     })
 }

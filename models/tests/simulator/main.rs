@@ -1,7 +1,6 @@
 //! Tests of the simulator with the models as their subjects. Tests that need none are in `tests/library` of the workspace.
 
 mod aimed_faults;
-mod calling;
 mod consistent_stores;
 mod determinism;
 mod explorer_counts;

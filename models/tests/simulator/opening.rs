@@ -2,6 +2,7 @@
 
 use netsplit::check::{Property, Sweep};
 use netsplit::distribution::{exponential, uniform};
+use netsplit::internal::driver::Driver;
 use netsplit::internal::experiment::{End, Experiment};
 use netsplit::internal::faults::FaultSchedule;
 use netsplit::nemesis;
@@ -11,7 +12,6 @@ use netsplit_models::paxos::{Mistake, Parameters, Paxos};
 use netsplit_scenario::internal::runner::Runner;
 use netsplit_scenario::model::{Model, Setup};
 use netsplit_tests::sized;
-use std::cell::RefCell;
 
 /// Two proposers and a single acceptor, so that few states are enough.
 fn paxos(mistake: Mistake) -> impl Fn(u64) -> Simulation<netsplit_models::paxos::Message> + Sync {
@@ -142,10 +142,10 @@ fn an_order_that_the_delays_rule_out_is_described() {
         promises: Vec::new(),
         end: End::At(Time::ZERO + seconds(1)),
     };
-    let said = RefCell::new(String::new());
-    let say = |remark: &str| said.borrow_mut().push_str(remark);
-    assert!(experiment.beside_seeds(100, &(0..1), 1, &|| true, &say).is_none());
-    let said = said.into_inner();
+    let driver = Driver { turns: Driver::NO_TURNS, search_states: 100, ..Driver::new(1, &|| false) };
+    let outcome = driver.find_in(&experiment, 0..1);
+    assert!(outcome.found.is_none());
+    let said = String::from_iter(outcome.remarks.iter().map(ToString::to_string));
     assert!(said.starts_with("these steps would break `the order is kept`"), "{said}");
     assert!(said.contains("they need other delays") && said.contains("\n    2  "), "{said}");
 }

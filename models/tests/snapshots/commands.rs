@@ -75,7 +75,6 @@ snapshots! {
         "netsplit shrink netsplit-failures/*.json",
         "netsplit replay netsplit-failures/*.json";
     explain: "netsplit explain paxos.toml --seed 0";
-    soak: "netsplit soak paxos.toml --seeds 0..8 --jobs 1";
     narrow_terminal: "COLUMNS=60 script -qec 'netsplit sweep paxos.toml --seeds 0..1 --search-states 0 2> /dev/null' /dev/null";
 }
 

@@ -16,7 +16,6 @@ pub(crate) mod merge;
 pub(crate) mod replay;
 pub(crate) mod run;
 pub(crate) mod shrink;
-pub(crate) mod soak;
 pub(crate) mod sweep;
 pub(crate) mod template;
 pub(crate) mod zoo;

@@ -27,7 +27,7 @@ pub(crate) struct Options {
     #[arg(long)]
     seed: Option<u64>,
     /// Maximum number of runs
-    #[arg(long, value_name = "N", default_value_t = 20_000, alias = "runs")]
+    #[arg(long, value_name = "N", default_value_t = 20_000)]
     shrink_runs: u64,
     #[command(flatten)]
     jobs: Jobs,

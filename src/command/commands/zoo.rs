@@ -4,9 +4,6 @@
 
 #![expect(clippy::disallowed_types, reason = "the wall clock only measures the search")]
 
-mod times;
-mod usual;
-
 use super::explore::{Looked, look_for as explore};
 use crate::Exit;
 use crate::arguments::Jobs;
@@ -37,7 +34,7 @@ pub(crate) struct Options {
     #[arg(long, value_name = "N", default_value_t = 5)]
     repetitions: u64,
     /// Maximum number of seeds of a search
-    #[arg(long, value_name = "N", default_value_t = 50_000, alias = "most-seeds")]
+    #[arg(long, value_name = "N", default_value_t = 50_000)]
     max_seeds: u64,
     /// Maximum number of runs to shrink a failure
     #[arg(long, value_name = "N", default_value_t = 5_000)]
@@ -48,12 +45,6 @@ pub(crate) struct Options {
     /// With --correct, also take this number of random walks in each correct model
     #[arg(long, value_name = "N", requires = "correct", default_value_t = 0, hide_default_value = true)]
     walks: u64,
-    /// Measure the CPU seconds that each search strategy needs instead: the median of ten searches
-    #[arg(long, conflicts_with_all = ["correct", "out"])]
-    times: bool,
-    /// Measure the CPU seconds of whole sweeps instead, with the nemesis "all" on the usual network
-    #[arg(long, conflicts_with_all = ["correct", "out", "times"])]
-    usual: bool,
     #[command(flatten)]
     jobs: Jobs,
     /// Write the table and the shrunk failures as Markdown into this directory
@@ -84,12 +75,6 @@ struct FoundBug {
 pub(crate) fn zoo(models: &Models, options: &Options) -> Result<Exit> {
     let bugs = chosen(models, &options.names)?;
     interrupt::listen();
-    if options.times {
-        return times::print(models, &bugs, options.jobs.threads());
-    }
-    if options.usual {
-        return usual::print(models, &bugs, options.repetitions.max(1), options.jobs.threads());
-    }
     let directory = options
         .out
         .as_deref()

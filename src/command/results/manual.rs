@@ -6,27 +6,8 @@ use netsplit_scenario::Models;
 /// The name and the Markdown of each page. `README` lists the others.
 pub(crate) const PAGES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/manual.rs"));
 
-/// Released names of pages, each with the page that has its subject.
-const ALIASES: &[(&str, &str)] = &[
-    ("assertions", "program-checks"),
-    ("binaries", "programs"),
-    ("clusters", "output"),
-    ("crashes", "program-faults"),
-    ("environment", "output"),
-    ("explain", "search"),
-    ("history", "program-checks"),
-    ("images", "compose"),
-    ("maelstrom", "course"),
-    ("parts", "services"),
-    ("platforms", "install"),
-    ("threads", "program-faults"),
-    ("traffic", "program-checks"),
-];
-
 /// Returns the Markdown of a page.
 fn page(name: &str) -> Option<&'static str> {
-    let alias = ALIASES.iter().find(|(alias, _)| alias.eq_ignore_ascii_case(name));
-    let name = alias.map_or(name, |(_, page)| page);
     PAGES.iter().find(|(known, _)| known.eq_ignore_ascii_case(name)).map(|(_, text)| *text)
 }
 

@@ -3,7 +3,7 @@
 use super::find;
 use super::node::volume;
 use anyhow::{Context, Result};
-use netsplit_linux::internal::{SharedDisks, SharedMount, SharedVolume, Volumes};
+use netsplit_linux::{SharedDisks, SharedMount, SharedVolume, Volumes};
 use netsplit_scenario::internal::file::Scenario;
 use netsplit_scenario::internal::file::nodes::NodeEntry;
 use netsplit_scenario::internal::file::volumes::{Mount, Origin};

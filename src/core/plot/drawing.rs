@@ -30,9 +30,6 @@ pub struct Drawing {
     pub(super) table: Table,
 }
 
-/// Begins the description of an SVG without data.
-pub(super) const EMPTY: &str = "<desc>Empty: ";
-
 impl Drawing {
     /// The extensions of the formats.
     pub const FORMATS: [&str; 4] = ["svg", "png", "pdf", "csv"];
@@ -51,10 +48,8 @@ impl Drawing {
 
     /// Returns the figure as an SVG document.
     pub fn svg(&self) -> String {
-        svg::svg(
-            &self.canvas,
-            &self.why_empty.map(|why| format!("{EMPTY}{why}</desc>\n")).unwrap_or_default(),
-        )
+        let description = self.why_empty.map(|why| format!("<desc>Empty: {why}</desc>\n"));
+        svg::svg(&self.canvas, &description.unwrap_or_default())
     }
 
     /// Returns the file in one of the [`FORMATS`](Self::FORMATS), or `None` for another extension.

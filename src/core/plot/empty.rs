@@ -13,7 +13,6 @@ pub(super) enum Missing {
     Outcomes,
     /// An earlier version has saved the runs, without this measure.
     SavedMeasure,
-    Measurements,
 }
 
 impl Missing {
@@ -30,7 +29,6 @@ impl Missing {
             Missing::Successes => "no operation succeeded",
             Missing::Outcomes => "no operations finished",
             Missing::SavedMeasure => "missing from runs that an earlier version saved",
-            Missing::Measurements => "nothing was measured",
         }
     }
 
@@ -46,7 +44,6 @@ impl Missing {
             Missing::Successes | Missing::Outcomes => "clients whose operations succeed within `duration`",
             Missing::Durations => "a duration that starts after the warm-up",
             Missing::SavedMeasure => "a new sweep",
-            Missing::Measurements => "at least one measurement",
         }
     }
 }

@@ -10,7 +10,6 @@
 mod aims;
 mod backlog;
 mod bounds;
-mod caller;
 mod checking;
 #[allow(missing_docs, missing_debug_implementations, reason = "internal")]
 pub(crate) mod cues;
@@ -54,7 +53,6 @@ pub use crate::base::node::{Group, Handle, NodeId, Nodes, place_of};
 use crate::base::outlined::Outlined;
 pub use crate::base::{clock, time};
 pub use crate::world::{Checkpoint, World};
-pub use caller::{Caller, Unanswered};
 pub use engine::Engine;
 pub use observers::Observed;
 pub use parts::Checks;
@@ -162,12 +160,6 @@ impl<M: Value> Simulation<M> {
     /// Clients are not part of the system under test: by default, a nemesis hits at most their links.
     pub fn add_mailbox(&mut self, name: &str) -> Handle<Mailbox<M>> {
         self.add_single(name, true, Mailbox { received: Vec::new() })
-    }
-
-    #[doc(hidden)]
-    #[deprecated(note = "use `add_mailbox`, or `add_client_running` for a client that runs a process")]
-    pub fn add_client(&mut self, name: &str) -> Handle<Mailbox<M>> {
-        self.add_mailbox(name)
     }
 
     /// Adds a client called `name` that runs a process: an [`Async`](crate::service::Async) node, a state machine, or the load

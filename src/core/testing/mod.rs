@@ -2,9 +2,10 @@
 //! the command that replays a failure, and fail the test.
 
 pub(crate) mod budgets;
+mod experiment;
 mod explain;
 mod harness;
-pub(crate) mod released;
+pub(crate) mod report;
 #[cfg(feature = "proptest")]
 pub mod strategies;
 pub(crate) mod sweep;
@@ -268,13 +269,6 @@ impl<'a> Sweep<'a> {
         self.ending()
     }
 
-    #[doc(hidden)]
-    #[deprecated(note = "use `duration`")]
-    #[must_use]
-    pub fn lasting(self, duration: Duration) -> Self {
-        self.duration(duration)
-    }
-
     /// Sets how long each eventual property may take, from the start of its [phase](crate::guide::liveness). By default, the limit
     /// [adapts](crate::guide::liveness#how-long-a-check-waits) to the system, and is one minute for `eventually_after_heal`.
     #[must_use]
@@ -394,13 +388,6 @@ impl<'a> Sweep<'a> {
     pub fn search_states(mut self, states: usize) -> Self {
         self.budgets.search_states = states;
         self
-    }
-
-    #[doc(hidden)]
-    #[deprecated(note = "use `search_states`")]
-    #[must_use]
-    pub fn opening_states(self, states: usize) -> Self {
-        self.search_states(states)
     }
 
     /// Adds a property that must hold after every event. It returns a `bool`, or a `Result` that says why it is

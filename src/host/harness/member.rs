@@ -11,8 +11,7 @@ use netsplit::prelude::*;
 use netsplit::process::Caveat;
 use netsplit::process::sorted::Map;
 use netsplit::simulation::time::Time;
-use netsplit_linux::RECORDS;
-use netsplit_linux::internal::{Event, Program, Turn};
+use netsplit_linux::{Event, Program, RECORDS, Turn};
 use std::collections::VecDeque;
 use std::time::Duration;
 

@@ -4,7 +4,7 @@ use super::assertion::Kind;
 use netsplit::process::sorted::{Map, Set};
 use netsplit::simulation::time::Time;
 use netsplit::simulation::{NodeId, World};
-use netsplit_linux::internal::Event;
+use netsplit_linux::Event;
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};

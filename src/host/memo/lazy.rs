@@ -2,7 +2,7 @@
 
 use super::table::{Answer, Past};
 use netsplit::process::fingerprint;
-use netsplit_linux::internal::{Input, Machine, Running, Turn, is_cancelled};
+use netsplit_linux::{Input, Machine, Running, Turn, is_cancelled};
 use std::hash::Hash;
 use std::io;
 

@@ -13,8 +13,7 @@ mod table;
 
 use lazy::{Lazy, Step};
 use netsplit::internal::finding::Memo;
-use netsplit_linux::Snapshot;
-use netsplit_linux::internal::{self as linux, Hosts, Input, Program, Turn, Volumes};
+use netsplit_linux::{self as linux, Hosts, Input, Program, Snapshot, Turn, Volumes};
 use std::hash::Hash;
 use std::io;
 use std::path::Path;

@@ -8,7 +8,7 @@ use netsplit::fault::{DnsFault, Fault};
 use netsplit::observe::impact::Hit;
 use netsplit::prelude::*;
 use netsplit::simulation::time::nanoseconds_of;
-use netsplit_linux::internal::{DnsEntry, Turn};
+use netsplit_linux::{DnsEntry, Turn};
 use std::net::Ipv4Addr;
 
 /// The fact that a fault has dropped a packet before it has left its host, so that no record shows it.

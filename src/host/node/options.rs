@@ -7,8 +7,9 @@ use crate::restart::Restart;
 use crate::signal::Signal;
 use crate::startup::{Ready, Stage, Startup};
 use netsplit::prelude::*;
-use netsplit_linux::find_executable;
-use netsplit_linux::internal::{Hosts, Machine, Program, RealFiles, Volumes, native_command, real_files};
+use netsplit_linux::{
+    Hosts, Machine, Program, RealFiles, Volumes, find_executable, native_command, real_files,
+};
 use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -135,27 +136,6 @@ impl Host {
     #[must_use]
     pub fn libraries(self, directory: impl Into<PathBuf>) -> Host {
         self.with(|program| program.libraries.push(directory.into()))
-    }
-
-    #[doc(hidden)]
-    #[deprecated(note = "renamed to `in_directory`")]
-    #[must_use]
-    pub fn in_folder(self, path: impl Into<PathBuf>) -> Host {
-        self.in_directory(path)
-    }
-
-    #[doc(hidden)]
-    #[deprecated(note = "renamed to `copy_in`")]
-    #[must_use]
-    pub fn bring(self, path: impl Into<String>) -> Host {
-        self.copy_in(path)
-    }
-
-    #[doc(hidden)]
-    #[deprecated(note = "renamed to `mount_read_only`")]
-    #[must_use]
-    pub fn see(self, path: impl Into<PathBuf>) -> Host {
-        self.mount_read_only(path)
     }
 
     /// Lets time pass after each simulated system call, as on a slow machine. By default, calls take microseconds, so a packet or a

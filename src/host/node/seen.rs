@@ -9,7 +9,7 @@ use crate::memo::Running;
 use crate::startup::Stage;
 use netsplit::simulation::NodeId;
 use netsplit::simulation::time::Time;
-use netsplit_linux::internal::Overrun;
+use netsplit_linux::Overrun;
 use std::io;
 
 /// The output and the exit status of the program since its last start.

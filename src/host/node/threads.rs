@@ -7,7 +7,7 @@ use netsplit::process::Context;
 use netsplit::process::sorted::Set;
 use netsplit::simulation::time::{Duration, Time, nanoseconds_of};
 use netsplit::simulation::{NodeId, World};
-use netsplit_linux::internal::{self as kernel, Position, Route, ThreadEvent, ThreadFaults};
+use netsplit_linux::{self as kernel, Position, Route, ThreadEvent, ThreadFaults};
 use std::sync::{Mutex, PoisonError};
 
 #[derive(Clone, Default)]

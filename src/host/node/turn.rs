@@ -10,8 +10,7 @@ use netsplit::internal::programs::Moment;
 use netsplit::prelude::*;
 use netsplit::process::{Caveat, Disk, DiskEvent};
 use netsplit::simulation::time::{Time, nanoseconds_of};
-use netsplit_linux::internal::{Event, Input, MAX_AHEAD, Turn};
-use netsplit_linux::{Closed, DiskState, DiskUse, EPOCH};
+use netsplit_linux::{Closed, DiskState, DiskUse, EPOCH, Event, Input, MAX_AHEAD, Turn};
 use std::net::SocketAddr;
 use std::sync::Once;
 

@@ -6,8 +6,7 @@ use super::Host;
 use crate::memo::Running;
 use netsplit::simulation::NodeId;
 use netsplit::simulation::time::Time;
-use netsplit_linux::internal::Turn;
-use netsplit_linux::{Packet, Payload, Segment};
+use netsplit_linux::{Packet, Payload, Segment, Turn};
 use std::io;
 use std::mem::replace;
 

@@ -6,7 +6,7 @@ use crate::names::address;
 use netsplit::internal::programs::{Contact, Reach};
 use netsplit::process::Value;
 use netsplit::service::Node;
-use netsplit_linux::internal::TcpStack;
+use netsplit_linux::TcpStack;
 use socket::Socket;
 use std::io;
 use std::sync::{Arc, Mutex, PoisonError};

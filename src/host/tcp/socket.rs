@@ -6,7 +6,7 @@ use netsplit::prelude::*;
 use netsplit::process::Value;
 use netsplit::process::sorted::Map;
 use netsplit::service::{AnyMessage, Node, select};
-use netsplit_linux::internal::{Event, TcpStack};
+use netsplit_linux::{Event, TcpStack};
 use std::fmt;
 use std::future::poll_fn;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};

@@ -6,7 +6,7 @@ use super::{Id, Wire};
 use netsplit::internal::programs::Reach;
 use netsplit::process::Mark;
 use netsplit::process::sorted::Map;
-use netsplit_linux::internal::{Lookup, LookupEvent};
+use netsplit_linux::{Lookup, LookupEvent};
 
 /// The names of the nodes that a lookup can lead to.
 type Servers = Vec<String>;

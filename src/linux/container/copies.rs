@@ -2,9 +2,8 @@
 
 use super::named;
 use crate::disk::{Content, Image, Kind};
-use crate::internal::{Program, Volumes};
 use crate::sys::fs::{memory_file, path_of};
-use crate::{EPOCH, RootFile, RootFs, RootKind, SECOND, limits};
+use crate::{EPOCH, Program, RootFile, RootFs, RootKind, SECOND, Volumes, limits};
 use netsplit::process::sorted::LargeMap;
 use std::collections::BTreeMap;
 use std::ffi::OsString;

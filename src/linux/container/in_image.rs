@@ -2,8 +2,7 @@
 
 use super::{Container, Shown, c_string, system};
 use crate::disk::{Content, FileSystem, Image, Kind};
-use crate::internal::Program;
-use crate::{InImage, Source};
+use crate::{InImage, Program, Source};
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 

@@ -2,8 +2,8 @@
 
 use super::libraries::Libraries;
 use super::{shims, system};
+use crate::Program;
 use crate::disk::normalized;
-use crate::internal::Program;
 use std::fs::{self, File};
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};

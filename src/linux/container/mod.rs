@@ -10,18 +10,16 @@ mod shims;
 pub(crate) mod system;
 mod volumes;
 
-use crate::InImage;
 use crate::disk::{Content, FileSystem, Image, Kind, Mounts, normalized};
-use crate::internal::{Hosts, Program, Volumes};
 use crate::sys::start::{Mount, ROOT, Start};
+use crate::{Hosts, InImage, Program, Volumes};
 use installation::{OWN, PATH, find_executable, installations, named_interpreters};
 use libraries::Libraries;
 use netsplit::process::sorted::Map;
 use std::ffi::{CString, OsStr};
-use std::fs;
-use std::io;
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Component, Path, PathBuf};
+use std::{fs, io};
 
 /// The directory in which programs start.
 const HOME: &str = "/home/user";

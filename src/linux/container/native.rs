@@ -1,8 +1,8 @@
 //! Runs a tool, such as a compiler, with the mounts and variables of a node, but on the real kernel.
 
 use super::{Container, HOME, Shown, c_string};
-use crate::internal::{Hosts, Program};
 use crate::sys::confine::{Entry, confine};
+use crate::{Hosts, Program};
 use std::ffi::OsStr;
 use std::io;
 use std::os::unix::ffi::OsStrExt;

@@ -2,12 +2,10 @@
 
 use super::installation::{find_installed, installations};
 use super::{Container, copies, system};
-use crate::Source;
-use crate::internal::{Hosts, Program, RealFiles};
+use crate::{Hosts, Program, RealFiles, Source};
 use std::collections::BTreeSet;
-use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 /// Returns the real files and directories that are mounted or copied into the node of a program. Nothing is copied yet.
 ///

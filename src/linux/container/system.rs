@@ -1,9 +1,8 @@
 //! The files that every node has.
 
-use crate::internal::Hosts;
-use crate::limits;
 use crate::net::dns;
 use crate::sys::start::USER;
+use crate::{Hosts, limits};
 use std::fs;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};

@@ -2,9 +2,8 @@
 
 use super::{Container, mount_target};
 use crate::disk::{Content, Image, Kind, Original, SHARED, Sharing};
-use crate::internal::SharedVolume;
 use crate::sys::start::Detached;
-use crate::{InImage, Source, Volume};
+use crate::{InImage, SharedVolume, Source, Volume};
 use std::io;
 use std::path::Path;
 

@@ -6,9 +6,9 @@
 //! Changes are not logged: a crash of one node must not take back what the others have seen.
 
 use super::{Content, Disk, Image, Ino, Kind, Mounts};
-use crate::internal::{SharedMount, SharedVolume};
 use crate::sys::fs::{open_path, path_of, stat};
 use crate::sys::shared_tmpfs::SharedTmpfs;
+use crate::{SharedMount, SharedVolume};
 use netsplit::process::sorted::{Map, Set};
 use std::collections::btree_map::{BTreeMap, Entry};
 use std::fs::{self, File, Permissions};

@@ -15,11 +15,10 @@ mod waits;
 mod wall_clock;
 
 use crate::disk::{Disk, Image, Ino, Stored};
-use crate::internal::{DnsEntry, Event, Input, ThreadFaults, Turn};
 use crate::net::{Network, SocketId};
 use crate::random::Random;
 use crate::sys::start::USER;
-use crate::{DiskState, Note};
+use crate::{DiskState, DnsEntry, Event, Input, Note, ThreadFaults, Turn};
 use file::File;
 use netsplit::process::sorted::{Map, Set};
 use process::{Process, Thread};

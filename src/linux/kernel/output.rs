@@ -1,8 +1,7 @@
 //! Splits stdout and stderr into lines.
 
 use super::Kernel;
-use crate::internal::{Line, Turn};
-use crate::limits;
+use crate::{Line, Turn, limits};
 use netsplit::process::sorted::Map;
 
 /// Checks see this many of the last bytes of a line that has no newline yet.

@@ -1,8 +1,7 @@
 //! The name server of a node (RFC 1035). It has A and PTR records for all nodes, and answers over UDP.
 
 use super::Network;
-use crate::internal::{DnsEntry, Lookup, LookupEvent};
-use crate::{Packet, Payload, Random};
+use crate::{DnsEntry, Lookup, LookupEvent, Packet, Payload, Random};
 use netsplit::process::sorted::{Map, Set};
 use std::collections::BTreeSet;
 use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
@@ -22,15 +21,15 @@ const RECORD: usize = 16;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct NameServer {
-    /// See [`Input::dns`](crate::internal::Input::dns).
+    /// See [`Input::dns`](crate::Input::dns).
     entries: Vec<DnsEntry>,
     /// Slow responses, by the time at which they are due.
     pending: Map<u64, Vec<Response>>,
-    /// For [`Turn::lookups`](crate::internal::Turn::lookups).
+    /// For [`Turn::lookups`](crate::Turn::lookups).
     pub(crate) lookups: BTreeSet<usize>,
     /// The lookups that have met a fault, and have no answer yet.
     waiting: Set<Lookup>,
-    /// For [`Turn::faulty_lookups`](crate::internal::Turn::faulty_lookups).
+    /// For [`Turn::faulty_lookups`](crate::Turn::faulty_lookups).
     pub(crate) events: Vec<(Lookup, LookupEvent)>,
     /// What the run must report as not simulated.
     pub(crate) unsupported: Vec<String>,

@@ -14,9 +14,8 @@ mod tuning;
 mod udp;
 
 use crate::errno::{EACCES, EADDRINUSE, EADDRNOTAVAIL, EINVAL, ENETUNREACH, ENOTCONN, Errno, Result, ensure};
-use crate::internal::Hosts;
 use crate::random::Random;
-use crate::{Closed, Packet, Payload};
+use crate::{Closed, Hosts, Packet, Payload};
 use connection::Connection;
 use libc::SOL_SOCKET;
 use netsplit::process::sorted::{LargeMap, Map, Set};
@@ -84,7 +83,7 @@ pub(crate) struct Network {
     outbox: Vec<Packet>,
     /// Sockets whose waiters must be woken, with the `EPOLL*` events concerned.
     pub(crate) changed: Vec<(SocketId, i32)>,
-    /// For [`Turn::closed`](crate::internal::Turn::closed).
+    /// For [`Turn::closed`](crate::Turn::closed).
     pub(crate) closed: Vec<Closed>,
     /// The bytes that have arrived.
     pub(crate) received: u64,

@@ -2,8 +2,7 @@
 
 use super::{Network, SOMAXCONN, SocketId};
 use crate::errno::{EAGAIN, EALREADY, EINPROGRESS, Result};
-use crate::internal::Hosts;
-use crate::{Packet, Random};
+use crate::{Hosts, Packet, Random};
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::task::Poll;

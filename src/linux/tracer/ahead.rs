@@ -6,8 +6,8 @@
 
 use super::run::Stop;
 use super::{AHEAD, Tracer};
+use crate::MAX_AHEAD;
 use crate::arch::numbers::*;
-use crate::internal::MAX_AHEAD;
 use crate::kernel::{Fd, Kernel, Object, Tid};
 use libc::{O_ACCMODE, O_CREAT, O_RDONLY, O_TRUNC};
 

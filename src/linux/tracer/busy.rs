@@ -3,11 +3,10 @@
 use super::pace::Pace;
 use super::run::{Next, Stop};
 use super::{Tracer, watch};
-use crate::internal::{Overrun, ThreadEvent};
 use crate::kernel::process::Wait;
 use crate::kernel::{Kernel, Tid};
 use crate::sys::ptrace::RealThread;
-use crate::{Note, limits};
+use crate::{Note, Overrun, ThreadEvent, limits};
 use netsplit::process::sorted::Set;
 use std::sync::atomic::Ordering::Relaxed;
 

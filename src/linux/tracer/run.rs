@@ -3,11 +3,11 @@
 use super::Tracer;
 use super::stalls::Chance;
 use super::stepper::{Halt, Stepper};
+use crate::Stall;
 use crate::arch::clock::READ_TIME;
 use crate::arch::{Registers, cpu, debug};
 use crate::cancel::is_cancelled;
 use crate::errno::{ERESTARTNOHAND, ERESTARTNOINTR, ERESTARTSYS, Errno};
-use crate::internal::Stall;
 use crate::kernel::process::Wait;
 use crate::kernel::{Kernel, Tid};
 use crate::sys::ptrace::{RealThread, Status, is_kick, signal_bit};

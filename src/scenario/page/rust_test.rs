@@ -1,7 +1,7 @@
 //! Prints a shrunk failure as a Rust test.
 
 use crate::runner::Runner;
-use netsplit::check::shrink::{self, Case, Failure, call_of_case};
+use netsplit::check::shrink::{Case, Failure, call_of_case};
 
 /// The longest scenario that a test contains, in bytes. Recorded requests can be longer.
 const LONGEST_SCENARIO: usize = 20_000;
@@ -21,7 +21,26 @@ pub fn test(runner: &Runner, case: &Case, failure: &Failure) -> Option<String> {
     lines.push(format!("{library}::Scenario::of_toml({model}, scenario)"));
     lines.extend(call_of_case(case, property, None));
     lines.push(".run();".to_string());
-    Some(shrink::test(&format!("{} seed {seed}", scenario.name), how, &lines))
+    Some(function(&format!("{} seed {seed}", scenario.name), how, &lines))
+}
+
+/// Returns a test function with this body. The first line of `how` is its comment.
+fn function(name: &str, how: &str, body: &[String]) -> String {
+    // A drawing of the history may follow the first line.
+    let comment = how.lines().next().unwrap_or_default();
+
+    let mut source = format!("/// {comment}.\n#[test]\nfn {}() {{\n", function_name(name));
+    for line in body {
+        source += &format!("    {line}\n");
+    }
+    source + "}\n"
+}
+
+/// Turns a text into the name of a function.
+fn function_name(text: &str) -> String {
+    let words = text.split(|c: char| !c.is_ascii_alphanumeric()).filter(|word| !word.is_empty());
+    let name = Vec::from_iter(words).join("_").to_ascii_lowercase();
+    if name.starts_with(|c: char| c.is_ascii_alphabetic()) { name } else { format!("it_{name}") }
 }
 
 /// Returns a comment with the dependencies of a test of a model of the crate `owner`, and the one of them that has `Scenario`.

@@ -165,19 +165,16 @@ fn a_queue_needs_workers_and_a_rejection_that_fails() {
 }
 
 #[test]
-#[expect(deprecated, reason = "`serve` is released")]
-fn requests_share_a_captured_lock_and_the_released_method_may_move_its_captures() {
+fn requests_share_a_captured_lock() {
     let server = Async::new(async |node| {
-        let (total, name) = (Arc::new(Mutex::new(super::Counter::default())), String::new());
-        node.spawn(node.serve(async move |Work| name.into_bytes().is_empty()));
+        let total = Arc::new(Mutex::new(super::Counter::default()));
         node.server(async move |Add| total.lock().unwrap().add()).await;
     });
     let mut sim = Simulation::new(1);
     let server = sim.add("server", server);
-    let results = sim.run_client("user", async move |node| {
-        (node.call(server, Add).await, node.call(server, Add).await, node.call(server, Work).await)
-    });
-    assert_eq!(results, (Ok(1), Ok(2), Ok(true)));
+    let results = sim
+        .run_client("user", async move |node| (node.call(server, Add).await, node.call(server, Add).await));
+    assert_eq!(results, (Ok(1), Ok(2)));
 }
 
 #[test]

@@ -74,7 +74,7 @@ fn consent_to_a_failure_file_as_a_scenario_is_neither_saved_nor_widened() {
     let Some(outer) = Place::new("consent-as-scenario") else { return };
     let project = project(&outer);
     let file = foreign(&project, &shell("exit 1", OF_VARIABLE));
-    for command in ["explore", "soak --seeds 1", "lab"] {
+    for command in ["explore", "lab"] {
         expect(project.netsplit(&format!("{command} {file}")), 2, "add --trust");
     }
 

@@ -18,9 +18,9 @@ const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 const HOW_TO_BUILD: &str = "\
 Wheels and archives contain it. To build it, run this in the source of this version:
-  rustup target add wasm32-unknown-unknown
-  cargo build --profile site --target wasm32-unknown-unknown -p netsplit-site --lib
-Then add `--wasm target/wasm32-unknown-unknown/site/netsplit_site.wasm`";
+  rustup target add wasm32-wasip1
+  cargo build --profile site --target wasm32-wasip1 -p netsplit-site --lib
+Then add `--wasm target/wasm32-wasip1/site/netsplit_site.wasm`";
 
 /// Returns the reason if the WebAssembly cannot run a scenario.
 pub(super) fn why_not_in_browser(runner: &Runner) -> Option<&'static str> {

@@ -85,21 +85,6 @@ impl<S: Value> Node<S> {
     {
         Server::new(handler)
     }
-
-    #[doc(hidden)]
-    #[deprecated(
-        note = "use `server`: `serve` gives each request a copy of what the handler captures, so changes to it are lost"
-    )]
-    #[track_caller]
-    pub fn serve<R: Request, F>(
-        self,
-        handler: impl FnOnce(R) -> F + Clone + Send + 'static,
-    ) -> impl Future<Output = ()> + Send
-    where
-        F: Future<Output = R::Response> + Send + 'static,
-    {
-        Server::new(handler)
-    }
 }
 
 impl<R: Request> Server<R> {

@@ -399,19 +399,6 @@ impl Metrics {
         outcomes
     }
 
-    /// Returns the share of operations that succeeded in time, by the window in which they were invoked.
-    /// Windows without finished operations are left out.
-    ///
-    /// # Panics
-    /// Panics if `window` is zero.
-    #[deprecated(
-        note = "misses the outages of closed-loop clients; use `measures_during(interval).availability()`"
-    )]
-    pub fn availability(&self, window: Duration) -> Vec<(Time, f64)> {
-        let share = |outcomes: Outcomes| Some((outcomes.from, outcomes.availability()?));
-        self.outcomes(window).into_iter().filter_map(share).collect()
-    }
-
     /// Describes a fault with the names of its nodes.
     pub fn named(&self, fault: &Fault) -> String {
         self.label(fault).unwrap_or_else(|| fault.to_string())
@@ -643,13 +630,12 @@ mod tests {
     }
 
     #[test]
-    #[allow(deprecated)]
     fn availability_counts_unknown_operations_as_not_available() {
         let ended = |time, outcome| Some((time, outcome));
         let operations =
             [(0, ended(1, Outcome::Ok)), (5, ended(6, Outcome::Unknown)), (25, ended(26, Outcome::Ok))];
         let metrics = metrics(&operations, 30);
-        assert_eq!(metrics.availability(milliseconds(10)), [(at(0), 0.5), (at(20), 1.0)]);
+        assert_eq!(metrics.overall().availability(), Some(2.0 / 3.0));
         assert_eq!(metrics.overall().unknown_share(), Some(1.0 / 3.0));
         assert_eq!(Metrics::default().overall().availability(), None);
     }
@@ -681,7 +667,6 @@ mod tests {
     ];
 
     #[test]
-    #[allow(deprecated)]
     fn unknown_outcomes_stand_apart_and_a_window_without_operations_is_left_out() {
         let metrics = metrics(&OPERATIONS, 49);
         assert_eq!(
@@ -692,7 +677,6 @@ mod tests {
                 Outcomes { from: at(40), open: 1, ..Outcomes::default() },
             ]
         );
-        assert_eq!(metrics.availability(milliseconds(10)), [(at(0), 2.0 / 3.0), (at(20), 0.0)]);
         let throughput = metrics.throughput(milliseconds(10));
         let rates = [(at(0), 100.0), (at(10), 0.0), (at(20), 100.0), (at(30), 0.0), (at(40), 0.0)];
         assert_eq!(throughput, rates);

@@ -29,7 +29,6 @@ use super::drawing::{Drawing, PlotError};
 use super::empty::Missing;
 use super::frame::{draw, fit_axes};
 use super::presets::{Complete, PRESETS, complete};
-use super::released::Figure;
 use super::values::{Kind, Names};
 use crate::measure::grouping::{Grouping, LATENCY, STAGES};
 use crate::measure::quantity::Measure;
@@ -246,16 +245,4 @@ impl SweepData<'_> {
 #[doc(hidden)]
 pub fn names() -> Vec<&'static str> {
     PRESETS.map(|(name, _)| name).into()
-}
-
-#[doc(hidden)]
-#[deprecated(note = "use `Plot::check`")]
-pub fn applies(name: &str, keys: &[Key]) -> Result<(), PlotError> {
-    Plot::default().preset(name).check(keys).map(drop)
-}
-
-#[doc(hidden)]
-#[deprecated(note = "use `SweepData::draw`")]
-pub fn figure(name: &str, sweep: &SweepData) -> Result<Figure, PlotError> {
-    Figure::of(name, &names(), |plot| sweep.draw(&plot))
 }

@@ -2,17 +2,11 @@
 
 mod describe;
 mod line;
-mod rust;
 mod text;
 
 pub(crate) use line::as_item;
 #[doc(hidden)]
 pub use line::call_of_case;
-#[doc(hidden)]
-pub use rust::span;
-#[allow(deprecated)]
-#[doc(hidden)]
-pub use rust::{commands, test};
 pub use text::ParseCaseError;
 pub(crate) use text::read_line;
 

@@ -12,7 +12,7 @@ use netsplit::observe::record::{DropReason, Observer, Record, What, is_minor, ki
 use netsplit::process::AnyValue;
 use netsplit::simulation::NodeId;
 use netsplit::simulation::time::Time;
-use netsplit_linux::internal::ThreadEvent;
+use netsplit_linux::ThreadEvent;
 
 /// Messages and operations are kept up to this length.
 pub(super) const LONGEST: usize = 70;

@@ -7,7 +7,7 @@ use netsplit::internal::viewer::{Entry, EntryKind};
 use netsplit::process::sorted::Set;
 use netsplit::simulation::NodeId;
 use netsplit::simulation::time::{Duration, Time, format_span};
-use netsplit_linux::internal::{Position, Stall, ThreadEvent};
+use netsplit_linux::{Position, Stall, ThreadEvent};
 use std::cmp::Reverse;
 
 /// The max number of stalls that get a row, of other threads for each, and of their syscalls.

@@ -1,8 +1,7 @@
 //! Further processes in a running node, and signals from outside.
 
 use super::skip;
-use netsplit_linux::DiskState;
-use netsplit_linux::internal::{Event, Hosts, Input, Machine, Program, Running};
+use netsplit_linux::{DiskState, Event, Hosts, Input, Machine, Program, Running};
 use std::net::Ipv4Addr;
 
 const SECOND: u64 = 1_000_000_000;
@@ -109,29 +108,4 @@ fn further_processes_end_with_the_node() {
         assert_eq!(node.apply(event), expected);
         assert_eq!(node.spawn(2, &["true"]), ["2: netsplit: the node's program has ended", "2 exits 126"]);
     }
-}
-
-#[test]
-fn the_released_interface_runs_a_program() {
-    use netsplit_linux::{Event, Hosts, Input, Machine, Program};
-    need_namespaces!();
-    let program =
-        Program { name: "echo".to_string(), arguments: vec!["hello".to_string()], ..Program::default() };
-    let hosts = Hosts { all: vec![([10, 0, 0, 1].into(), vec!["node".to_string()])], own: 0 };
-    let mut running =
-        Machine::new(&program, hosts).and_then(|mut machine| machine.boot(1)).expect("it starts");
-    let (mut next, mut lines) = (Some(0), Vec::new());
-    while let Some(now) = next {
-        let input = Input {
-            now,
-            wall_offset: 0,
-            event: Event::Timer,
-            disk: DiskState::default(),
-            lists_calls: false,
-        };
-        let turn = running.turn(input).expect("a turn");
-        lines.extend(turn.lines.into_iter().map(|line| line.text));
-        next = turn.wake;
-    }
-    assert_eq!(lines, ["hello"]);
 }

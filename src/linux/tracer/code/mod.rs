@@ -2,8 +2,8 @@
 
 mod symbols;
 
+use crate::Position;
 use crate::arch::debug::{self, Code};
-use crate::internal::Position;
 use crate::kernel::Tid;
 use crate::sys::ptrace::RealThread;
 use netsplit::process::sorted::Map;

@@ -8,14 +8,13 @@ mod trail;
 
 use super::code::{Functions, Mappings};
 use super::stepper::{Halt, Stepper};
-use crate::Note;
 use crate::arch::{Registers, debug};
 use crate::errno::Errno;
-use crate::internal::{Route, Stall, ThreadEvent};
 use crate::kernel::process::Wait;
 use crate::kernel::{Kernel, Tid};
 use crate::sys::ptrace::RealThread;
 use crate::syscall::{self, Call};
+use crate::{Note, Route, Stall, ThreadEvent};
 use netsplit::process::sorted::Map;
 use picker::{Picker, Site};
 

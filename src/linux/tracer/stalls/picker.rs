@@ -4,9 +4,9 @@
 //! time that stalls take, and the real time that finding their places takes.
 
 use super::trail::{self, Trail};
+use crate::Route;
 use crate::arch::debug;
 use crate::errno::{ECONNRESET, EIO, ENOSPC, EPIPE, Errno};
-use crate::internal::Route;
 use crate::kernel::Tid;
 use crate::random::Random;
 use crate::tracer::code::Functions;

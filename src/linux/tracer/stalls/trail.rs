@@ -3,8 +3,8 @@
 //! A single step takes as long as tens of thousands of instructions. So steps only extend the trail, from a breakpoint near its end, and
 //! most stalls take one breakpoint somewhere on it.
 
+use crate::Route;
 use crate::arch::{clock, debug};
-use crate::internal::Route;
 use crate::random::Random;
 use crate::tracer::code::Mappings;
 use crate::tracer::stepper::{Halt, Stepper};

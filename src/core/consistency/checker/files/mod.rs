@@ -51,9 +51,6 @@ mod transactions;
 #[cfg(feature = "files")]
 pub use initial::Initial;
 #[cfg(feature = "files")]
-#[allow(deprecated, reason = "it is still public")]
-pub use names::NAMES;
-#[cfg(feature = "files")]
 pub use names::{CannotCheck, CheckedFile, Consistency, SPECIFICATIONS};
 #[cfg(feature = "files")]
 pub use proposals::proposals;

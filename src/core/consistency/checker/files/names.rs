@@ -28,23 +28,6 @@ pub const SPECIFICATIONS: &[&str] = &[
     "transactions",
 ];
 
-/// The names of the first specifications. (Feature `files`.)
-#[deprecated = "use `SPECIFICATIONS`, which has all of them"]
-pub const NAMES: [&str; 12] = [
-    "register",
-    "cas-register",
-    "kv",
-    "counter",
-    "set",
-    "queue",
-    "priority-queue",
-    "stack",
-    "mutex",
-    "bank",
-    "log",
-    "transactions",
-];
-
 /// A consistency model. (Feature `files`.)
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Consistency {

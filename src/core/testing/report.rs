@@ -1,7 +1,4 @@
-//! The released results of a sweep, built from its tally and its finding.
-
-use crate::faults::nemesis::table::SEEDS_FOR_ALL_KINDS;
-mod methods;
+//! The results of a sweep, built from its tally and its finding.
 
 use super::Sweep;
 use super::harness::{self, is_test};
@@ -9,6 +6,7 @@ use super::sweep::replay::Replay;
 use super::sweep::{Swept, describe_stuck};
 use crate::base::time::Time;
 use crate::faults::fault::{FaultPlan, PlannedFault};
+use crate::faults::nemesis::table::SEEDS_FOR_ALL_KINDS;
 use crate::replay::finding::Finding;
 use crate::replay::scene::Scene;
 use crate::replay::shrink::{Shrinking, Shrunk};

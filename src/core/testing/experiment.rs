@@ -1,4 +1,4 @@
-//! The released methods of an experiment. Each passes the call on to the part that does the work.
+//! Searching, shrinking and explaining an experiment. Each method calls the part that does the work.
 
 use crate::base::time::Time;
 #[cfg(feature = "explorer")]
@@ -8,55 +8,20 @@ use crate::replay::explain::{
     Causes, Comparison, Decided, Effort, Explained, Explainer, SingleFault, SingleFaults,
 };
 use crate::replay::programs::memo::Memo;
-use crate::replay::report::Cause;
 use crate::replay::reproduce::Reproduction;
-use crate::replay::scene::Scene;
 use crate::replay::shrink::{Options, Progress, Shrinking, Shrunk};
 use crate::run::case::{Case, Failure};
 use crate::run::experiment::{Experiment, Trial};
 use crate::run::twice::Difference;
-use crate::simulation::Engine;
-use crate::sweep::driver::Driver;
 #[cfg(feature = "explorer")]
 use crate::sweep::search::exhaustive;
 use crate::sweep::search::perturbation::Spread;
-use crate::sweep::search::rounds::Found;
 use crate::sweep::search::{Habits, Phases, Walks};
 #[cfg(feature = "explorer")]
 use crate::sweep::timed::Obstacle;
 use std::ops::Range;
 
 impl Experiment<'_> {
-    /// Like [`beside_seeds`](Self::beside_seeds), and prints the remarks to stderr.
-    #[deprecated(note = "use `beside_seeds`")]
-    pub fn before_seeds(
-        &self,
-        states: usize,
-        seeds: &Range<u64>,
-        threads: usize,
-        goes_on: &(dyn Fn() -> bool + Sync),
-    ) -> Option<Found> {
-        self.beside_seeds(states, seeds, threads, goes_on, &|why| eprintln!("netsplit: {why}"))
-    }
-
-    /// Searches with each strategy for about as long as these seeds take, without running them. Returns a run that violates a
-    /// property and that could have been one of the sweep. Does nothing with zero states, and ends when `goes_on` returns false.
-    pub fn beside_seeds(
-        &self,
-        states: usize,
-        seeds: &Range<u64>,
-        threads: usize,
-        goes_on: &(dyn Fn() -> bool + Sync),
-        say: &dyn Fn(&str),
-    ) -> Option<Found> {
-        let is_cancelled = || !goes_on();
-        let driver =
-            Driver { turns: Driver::NO_TURNS, search_states: states, ..Driver::new(threads, &is_cancelled) };
-        let outcome = driver.find_in(self, seeds.clone());
-        outcome.remarks.iter().for_each(|remark| say(&remark.to_string()));
-        outcome.found
-    }
-
     /// Takes the random walks with these numbers, while `goes_on` returns true. Returns a run that violates a property and that could
     /// have been one of the sweep.
     pub fn walk(
@@ -112,16 +77,6 @@ impl Experiment<'_> {
         let progress = &|so_far, _: &Case| progress(so_far);
         let shrinking = Shrinking { progress, is_stopped: interrupted, ..Shrinking::new(options) };
         Reproduction::new(self, violated).shrink(case, &shrinking, &Memo::default())
-    }
-
-    /// Repeats a run that violates `violated`, and describes the moment.
-    pub fn scene(&self, trial: &Trial<'_>, violated: &Checked) -> Scene {
-        Scene::from(&Cause::of_trial(self, trial, violated))
-    }
-
-    /// Runs a simulation that violates `violated`, and describes the moment. Everything is repaired at `healed`.
-    pub fn scene_of(&self, sim: Engine, healed: Time, violated: &Checked) -> Scene {
-        Scene::from(&Cause::of_run(self, sim, healed, violated, None))
     }
 
     /// Explains a case that violates `violated`. Returns `None` if it does not. `shrinking` limits the search for a smaller
