@@ -1,7 +1,8 @@
 //! Exhaustive search finds the known bugs of the zoo, and the simulation reproduces each path.
 //! `cargo test --release -p netsplit-models --test exhaustive -- --nocapture` prints a table of states and times.
 
-use netsplit_command::{KnownBug, Looked, look_for};
+use netsplit_command::KnownBug;
+use netsplit_command::internal::{Looked, look_for};
 use netsplit_models::zoo::KNOWN_BUGS;
 
 /// Returns true if exhaustive search does not apply: the model reads clocks, or the check is not about a single state.

@@ -10,7 +10,7 @@
 
 mod arguments;
 #[cfg(target_os = "wasi")]
-pub mod browser;
+mod browser;
 mod commands;
 mod consent;
 mod inspection;
@@ -23,16 +23,26 @@ mod system;
 mod usage;
 mod varied;
 
-pub use commands::exercises::{Listed, contents, exercise, exercise_page};
-pub use commands::explore::{Looked, look_for};
 pub use netsplit_scenario::{KnownBug, Models, model, parameters, scenarios, test::Scenario};
-#[cfg(not(target_family = "wasm"))]
+
+/// The items that netsplit's site, its build scripts and its tests need. They can change in any version.
 #[doc(hidden)]
-pub use results::book::book_chapter;
-pub use results::change::Portable;
-pub use results::document::document;
-#[cfg(not(target_family = "wasm"))]
-pub use results::text::{Course, manual_pages};
+pub mod internal {
+    pub use crate::commands::exercises::{Listed, contents, exercise, exercise_page};
+    pub use crate::commands::explore::{Looked, look_for};
+    #[cfg(not(target_family = "wasm"))]
+    pub use crate::results::book::book_chapter;
+    pub use crate::results::change::Portable;
+    pub use crate::results::document::document;
+    #[cfg(not(target_family = "wasm"))]
+    pub use crate::results::text::{Course, manual_pages};
+
+    /// The command for the playground.
+    #[cfg(target_os = "wasi")]
+    pub mod browser {
+        pub use crate::browser::{main, parameters};
+    }
+}
 
 use anyhow::Result;
 use arguments::WithImages;

@@ -1,12 +1,16 @@
 //! The items that netsplit's other crates need. They can change in any version.
 
 pub use crate::base::caught::catch_abort;
+pub use crate::base::distribution::chain::time_of_chain;
 pub use crate::base::fingerprint::Fingerprinter;
 #[cfg(feature = "formulas")]
 pub use crate::base::variables;
 pub use crate::base::{mask, units};
+pub use crate::faults::fault::failures::flaw_of_failures;
+pub use crate::faults::fault::nesting::NESTS_FROM_ENGINE;
 pub use crate::properties::judge;
 pub use crate::properties::programs::{assertions, ending};
+pub use crate::replay::explain::explanation::{Partial, explain_in_steps};
 pub use crate::replay::{finding, regressions, report};
 pub use crate::run::script::Steps;
 pub use crate::run::{experiment, faults, twice};
@@ -18,7 +22,21 @@ pub use crate::testing::sweep::expected::MustRun;
 
 /// Faults that an event triggers.
 pub mod cues {
-    pub use crate::simulation::cues::*;
+    pub use crate::simulation::cues::{Cue, Reaction};
+}
+
+/// Sets up and inspects an [`Engine`](crate::simulation::Engine) for scenarios, the lab and netsplit's own tests.
+pub mod engine {
+    pub use crate::simulation::cues::{cues, declare_cue, describe_cues};
+    pub use crate::simulation::drain::drain_unless;
+    pub use crate::simulation::engine::try_use_nearest_servers;
+    pub use crate::simulation::explicit::add_periodic_message;
+    pub use crate::simulation::failures::declare_failures;
+    pub use crate::simulation::manual::{can_act, manual_requests, running_timers};
+    pub use crate::simulation::observers::{label_messages, number_writes_in_order};
+    pub use crate::simulation::programs::checks_with_defaults;
+    pub use crate::simulation::start_up::{extend_start_up, spare_start_up};
+    pub use crate::simulation::transmission::lose_messages_if;
 }
 
 /// The data and the figures of a sweep.
@@ -30,7 +48,10 @@ pub mod figures {
     pub use crate::measure::theory::Theory;
     pub use crate::measure::windows::default_window;
     pub use crate::plot::basis::Basis;
+    pub use crate::plot::description::{before_note, font_file, read_files_with_clock, unknown_variable};
+    pub use crate::plot::drawing::{needs, spots};
     pub use crate::plot::presets::varied_key;
+    pub use crate::plot::run::draw_with;
     pub use crate::plot::spacetime::{SpaceTime, Undrawable};
     pub use crate::plot::spot::{Datum, Spot};
     pub use crate::plot::sweep::*;
@@ -38,9 +59,26 @@ pub mod figures {
     pub use crate::tables::csv::csv_cell;
 }
 
+/// Tells [`Metrics`](crate::observe::metrics::Metrics) about a scenario.
+pub mod metrics {
+    pub use crate::observe::metrics::gauge::gauge_label;
+    pub use crate::observe::metrics::measures::set_planned;
+    pub use crate::observe::metrics::scheduled::set_scheduled;
+}
+
 /// The hooks through which real programs become nodes.
 pub mod programs {
+    pub use crate::nodes::process::{Style, Unfinished, ip_faults, thread_faults, wipes};
+    #[cfg(feature = "checker")]
+    pub use crate::properties::histories::promise_of_printed;
     pub use crate::simulation::programs::*;
+}
+
+/// Records a run as a case, and follows its shrinking.
+pub mod shrink {
+    pub use crate::replay::shrink::{Progress, Shrinking};
+    pub use crate::run::case::call_of_case;
+    pub use crate::run::heard::{Heard, Listener, Message};
 }
 
 /// CSV files.
@@ -48,8 +86,17 @@ pub mod tables {
     pub use crate::tables::*;
 }
 
+/// Runs scenarios as a [`Sweep`](crate::check::Sweep).
+pub mod testing {
+    pub use crate::run::script::read_faults_with;
+    pub use crate::testing::of_experiment;
+    pub use crate::testing::sweep::script::play;
+    pub use crate::testing::sweep::{run_without_seeds, tally};
+}
+
 /// Lessons, tasks and sliders of the trace viewer.
 pub mod viewer {
+    pub use crate::run::case::describe_case;
     pub use crate::viewer::{Caption, Moment, Point, Price, Task, TaskControls, TaskDetails};
     pub use crate::viewer::{Entry, EntryKind, Excerpts, Explanation, Label, Reading, Stop, Symptom};
     #[cfg(feature = "plot")]

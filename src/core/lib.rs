@@ -162,9 +162,8 @@ pub mod check {
         //! Random numbers are addressed, so removing one item does not change the others. The seed still determines the random
         //! choices of processes, the duration of syncs and processing, and which unsynced writes survive a crash.
 
-        pub use crate::replay::shrink::*;
-        pub use crate::run::case::*;
-        pub use crate::run::heard::{Heard, Listener, Message};
+        pub use crate::replay::shrink::{Options, Shrunk, Size};
+        pub use crate::run::case::{Base, Case, Drawn, Failure, ParseCaseError, Redraw, Spell};
     }
 }
 
@@ -176,7 +175,8 @@ pub mod process {
 
     pub use crate::base::fingerprint::fingerprint;
     pub use crate::base::sorted;
-    pub use crate::nodes::process::*;
+    pub use crate::nodes::process::{AnyMessage, AnyValue, Caveat, Context, Disk, DiskEvent, Mark};
+    pub use crate::nodes::process::{Notice, Outcome, Process, Status, Value};
     pub use crate::nodes::{driver, foreign, station, storage};
 }
 

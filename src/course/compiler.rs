@@ -4,6 +4,7 @@ use crate::executable::reads;
 use crate::language::Language;
 use anyhow::{Context, Result, ensure};
 use netsplit_host::Host;
+use netsplit_host::internal::Deployment;
 use netsplit_scenario::internal::trust::{Boundary, Resource};
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};

@@ -2,6 +2,7 @@
 
 use anyhow::{Context, Result, bail};
 use netsplit_host::Host;
+use netsplit_host::internal::Deployment;
 use netsplit_scenario::internal::trust::Resource;
 use std::collections::BTreeSet;
 use std::fs::File;

@@ -8,6 +8,7 @@ use netsplit::checker::transactions::Isolation;
 use netsplit::simulation::page::Parameter;
 use netsplit::simulation::time::span;
 use netsplit::simulation::{Engine, Simulation, World};
+use netsplit_host::internal::Deployment;
 use netsplit_host::maelstrom::{Test, Window};
 use netsplit_host::{Host, KERNEL, Packet};
 use netsplit_scenario::internal::did_you_mean::unknown;

@@ -3,6 +3,7 @@
 use crate::executable::reads;
 use anyhow::{Context, Result, bail};
 use netsplit_host::Host;
+use netsplit_host::internal::Deployment;
 use netsplit_scenario::internal::trust::Boundary;
 use std::path::{Path, PathBuf};
 

@@ -173,7 +173,6 @@ impl Test {
     }
 
     /// Returns how a program has ended, if that is the failure.
-    #[doc(hidden)]
     pub fn ending(&self) -> Option<Ending> {
         let (failure, ending) = self.failure.lock().unwrap_or_else(PoisonError::into_inner).clone()?;
         ending.filter(|_| failure.has_ended())

@@ -10,6 +10,7 @@ use netsplit::check::Promise;
 use netsplit::checker::files::{CannotCheck, CheckedFile, Consistency, Fail};
 use netsplit::checker::history::{ClientId, Datum, History, Kind, Moment, Recorded, RecordedHistory};
 use netsplit::checker::{Budget, Verdict};
+use netsplit::internal::programs::promise_of_printed;
 use netsplit::process::Outcome;
 use std::fmt::{self, Debug};
 use std::hash::{Hash, Hasher};
@@ -131,7 +132,7 @@ pub fn consistent(specification: &str) -> Promise<'static> {
             recorded(history, false).is_ok_and(|file| checked(&file, &specification, None).has_observation())
         }
     };
-    Promise::of_printed(&name, move |history: &History<ClientEvent, ClientEvent>| {
+    promise_of_printed(&name, move |history: &History<ClientEvent, ClientEvent>| {
         let mut events =
             history.operations().iter().flat_map(|it| [&it.operation].into_iter().chain(&it.response));
         if let Some(line) = events.find_map(|event| event.malformed.as_ref()) {

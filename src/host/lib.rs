@@ -30,14 +30,12 @@
 
 #![warn(missing_debug_implementations)]
 
-#[doc(hidden)]
-pub mod colors;
+mod colors;
 mod ending;
 mod firewall;
 pub mod harness;
 mod history;
-#[doc(hidden)]
-pub mod inspection;
+mod inspection;
 pub mod maelstrom;
 mod memo;
 mod message;
@@ -57,19 +55,29 @@ mod wire;
 
 pub use history::{ClientEvent, consistent};
 pub use names::{AddressBook, Identity, address};
-#[doc(hidden)]
-pub use netsplit_linux::cancel;
 pub use node::{Host, Line, Runs};
-#[doc(hidden)]
-pub use node::{checks, last_lines, no_dependency_fails, recovery, test_commands};
 pub use notes::DISCARDED;
 pub use packet::{Content, Packet, Segment};
 pub use restart::Restart;
-#[doc(hidden)]
 pub use signal::Signal;
 pub use startup::{Probe, Ready, Stage, Startup};
 #[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
 pub use tcp::{TcpListener, TcpStream};
+
+/// The items that netsplit's other crates need. They can change in any version.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::node::{Deployment, checks, last_lines, no_dependency_fails, recovery, test_commands};
+    pub use netsplit_linux::cancel;
+
+    pub mod colors {
+        pub use crate::colors::{shows, without_colors};
+    }
+
+    pub mod inspection {
+        pub use crate::inspection::{Inspector, Machine, Snapshot, Turn, inspect};
+    }
+}
 
 /// The version of the simulated kernel. Runs of programs have equal digests only under equal versions.
 ///

@@ -50,7 +50,6 @@ pub struct Startup(Arc<Mutex<Set<(NodeId, Stage)>>>);
 
 impl Startup {
     /// Returns whether a node has neither become ready nor exited.
-    #[doc(hidden)]
     pub fn waits_for(&self, node: NodeId) -> bool {
         !self.has_reached(node, Stage::Ready) && !self.has_reached(node, Stage::Exited)
     }
@@ -94,7 +93,6 @@ pub struct Probe {
     /// See `start_period`.
     pub start_interval: Duration,
     /// Whether `start_period` is enforced as by Docker: a probe runs at its end, and an unhealthy program fails those that wait.
-    #[doc(hidden)]
     pub is_strict: bool,
 }
 

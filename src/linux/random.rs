@@ -11,7 +11,6 @@ impl Random {
     }
 
     /// Returns the seed of a generator that goes on as this one.
-    #[doc(hidden)]
     pub fn state(&self) -> u64 {
         self.0
     }

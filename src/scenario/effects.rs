@@ -3,6 +3,7 @@
 use crate::file::Scenario;
 use crate::file::file_fault::{FileFault, place};
 use crate::file::unused::UnusedKeys;
+use netsplit::internal::engine;
 use netsplit::internal::experiment::Run;
 use netsplit::internal::tally::{Allowed, Count, Counter, Tally};
 use netsplit::observe::impact::Impact;
@@ -24,7 +25,7 @@ impl Effects {
 
     /// Returns the entries of `[[faults]]`, at their times in a run.
     pub(crate) fn entries(&self, sim: &Engine) -> Vec<FileFault> {
-        place(&self.faults, sim.world().ready_at().unwrap_or(sim.now()), sim.cues())
+        place(&self.faults, sim.world().ready_at().unwrap_or(sim.now()), engine::cues(sim))
     }
 
     /// Adds the effects to the tally of a run. Returns the faults that must have one, and have had none.

@@ -6,6 +6,7 @@ use crate::models::{AnyModel, MakeSimulation, with_nearest_servers};
 use crate::parameters::Field;
 use anyhow::Result;
 use netsplit::check::{Promise, Property};
+use netsplit::internal::engine;
 use netsplit::process::Value;
 use netsplit::simulation::page::Parameter;
 use netsplit::simulation::{Checks, Engine, NodeId, Simulation, World};
@@ -124,7 +125,7 @@ impl Protocol {
         let values = self.values(scenario).unwrap_or_default();
         let (sim, Definition { mut checks, .. }) = self.define(&values, &self.setup(scenario), 0);
 
-        let mut implied = sim.checks_with_defaults();
+        let mut implied = engine::checks_with_defaults(&sim);
         implied.properties.retain(|it| checks.properties.iter().all(|own| own.name != it.name));
         checks.properties.extend(implied.properties);
         checks.promises.extend(implied.promises);

@@ -14,6 +14,7 @@ use netsplit::check::{Promise, Property};
 use netsplit::client::ClientOptions;
 use netsplit::distribution::Distribution;
 use netsplit::explorer::Exploration;
+use netsplit::internal::engine;
 use netsplit::internal::viewer::Label;
 use netsplit::observe::metrics::Prediction;
 use netsplit::simulation::page::Parameter;
@@ -447,7 +448,7 @@ pub(crate) fn with_nearest_servers(scenario: &Scenario, make: MakeSimulation) ->
     if !scenario.uses_nearest_servers() {
         return Ok(make);
     }
-    if make(scenario.content.seed).is_ok_and(|mut sim| !sim.try_use_nearest_servers()) {
+    if make(scenario.content.seed).is_ok_and(|mut sim| !engine::try_use_nearest_servers(&mut sim)) {
         let problem = "nearest has no effect: expected a model whose clients can ask any server, such as dynamo, \
                        and regions for both in `place`";
         return Err(scenario.setting_error(&["topology", "nearest"], problem));

@@ -3,20 +3,18 @@
 use crate::did_you_mean::unknown;
 use crate::effects::Effects;
 use crate::executables::Ending;
-use crate::file::FaultLine;
 use crate::file::faults::Targets;
 use crate::file::file_fault::FileFault;
-use crate::file::inputs;
 use crate::file::unused::UnusedKeys;
 use crate::file::withheld::Withheld;
-use crate::file::{Scenario, format_long, roles_of};
+use crate::file::{FaultLine, Scenario, format_long, inputs, roles_of};
 use crate::memory;
 use crate::model::{Count, Ended};
 use crate::models::{AnyModel, Models};
 #[cfg(not(feature = "plot"))]
 use crate::unfolded::{Folded, Folding, Wanted};
 use anyhow::{Result, anyhow, bail, ensure};
-use netsplit::check::shrink::{Case, Heard, Listener};
+use netsplit::check::shrink::Case;
 use netsplit::check::{Promise, Property, Sweep, When};
 use netsplit::fault::{Edit, FaultKind, FaultPlan};
 use netsplit::internal::experiment::{End, Experiment, Faults, NO_PANIC, Reporting, Run, Stop, Trial};
@@ -26,8 +24,9 @@ use netsplit::internal::figures::{Folded, Folding, Wanted};
 use netsplit::internal::finding::Trace;
 use netsplit::internal::judge::{Checked, first_violated};
 use netsplit::internal::programs::NO_CRASH_LOOP;
+use netsplit::internal::shrink::{Heard, Listener};
 use netsplit::internal::tally::{Allowed, CheckTally, Counter, Extent, Policy, Tally, Verdict, Verdicts};
-use netsplit::internal::{Budgets, assertions, search};
+use netsplit::internal::{Budgets, assertions, engine, metrics, search, testing};
 use netsplit::observe::impact::Impact;
 use netsplit::observe::metrics::Metrics;
 use netsplit::simulation::page::Recording;
@@ -255,15 +254,15 @@ impl Runner {
                 sim.replay_requests(&replaying, &times);
             }
             for (name, failures) in &failures {
-                sim.declare_failures(name, failures, duration);
+                engine::declare_failures(&mut sim, name, failures, duration);
             }
             targets.iter().for_each(|(name, find)| sim.add_target(name, find.clone()));
-            cues.iter().for_each(|cue| sim.declare_cue(cue));
+            cues.iter().for_each(|cue| engine::declare_cue(&mut sim, cue));
             file.configure_links(&mut sim);
-            sim.label_messages(label);
+            engine::label_messages(&mut sim, label);
             // A run with captions is short, and its readers add writes of their own.
             if !file.content.steps.is_empty() {
-                sim.number_writes_in_order();
+                engine::number_writes_in_order(&mut sim);
             }
             sim
         };
@@ -408,7 +407,7 @@ impl Runner {
     #[track_caller]
     pub(crate) fn into_sweep(self) -> Sweep<'static> {
         let policy = self.policy();
-        Sweep::of_experiment(self.experiment, policy, Box::new(self.effects), Budgets::OF_SCENARIO)
+        testing::of_experiment(self.experiment, policy, Box::new(self.effects), Budgets::OF_SCENARIO)
     }
 
     /// Returns whether a check is not worth a line: that of assertions, for a compose file without any sign of them.
@@ -548,10 +547,10 @@ impl Runner {
     fn add_measures(&self, finished: &mut Finished, mut folding: Folding, observe: &Observe) -> Option<()> {
         let ready = finished.ready;
         if self.model.runs_programs() {
-            folding.metrics.set_planned(ready..ready + self.scenario.content.duration);
+            metrics::set_planned(&mut folding.metrics, ready..ready + self.scenario.content.duration);
         }
         let faults = finished.entries.iter().filter(|entry| entry.kind.is_some());
-        folding.metrics.set_scheduled(faults.map(|entry| entry.at).collect());
+        metrics::set_scheduled(&mut folding.metrics, faults.map(|entry| entry.at).collect());
         if let Some(wanted) = observe.fold {
             finished.folded = folding.finish(wanted, ready - Time::ZERO, &finished.counts)?;
         }

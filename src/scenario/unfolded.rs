@@ -1,5 +1,6 @@
 //! Takes the place of the core's fold without the feature `plot`. No sums can then be wanted, so a run only has its metrics.
 
+use netsplit::internal::engine;
 use netsplit::observe::metrics::Metrics;
 use netsplit::simulation::{Engine, Observed};
 use std::sync::Arc;
@@ -31,7 +32,8 @@ impl Folding {
         observed: Observed<Metrics>,
         is_stopped: &dyn Fn() -> bool,
     ) -> Folding {
-        Folding { metrics: sim.drain_unless(sim.observer(observed).clone(), is_stopped) }
+        let metrics = sim.observer(observed).clone();
+        Folding { metrics: engine::drain_unless(sim, metrics, is_stopped) }
     }
 
     pub(crate) fn finish(&mut self, wanted: Wanted, _: Duration, _: &[(&str, u64)]) -> Option<Folded> {

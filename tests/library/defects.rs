@@ -7,6 +7,7 @@ mod nodes;
 use netsplit::check::Sweep;
 use netsplit::fault::Fault;
 use netsplit::internal::tally::Tally;
+use netsplit::internal::testing;
 use netsplit::{nemesis, prelude::*};
 use netsplit_tests::sample;
 use nodes::{Jobs, add_nodes, jobs};
@@ -240,8 +241,8 @@ proptest! {
         threads in 1..3_usize,
     ) {
         let sweep = |seeds| System { seeds: 4, ..system }.sweep(Struck::default()).seeds(seeds);
-        let together = sweep(first..5).threads(threads).tally();
-        let alone = Vec::from_iter((first..5).map(|seed| sweep(seed..seed + 1).tally()));
+        let together = testing::tally(&sweep(first..5).threads(threads));
+        let alone = Vec::from_iter((first..5).map(|seed| testing::tally(&sweep(seed..seed + 1))));
 
         let mut sum = alone[0].clone();
         alone[1..].iter().for_each(|tally| sum.merge(tally));

@@ -6,6 +6,7 @@ use netsplit::checker::sessions::Guarantee;
 use netsplit::checker::specifications::Store;
 use netsplit::client::{KeyValueOperation, KeyValueResponse, RequestId};
 use netsplit::fault::{Edit, Fault};
+use netsplit::internal::testing;
 use netsplit::process::Outcome;
 use netsplit::{nemesis, prelude::*};
 use std::io::{BufRead, BufReader};
@@ -53,7 +54,7 @@ fn ticks(world: &World) -> u64 {
 #[test]
 fn a_violation_of_one_event_is_found_among_thousands_of_nodes_unless_the_user_samples() {
     let found = |sweep: fn() -> Sweep<'static>, property: fn(u64) -> Property<'static>| {
-        (1..=6).map(|tick| sweep().properties([property(tick)]).tally().failing).sum::<u64>()
+        (1..=6).map(|tick| testing::tally(&sweep().properties([property(tick)])).failing).sum::<u64>()
     };
     let of_world = |tick| Property::always("p", move |world| ticks(world) != tick);
     let of_each = |tick| Property::always_of_each("p", move |ticker: &Ticker| ticker.0 != tick);
@@ -133,7 +134,7 @@ fn verdict(script: &'static str, set_up: Option<u64>, promise: Promise<'static>)
         }
         sim
     };
-    netsplit::check(scenario).seeds(0..1).promises([promise]).tally().checks[0].verdict().word()
+    testing::tally(&netsplit::check(scenario).seeds(0..1).promises([promise])).checks[0].verdict().word()
 }
 
 #[test]

@@ -3,6 +3,7 @@
 use netsplit::check::{Property, Sweep, Way};
 use netsplit::explorer::{Exploration, Messages, Verdict};
 use netsplit::fault::{Edit, Fault, FaultPlan};
+use netsplit::internal::testing;
 use netsplit::process::Outcome;
 use netsplit::simulation::time::{Duration, Time};
 use netsplit::{nemesis, prelude::*, service::*};
@@ -546,9 +547,9 @@ fn the_faults_of_several_calls_add_up() {
     };
     for first in [nemesis::crashes(), nemesis::all().without(nemesis::pauses())] {
         let second = || nemesis::pauses().until(seconds(3));
-        let tally = sweep().faults(first.clone()).faults(second()).tally();
+        let tally = testing::tally(&sweep().faults(first.clone()).faults(second()));
         assert!(tally.failing > 0);
-        assert_eq!(tally, sweep().faults(first.and(second())).tally());
+        assert_eq!(tally, testing::tally(&sweep().faults(first.and(second()))));
     }
 
     let [crash, pause] = [Fault::Crash, Fault::Pause].map(|fault| {

@@ -2,6 +2,7 @@
 
 use netsplit::check::Sweep;
 use netsplit::fault::{Fault, FaultPlan};
+use netsplit::internal::engine;
 use netsplit::simulation::page::{Recording, Run};
 use netsplit::simulation::time::Time;
 use netsplit::{prelude::*, service::*};
@@ -110,7 +111,7 @@ fn a_figure_has_the_declared_state_and_only_the_debugger_has_source_locations() 
 fn a_label_is_the_text_in_reports_and_pages_and_the_kind_stays_for_edits() {
     let labelled = |seed| {
         let mut sim = cluster(seed, 1);
-        sim.label_messages(|message| {
+        engine::label_messages(&mut sim, |message| {
             message.downcast_ref::<Call<Ping>>().map(|_| "hello {node}".to_string())
         });
         sim

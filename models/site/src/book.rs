@@ -17,7 +17,7 @@ fn main() -> Result<()> {
 
 fn link_chapters(value: &mut Value) {
     if let Some(Value::String(markdown)) = value.get_mut("content") {
-        *markdown = netsplit_command::book_chapter(markdown);
+        *markdown = netsplit_command::internal::book_chapter(markdown);
     }
     match value {
         Value::Array(items) => items.iter_mut().for_each(link_chapters),

@@ -1,6 +1,6 @@
 //! The functions that the playground calls. They take their arguments from WASI, print their results, and return an exit status.
 
-use netsplit_command::browser;
+use netsplit_command::internal::browser;
 
 #[link(wasm_import_module = "playground")]
 unsafe extern "C" {

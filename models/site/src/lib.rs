@@ -8,7 +8,7 @@
 #[cfg(target_os = "wasi")]
 mod command;
 
-use netsplit_command::Portable;
+use netsplit_command::internal::Portable;
 use serde::Deserialize;
 use serde_json::json;
 use std::sync::{Mutex, PoisonError};

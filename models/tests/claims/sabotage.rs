@@ -1,6 +1,7 @@
 //! Loses all messages of one kind, for each kind in turn. Some check must notice.
 
 use crate::claim::{each_model, run, runner};
+use netsplit::internal::engine;
 use netsplit::internal::tally::{Tally, Verdict};
 use netsplit::observe::record::kind_of;
 use netsplit_scenario::internal::runner::Runner;
@@ -53,7 +54,7 @@ fn sweep(runner: &Runner, is_lost: impl Fn(String) -> bool + Clone + 'static) ->
     while tally.seeds < SEEDS && tally.failing == 0 {
         let finished = run(runner, tally.seeds, &|sim| {
             let is_lost = is_lost.clone();
-            sim.lose_messages_if(move |message| is_lost(kind_of(message)));
+            engine::lose_messages_if(sim, move |message| is_lost(kind_of(message)));
         });
         tally.merge(&finished.tally);
     }

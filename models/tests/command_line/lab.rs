@@ -168,7 +168,7 @@ fn the_lab_serves_the_manual_and_all_that_it_links() {
     let lab = Lab::with(&[]);
     let get = |path: &str| lab.ask(&format!("GET /{path}"), &lab.host(), "");
     assert!(get("raft.html").1.contains("href=\"guide-course.html\""));
-    for (file, page) in netsplit_command::manual_pages() {
+    for (file, page) in netsplit_command::internal::manual_pages() {
         assert_eq!(get(&file), (200, page.clone()));
         let targets =
             page.split(" href=\"").chain(page.split(" src=\"")).filter_map(|rest| rest.split('"').next());

@@ -3,6 +3,7 @@
 use crate::support::{empty_directory, netsplit_line};
 use netsplit::check::{Property, When};
 use netsplit::internal::tally::Tally;
+use netsplit::internal::testing;
 use netsplit::nemesis::{self, Nemesis};
 use netsplit::prelude::*;
 use netsplit_command::model::{Model, Setup};
@@ -65,7 +66,9 @@ impl Sweep {
 
         let sweep =
             netsplit::check(scenario).seeds(self.seeds.clone()).faults(nemesis).duration(milliseconds(400));
-        sweep.properties(properties()).promises(Paxos.promises()).search_states(0).threads(threads).tally()
+        testing::tally(
+            &sweep.properties(properties()).promises(Paxos.promises()).search_states(0).threads(threads),
+        )
     }
 
     /// Writes the scenario, and returns the arguments that sweep it.

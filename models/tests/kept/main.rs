@@ -3,6 +3,7 @@
 mod services;
 
 use netsplit::check::shrink::{Case, Options};
+use netsplit::internal::engine;
 use netsplit::internal::experiment::{Experiment, Stop, Trial};
 use netsplit::internal::regressions::{EVENTS, Kept};
 use netsplit::simulation::Engine;
@@ -42,7 +43,7 @@ fn with_periodic_message(mut experiment: Experiment<'static>) -> Experiment<'sta
     let scenario = experiment.scenario;
     experiment.scenario = Box::new(move |seed| {
         let mut sim = scenario(seed);
-        sim.add_periodic_message(milliseconds(50));
+        engine::add_periodic_message(&mut sim, milliseconds(50));
         sim
     });
     experiment

@@ -5,6 +5,7 @@ use netsplit::checker::sessions::Guarantee;
 use netsplit::checker::specifications::Store;
 use netsplit::client::{Arrivals, ClientOptions, KeyValueOptions, Keys};
 use netsplit::distribution::{constant, exponential};
+use netsplit::internal::testing;
 use netsplit::nemesis;
 use netsplit::prelude::*;
 use netsplit_models::multi_paxos::MultiPaxos;
@@ -112,7 +113,7 @@ fn the_available_store_has_evidence_of_convergence_only_if_writes_are_rare() {
         let parameters = DynamoParameters { workload, ..DynamoParameters::default() };
         let cluster = |seed| Dynamo.simulation(&parameters, &Setup::default(), seed).expect("valid");
         let sweep = netsplit::check(cluster).seeds(0..8).search_states(0).promises(Dynamo.promises());
-        sweep.faults(nemesis::partitions().until(seconds(5))).tally().checks[0].verdict().word()
+        testing::tally(&sweep.faults(nemesis::partitions().until(seconds(5)))).checks[0].verdict().word()
     };
     assert_eq!([verdict(0.5), verdict(0.998)], ["inconclusive", "holds"]);
 }

@@ -6,7 +6,7 @@ use netsplit::internal::experiment::Trial;
 use netsplit::internal::viewer::Task;
 use netsplit::simulation::page::Parameter;
 use netsplit::simulation::time::{Time, milliseconds};
-use netsplit_command::Portable;
+use netsplit_command::internal::Portable;
 use netsplit_scenario::internal::page::changed_tasks;
 use netsplit_scenario::internal::runner::{Observe, Runner};
 use std::collections::BTreeSet;

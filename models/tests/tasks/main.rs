@@ -12,7 +12,7 @@ mod support;
 
 use netsplit::internal::viewer::Task;
 use netsplit::simulation::page::Run;
-use netsplit_command::Portable;
+use netsplit_command::internal::Portable;
 use netsplit_scenario::internal::file::overrides::Setting;
 use netsplit_scenario::internal::file::{Matrix, Scenario};
 use netsplit_scenario::internal::runner::Runner;

@@ -1,6 +1,6 @@
 //! A key `slider` gives a page with one run for each value, or says what is wrong with it.
 
-use netsplit_command::Portable;
+use netsplit_command::internal::Portable;
 use serde_json::{Value as Json, json};
 
 fn stops(slider: &str) -> Result<Vec<Json>, String> {

@@ -1,7 +1,7 @@
 //! The jobs and phases that the page of a run has for the figure of a station. Times are nanoseconds.
 
 use netsplit::process::Outcome;
-use netsplit_command::Portable;
+use netsplit_command::internal::Portable;
 use serde_json::Value as Json;
 
 struct Job {

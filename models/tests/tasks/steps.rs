@@ -2,7 +2,7 @@
 
 use super::{shipped, solved, with_section};
 use netsplit::internal::experiment::Trial;
-use netsplit_command::Portable;
+use netsplit_command::internal::Portable;
 use netsplit_scenario::internal::page::captions;
 use netsplit_scenario::internal::runner::Observe;
 

@@ -10,11 +10,11 @@ use crate::system::output::{Directory, say_written};
 use crate::system::terminal::{report, say_aside, say_fitted, say_heading, warn};
 use crate::system::{interrupt, progress};
 use anyhow::{Context, Result, anyhow, bail, ensure};
-use netsplit::check::explain::Explained;
-use netsplit::check::explain::{Comparison, Effort, Explanation, Partial, SingleFault};
+use netsplit::check::explain::{Comparison, Effort, Explanation, SingleFault};
 use netsplit::check::shrink::{Case, Failure, Options as Search};
 use netsplit::internal::experiment::End;
 use netsplit::internal::judge::Checked;
+use netsplit::internal::{Partial, engine, explain_in_steps};
 use netsplit::plot::Drawing;
 use netsplit::simulation::time::{Time, seconds};
 use netsplit_scenario::Models;
@@ -160,7 +160,7 @@ pub(crate) fn explain(models: &Models, options: &Options) -> Result<Exit> {
         say_fitted(&format!("  inconclusive {}: {} ({})", check.when, check.name, finished.reason(check)));
     }
     gaps::warn_of_unused_keys(&[(&runner, &finished.tally)]);
-    for cue in (runner.experiment.scenario)(seed).describe_cues() {
+    for cue in engine::describe_cues(&(runner.experiment.scenario)(seed)) {
         say_fitted(&format!("  {cue}"));
     }
     say_fitted(&runner.names.show(&explanation));
@@ -219,7 +219,7 @@ fn of_failure(
     replay: &str,
 ) -> Result<Explanation> {
     let on_step = |partial: Partial<'_>| interrupt::set_best(&runner.names.show(partial), Some(replay));
-    let explained = Explained::in_steps(&runner.experiment, case, violated, search, effort, &on_step);
+    let explained = explain_in_steps(&runner.experiment, case, violated, search, effort, &on_step);
     Ok(Explanation::Fails(Box::new(
         explained.context("the run is not reproduced by its faults and messages")?,
     )))

@@ -4,12 +4,11 @@ use crate::system::terminal::say_aside;
 use anyhow::{Context, Result};
 use netsplit::internal::mask::{masked, masked_bytes};
 use netsplit::process::fingerprint;
-use netsplit_host::inspection::Machine;
+use netsplit_host::internal::inspection::Machine;
 use netsplit_scenario::internal::file::inputs;
 use std::borrow::Cow;
-use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 pub(super) const DIRECTORY: &str = "files";
 /// The file in it that has a fingerprint of the others. A directory that was changed since belongs to the user.

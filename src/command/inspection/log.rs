@@ -4,8 +4,8 @@ use crate::system::terminal::{printable, say};
 use netsplit::fault::Fault;
 use netsplit::simulation::time::Time;
 use netsplit::simulation::{Names, NodeId, World};
-use netsplit_host::colors::without_colors;
-use netsplit_host::inspection::Turn;
+use netsplit_host::internal::colors::without_colors;
+use netsplit_host::internal::inspection::Turn;
 use std::collections::BTreeMap;
 
 #[derive(Default)]

@@ -14,7 +14,7 @@ use netsplit::internal::experiment::{Run, Trial};
 use netsplit::observe::record::{Observer, Record, What};
 use netsplit::simulation::time::Time;
 use netsplit::simulation::{Engine, NodeId};
-use netsplit_host::inspection::{Inspector, Machine, Snapshot, Turn, inspect};
+use netsplit_host::internal::inspection::{Inspector, Machine, Snapshot, Turn, inspect};
 use netsplit_scenario::internal::runner::{Runner, reason};
 use std::cell::RefCell;
 use std::collections::BTreeMap;

@@ -4,6 +4,8 @@ use anyhow::Result;
 #[cfg(not(target_family = "wasm"))]
 use netsplit_compose::image::{self, Launch, SharedVolumes};
 use netsplit_host::Host;
+#[cfg(not(target_family = "wasm"))]
+use netsplit_host::internal::Deployment;
 use netsplit_scenario::internal::file::Scenario;
 use netsplit_scenario::internal::file::nodes::NodeEntry;
 

@@ -14,7 +14,8 @@ use netsplit::simulation::{Engine, NodeId, Simulation, World};
 use netsplit_course::executable::{check_platform, reads};
 use netsplit_course::maelstrom::Maelstrom;
 use netsplit_host::harness::Harness;
-use netsplit_host::{Host, KERNEL, Packet, Restart, checks};
+use netsplit_host::internal::{Deployment, checks};
+use netsplit_host::{Host, KERNEL, Packet, Restart};
 use netsplit_scenario::Models;
 use netsplit_scenario::internal::did_you_mean::{closest, unknown};
 use netsplit_scenario::internal::executables::Executables;
@@ -78,7 +79,7 @@ impl AnyModel for Programs {
         true
     }
     fn printed(&self, world: &World) -> Vec<String> {
-        netsplit_host::last_lines(world)
+        netsplit_host::internal::last_lines(world)
     }
     fn reads(&self, scenario: &Scenario) -> Result<BTreeSet<Resource>> {
         check_platform()?;

@@ -4,7 +4,8 @@ use netsplit::check::{Property, When};
 use netsplit::simulation::time::Time;
 use netsplit::simulation::{Checkpoint, NodeId};
 use netsplit_host::Host;
-use netsplit_host::colors::{shows, without_colors};
+use netsplit_host::internal::Deployment;
+use netsplit_host::internal::colors::{shows, without_colors};
 use std::collections::BTreeMap;
 
 /// Returns the property that no node of `role` prints a line that contains `text`, finished or not.

@@ -1,7 +1,9 @@
 //! The start-up of programs.
 
 use netsplit::check::Property;
+use netsplit::internal::engine;
 use netsplit::simulation::{Engine, NodeId, World};
+use netsplit_host::internal::Deployment;
 use netsplit_host::{Host, Probe, Ready, Stage, Startup};
 use netsplit_scenario::internal::file::Scenario;
 use netsplit_scenario::internal::file::nodes::NodeEntry;
@@ -46,11 +48,11 @@ impl Starts {
             (Startup::default(), self.roles.values().flatten().copied().collect());
         let shared = startup.clone();
         if self.has_start_up {
-            sim.extend_start_up(self.declared_waits);
+            engine::extend_start_up(sim, self.declared_waits);
             sim.set_ready_when(move |world| all_are_ready(world, &nodes, &shared));
         }
         if self.spares_start_up {
-            sim.spare_start_up();
+            engine::spare_start_up(sim);
         }
         startup
     }
@@ -108,7 +110,7 @@ fn declared_wait(node: &NodeEntry) -> Option<Duration> {
 pub(super) fn no_dependency_fails(nodes: &[(&str, &NodeEntry)]) -> Option<Property<'static>> {
     let is_awaited = |role: &str| nodes.iter().any(|(_, node)| node.after.get(role) == Some(&Awaited::Ready));
     let mut strict = nodes.iter().filter(|(_, node)| node.ready.as_ref().is_some_and(|ready| ready.strict));
-    strict.any(|(role, _)| is_awaited(role)).then(netsplit_host::no_dependency_fails)
+    strict.any(|(role, _)| is_awaited(role)).then(netsplit_host::internal::no_dependency_fails)
 }
 
 /// Names a node that is not ready and waits for no other, or else one that waits.

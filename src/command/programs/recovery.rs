@@ -2,12 +2,13 @@
 
 use super::printed::Search;
 use netsplit::check::Property;
-use netsplit::internal::ending::{Quiet, Unmet};
+use netsplit::internal::ending::{Quiet, Unmet, at_end};
 use netsplit::simulation::time::Time;
 use netsplit::simulation::{NodeId, World};
 use netsplit_host::Restart;
-use netsplit_host::recovery::{self, all_ready_since, deadline, hosts_of, wait_until};
-use netsplit_host::test_commands::passes_final_check;
+use netsplit_host::internal::recovery;
+use netsplit_host::internal::recovery::{all_ready_since, deadline, hosts_of, wait_until};
+use netsplit_host::internal::test_commands::passes_final_check;
 use netsplit_scenario::internal::file::nodes::NodeEntry;
 use netsplit_scenario::internal::file::readiness::Progress;
 use std::collections::BTreeMap;
@@ -57,7 +58,7 @@ fn recovers(role: &str, node: &NodeEntry) -> Option<Property<'static>> {
 /// Work that was under way may finish soon after the last repair although the node is stuck, so the first half of the quiet phase does
 /// not count.
 fn makes_progress(name: &str, role: String, text: Option<String>) -> Property<'static> {
-    Property::at_end(name, BTreeMap::<NodeId, Search>::new(), move |searches, world, quiet| {
+    at_end(name, BTreeMap::<NodeId, Search>::new(), move |searches, world, quiet| {
         let late = quiet.since + quiet.end.since(quiet.since) / 2;
         hosts_of(&role, world).try_for_each(|(node, host)| {
             let (last, what) = match &text {

@@ -6,11 +6,12 @@ use crate::system::terminal::{
 };
 use crate::system::{interrupt, progress};
 use anyhow::{Context, Result};
-use netsplit::check::shrink::{Failure, Options as Search, Progress, Shrinking};
+use netsplit::check::shrink::{Failure, Options as Search};
 use netsplit::internal::experiment::{Reporting, Trial};
 use netsplit::internal::finding::{Finding, headline};
 use netsplit::internal::judge::Checked;
 use netsplit::internal::report::{Document, ProgressLog};
+use netsplit::internal::shrink::{Progress, Shrinking};
 use netsplit::simulation::Engine;
 use netsplit_scenario::internal::failure::Counterexample;
 use netsplit_scenario::internal::runner::{Finished, Observe, Runner};

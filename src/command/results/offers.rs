@@ -5,6 +5,7 @@
 
 use anyhow::{Result, anyhow, ensure};
 use netsplit::check::shrink::Case;
+use netsplit::internal::engine;
 use netsplit::internal::experiment::Trial;
 use netsplit::simulation::time::Time;
 use netsplit::simulation::{Engine, NodeId};
@@ -42,7 +43,9 @@ impl Question {
 
         let node = NodeId::new(self.node);
         let timer = |(due, name): (Time, String)| json!({"name": name, "due": due.as_nanoseconds()});
-        let timers: Vec<Json> = sim.running_timers(node).into_iter().map(timer).collect();
-        Ok(json!({"canAct": sim.can_act(node), "requests": sim.manual_requests(node), "timers": timers}))
+        let timers: Vec<Json> = engine::running_timers(&mut sim, node).into_iter().map(timer).collect();
+        Ok(
+            json!({"canAct": engine::can_act(&mut sim, node), "requests": engine::manual_requests(&mut sim, node), "timers": timers}),
+        )
     }
 }

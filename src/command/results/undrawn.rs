@@ -2,6 +2,7 @@
 
 use crate::system::terminal::{report_lost, say_aside};
 use anyhow::anyhow;
+use netsplit::internal::figures;
 use netsplit::plot::{Drawing, Measure, Runs};
 use netsplit_scenario::internal::runner::Runner;
 use std::collections::BTreeSet;
@@ -34,8 +35,12 @@ impl Undrawn {
         settings: &[&Runs],
         counts: &BTreeSet<&String>,
     ) -> Option<Undrawn> {
-        let mut text =
-            format!("{} is not written: {}; it needs {}", figure.name, figure.why_empty?, figure.needs()?);
+        let mut text = format!(
+            "{} is not written: {}; it needs {}",
+            figure.name,
+            figure.why_empty?,
+            figures::needs(figure)?
+        );
         if runner.model.runs_programs() && settings.iter().all(|runs| runs.value(&Measure::Mean).is_none()) {
             text += ". Programs must have `client = true` and send requests over TCP, or print a history";
         }

@@ -121,7 +121,7 @@ pub(crate) fn prepare_within<T>(time: Option<TimeLimit>, prepare: impl FnOnce() 
 
 fn cancel() {
     CANCELLED.get_or_init(Instant::now);
-    netsplit_host::cancel();
+    netsplit_host::internal::cancel();
 }
 
 /// Calls `work` and then `report`, which must start no run. If the work goes on after a cancellation, another thread reports and

@@ -12,7 +12,6 @@ use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
 
 /// The shared volumes of a scenario.
-#[doc(hidden)]
 pub struct SharedVolumes {
     by_role: BTreeMap<String, Vec<SharedMount>>,
     common: Volumes,

@@ -315,7 +315,6 @@ impl<'a> Exploration<'a> {
 
     /// Reports progress to `watch` from time to time. The search stops when `watch` returns false.
     #[must_use]
-    #[doc(hidden)]
     pub fn watch(mut self, watch: impl Fn(&Progress) -> bool + 'a) -> Self {
         self.watch = Some(Box::new(watch));
         self

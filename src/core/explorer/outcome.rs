@@ -45,7 +45,6 @@ impl fmt::Display for Bound {
 
 /// The progress of a search.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Progress {
     /// The number of distinct states found.
     pub distinct: usize,

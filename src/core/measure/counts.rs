@@ -268,7 +268,6 @@ pub(super) fn coarse(value: u64) -> u64 {
 
 /// Formats an estimate and the ends of its band as three CSV cells, in units of `scale` billionths. Missing values and
 /// open ends are empty.
-#[doc(hidden)]
 pub fn estimate_cells(value: Option<OverSeeds>, scale: f64) -> String {
     let cell = |value: Option<u64>| value.map(|value| (value as f64 / scale).to_string()).unwrap_or_default();
     let band = value.and_then(|value| value.band);
@@ -281,7 +280,6 @@ pub fn estimate_cells(value: Option<OverSeeds>, scale: f64) -> String {
 }
 
 /// Formats a share, given in billionths, with four decimal places. Rounds down, so that only a full share is `1`.
-#[doc(hidden)]
 pub fn share_text(share: u64) -> String {
     ((share / 100_000) as f64 / 10_000.0).to_string()
 }

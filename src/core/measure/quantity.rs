@@ -1,7 +1,7 @@
 //! The quantities that an axis can show, with their names, and their values in a run.
 
 use crate::base::time::{Duration, Time, nanoseconds_of};
-use crate::observe::metrics::gauge_label;
+use crate::observe::metrics::gauge::gauge_label;
 use crate::observe::metrics::{Fraction, Measures, Metrics, Words, percentile};
 use std::fmt;
 
@@ -63,9 +63,11 @@ pub enum Measure {
     Conflicts,
 }
 
-use Measure::{Availability, Count, Gauge, LargerSide, Latency, Load, Mean, Parameter, Percentile};
-use Measure::{Conflicts, MessagesOf, SmallerSide, StaleReads, Throughput, Unanswered};
-use Measure::{Errors, LongestOutage, Messages, OperationsServed, Recovery, Refused, Syncs, TimeServed};
+use Measure::{
+    Availability, Conflicts, Count, Errors, Gauge, LargerSide, Latency, Load, LongestOutage, Mean, Messages,
+    MessagesOf, OperationsServed, Parameter, Percentile, Recovery, Refused, SmallerSide, StaleReads, Syncs,
+    Throughput, TimeServed, Unanswered,
+};
 
 pub(crate) const NAMED: [(&str, Measure); 21] = [
     ("time", Measure::Time),
@@ -101,7 +103,6 @@ impl Measure {
     pub(crate) const MAX: Measure = Percentile(100.0);
 
     /// Returns the name of the quantity. Measures with the same one can share an axis.
-    #[doc(hidden)]
     pub fn quantity(&self) -> &'static str {
         match self {
             Measure::Time | Parameter(_) => "",
@@ -118,7 +119,6 @@ impl Measure {
     }
 
     /// Returns whether it is a fraction of served time or operations.
-    #[doc(hidden)]
     pub fn is_availability(&self) -> bool {
         matches!(self, Availability | SmallerSide | LargerSide | TimeServed | OperationsServed)
     }
@@ -135,7 +135,6 @@ impl Measure {
     }
 
     /// Returns its name in figures and tables.
-    #[doc(hidden)]
     pub fn label(&self) -> String {
         match self {
             TimeServed => "time with answers".to_string(),
@@ -148,7 +147,6 @@ impl Measure {
     }
 
     /// Like [`label`](Self::label), unless the model has words of its own.
-    #[doc(hidden)]
     pub fn label_in(&self, words: &Words) -> String {
         words.get(&format!("y={self}")).map_or_else(|| self.label(), String::from)
     }
@@ -173,7 +171,6 @@ impl Measure {
     }
 
     /// Returns the name of its column in CSV files, and how many billionths the unit of that column has.
-    #[doc(hidden)]
     pub fn column(&self) -> (String, f64) {
         match self {
             Load => ("invocations_per_s".to_string(), 1e9),

@@ -412,7 +412,6 @@ impl Runs {
     }
 
     /// Returns whether so many operations were unfinished after the drain that latencies are lower bounds.
-    #[doc(hidden)]
     pub fn is_lower_bound(&self) -> bool {
         self.pooled.all.is_lower_bound()
     }

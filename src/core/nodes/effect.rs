@@ -214,11 +214,11 @@ pub(crate) trait Environment {
     fn disk(&self) -> Disk {
         Disk::default()
     }
-    /// See [`Context::ip_faults`](super::process::Context::ip_faults).
+    /// See [`ip_faults`](super::process::ip_faults).
     fn ip_faults(&self) -> &[Fault] {
         &[]
     }
-    /// See [`Context::thread_faults`](super::process::Context::thread_faults).
+    /// See [`thread_faults`](super::process::thread_faults).
     fn thread_faults(&self) -> &[(NodeId, ThreadFault)] {
         &[]
     }

@@ -14,6 +14,7 @@ use crate::base::distribution::Distribution;
 use crate::base::names;
 use crate::base::node::{NodeId, Nodes};
 use crate::base::time::Time;
+use crate::faults::fault::{Fault, ThreadFault};
 use crate::nodes::value::Held;
 use serde::{Serialize, de::DeserializeOwned};
 use std::fmt::{self, Display};
@@ -21,13 +22,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 /// How the behaviour of a process is written.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub enum Style {
+    /// As handlers.
     StateMachine,
+    /// As an `async fn`.
     Async,
-    /// With its `simulation::programs::Programs`, whose type this layer cannot name.
+    /// As a real program, with its `simulation::programs::Programs`, whose type this layer cannot name.
     Program(&'static dyn std::any::Any),
 }
 
@@ -148,6 +150,7 @@ pub trait Process: Value {
         Vec::new()
     }
 
+    /// Returns the function of an async node, unless it has returned.
     #[doc(hidden)]
     fn unfinished(&self) -> Option<Unfinished> {
         None
@@ -155,7 +158,6 @@ pub trait Process: Value {
 }
 
 /// The function of an async node that is still to return.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Unfinished {
     /// Changes whenever it advances.
@@ -498,12 +500,6 @@ impl<P: Process> Context<'_, P> {
         self.core.environment.compared()
     }
 
-    /// Returns how often the disk of this node was [erased](crate::fault::Fault::Wipe). Hosts of programs keep their own files.
-    #[doc(hidden)]
-    pub fn wipes(&self) -> u32 {
-        self.core.storage.wipes
-    }
-
     /// Sets the gauge `name` of this node to `value`: `ctx.gauge("queue", self.queue.len() as u64)`.
     ///
     /// [`Metrics`](crate::observe::metrics::Metrics) turns gauges into means and maxima over time. They are recorded
@@ -570,18 +566,6 @@ impl<P: Process> Context<'_, P> {
         }
     }
 
-    /// Returns the DNS faults in force, and all new addresses and silences so far: those of all nodes, oldest first.
-    #[doc(hidden)]
-    pub fn ip_faults(&self) -> &[crate::faults::fault::Fault] {
-        self.core.environment.ip_faults()
-    }
-
-    /// Returns the faults of all nodes' threads so far, oldest first. The duration of random stalls counts from the start of the run.
-    #[doc(hidden)]
-    pub fn thread_faults(&self) -> &[(NodeId, crate::faults::fault::ThreadFault)] {
-        self.core.environment.thread_faults()
-    }
-
     /// Returns the record `name` as last written, durable or not, or `None` if it was never written.
     ///
     /// # Errors
@@ -634,4 +618,19 @@ impl<P: Process> Context<'_, P> {
     pub fn report_timeout(&mut self, operation: u64, timeout: Duration) {
         self.core.report_timeout(operation, timeout);
     }
+}
+
+/// Returns how often the disk of this node was [erased](crate::fault::Fault::Wipe). Hosts of programs keep their own files.
+pub fn wipes<P: Process>(ctx: &Context<'_, P>) -> u32 {
+    ctx.core.storage.wipes
+}
+
+/// Returns the DNS faults in force, and all new addresses and silences so far: those of all nodes, oldest first.
+pub fn ip_faults<'c, P: Process>(ctx: &'c Context<'_, P>) -> &'c [Fault] {
+    ctx.core.environment.ip_faults()
+}
+
+/// Returns the faults of all nodes' threads so far, oldest first. The duration of random stalls counts from the start of the run.
+pub fn thread_faults<'c, P: Process>(ctx: &'c Context<'_, P>) -> &'c [(NodeId, ThreadFault)] {
+    ctx.core.environment.thread_faults()
 }

@@ -58,7 +58,6 @@ impl dyn AnyValue {
     }
 
     /// Returns the label with which a message was sent, if it is of type `T`.
-    #[doc(hidden)]
     pub fn label<T: 'static>(&self) -> Option<&T> {
         (self as &dyn Any).downcast_ref::<Labelled>()?.label.downcast_ref()
     }

@@ -41,7 +41,6 @@ pub struct Applied {
 
 /// The [fact](crate::process::Context::report_fact) that a fault has had an effect inside the host of a program.
 #[derive(Clone, Debug, Hash)]
-#[doc(hidden)]
 pub struct Hit(pub Fault);
 
 /// An observer that records all faults and whether they had an effect.
@@ -79,8 +78,7 @@ impl Impact {
     }
 
     /// Returns whether a fault drawn by a nemesis happened, and whether it had an effect.
-    #[doc(hidden)]
-    pub fn of_drawn(&self, Origin { at, kind, fault, .. }: &Origin) -> (bool, bool) {
+    pub(crate) fn of_drawn(&self, Origin { at, kind, fault, .. }: &Origin) -> (bool, bool) {
         let is_it = |applied: &&Applied| {
             let same = fault.as_ref().is_none_or(|fault| applied.fault == *fault);
             same && applied.fault.kind() == Some(*kind)

@@ -174,7 +174,6 @@ pub trait Observer: Any {
     fn observe_mark(&mut self, time: Time, operation: RequestId, mark: Mark) {}
 
     /// Called for each [fact](crate::process::Context::report_fact). Not part of the digest.
-    #[doc(hidden)]
     #[allow(unused_variables)]
     fn observe_fact(&mut self, time: Time, node: NodeId, fact: &dyn AnyValue) {}
 
@@ -202,8 +201,7 @@ pub trait Observer: Any {
 ///
 /// Call [`invoked`](Self::invoked) and [`responded`](Self::responded) in the order of the records.
 #[derive(Clone, Debug, Default)]
-#[doc(hidden)]
-pub struct ClientNumbers {
+pub(crate) struct ClientNumbers {
     /// Indexed by node.
     numbers: Vec<Numbers>,
 }
@@ -282,7 +280,6 @@ pub fn is_minor(value: &(impl Debug + ?Sized)) -> bool {
 
 /// Returns the `Debug` output of a value, with an ellipsis if it is longer than `longest` bytes. The time is bounded, too: the rest
 /// of a long list or map is not visited.
-#[doc(hidden)]
 pub fn text_up_to(value: &dyn Debug, longest: usize) -> String {
     let mut text = String::new();
     if !print(value, &mut text, longest) {

@@ -144,50 +144,46 @@ impl Plot {
         }
     }
 
-    /// Puts a sentence before its note.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn before_note(self, sentence: &str) -> Plot {
-        let note = format!("{sentence} {}", self.note.as_deref().unwrap_or_default());
-        self.note(note.trim_end())
-    }
-
-    /// Returns the path of its font, if that is a file.
-    #[doc(hidden)]
-    pub fn font_file(&mut self) -> Option<&mut String> {
-        self.font.as_mut().filter(|font| is_file(font))
-    }
-
-    /// Returns the first name in a reference's formula that is neither `x` nor `known`.
-    #[doc(hidden)]
-    pub fn unknown_variable(&self, known: &[&str]) -> Option<String> {
-        let lookup = |name: &str| (name == "x" || known.contains(&name)).then_some(Amount::ANY);
-        self.reference.iter().flatten().find_map(|reference| {
-            let Source::Formula(formula) = &reference.source else { return None };
-            if let Err(FormulaError::Unknown(name)) = evaluate(formula, &lookup) { Some(name) } else { None }
-        })
-    }
-
     /// Reads the CSV files of the reference curves. `read` returns the text of a file.
     ///
     /// # Errors
     /// If `read` fails, or a file is no table of points.
     pub fn read_files(&mut self, read: impl FnMut(&str) -> Result<String, String>) -> Result<(), PlotError> {
-        self.read_files_with_clock(Clock::default(), read)
+        read_files_with_clock(self, Clock::default(), read)
     }
+}
 
-    /// Like [`read_files`](Self::read_files), for a scenario whose tables can have dates.
-    #[doc(hidden)]
-    pub fn read_files_with_clock(
-        &mut self,
-        clock: Clock,
-        mut read: impl FnMut(&str) -> Result<String, String>,
-    ) -> Result<(), PlotError> {
-        self.reference
-            .iter_mut()
-            .flatten()
-            .try_for_each(|curve| curve.read(clock, &mut read).map_err(PlotError::Invalid))
-    }
+/// Puts a sentence before its note.
+#[must_use]
+pub fn before_note(plot: Plot, sentence: &str) -> Plot {
+    let note = format!("{sentence} {}", plot.note.as_deref().unwrap_or_default());
+    plot.note(note.trim_end())
+}
+
+/// Returns the path of its font, if that is a file.
+pub fn font_file(plot: &mut Plot) -> Option<&mut String> {
+    plot.font.as_mut().filter(|font| is_file(font))
+}
+
+/// Returns the first name in a reference's formula that is neither `x` nor `known`.
+pub fn unknown_variable(plot: &Plot, known: &[&str]) -> Option<String> {
+    let lookup = |name: &str| (name == "x" || known.contains(&name)).then_some(Amount::ANY);
+    plot.reference.iter().flatten().find_map(|reference| {
+        let Source::Formula(formula) = &reference.source else { return None };
+        if let Err(FormulaError::Unknown(name)) = evaluate(formula, &lookup) { Some(name) } else { None }
+    })
+}
+
+/// Like [`read_files`](Plot::read_files), for a scenario whose tables can have dates.
+pub fn read_files_with_clock(
+    plot: &mut Plot,
+    clock: Clock,
+    mut read: impl FnMut(&str) -> Result<String, String>,
+) -> Result<(), PlotError> {
+    plot.reference
+        .iter_mut()
+        .flatten()
+        .try_for_each(|curve| curve.read(clock, &mut read).map_err(PlotError::Invalid))
 }
 
 /// Reads the notation of `--plot`: `KEY=VALUE` pairs between commas, after an optional preset.

@@ -34,18 +34,6 @@ impl Drawing {
     /// The extensions of the formats.
     pub const FORMATS: [&str; 4] = ["svg", "png", "pdf", "csv"];
 
-    /// Returns what the figure needs, if it is empty.
-    #[doc(hidden)]
-    pub fn needs(&self) -> Option<&'static str> {
-        self.missing.map(Missing::needs)
-    }
-
-    /// Returns the points of a sweep's figure that can lead to runs, series by series.
-    #[doc(hidden)]
-    pub fn spots(&self) -> &[Spot] {
-        &self.spots
-    }
-
     /// Returns the figure as an SVG document.
     pub fn svg(&self) -> String {
         let description = self.why_empty.map(|why| format!("<desc>Empty: {why}</desc>\n"));
@@ -78,6 +66,16 @@ impl Drawing {
         warnings.for_each(|warning| eprintln!("warning: {shown}: {warning}"));
         Ok(())
     }
+}
+
+/// Returns what the figure needs, if it is empty.
+pub fn needs(drawing: &Drawing) -> Option<&'static str> {
+    drawing.missing.map(Missing::needs)
+}
+
+/// Returns the points of a sweep's figure that can lead to runs, series by series.
+pub fn spots(drawing: &Drawing) -> &[Spot] {
+    &drawing.spots
 }
 
 /// An error from drawing a figure.

@@ -42,93 +42,84 @@ impl Plot {
         duration: Duration,
         window: Duration,
     ) -> Result<Drawing, PlotError> {
-        self.draw_with(metrics, title, duration, window, &Variables::default())
+        draw_with(self, metrics, title, duration, window, &Variables::default())
     }
+}
 
-    /// Like [`draw`](Self::draw), where references can use these variables.
-    #[doc(hidden)]
-    pub fn draw_with(
-        &self,
-        metrics: &Metrics,
-        title: &str,
-        duration: Duration,
-        window: Duration,
-        variables: &Variables,
-    ) -> Result<Drawing, PlotError> {
-        let it = complete(self, &[])?;
-        let is_divided = it.grouping.is_some() || it.plot.of.is_some();
-        let (name, kind, y) = (&it.name, it.kind, &it.y);
-        let last = metrics.operations().last().map_or(Time::ZERO, |operation| operation.invoked);
-        let end = last.max(Time::ZERO + duration);
-        let has_windows = is_divided && !window.is_zero();
-        let mut runs =
-            Runs::new(&[], end - Time::ZERO, has_windows.then_some(window)).with_variables(variables.clone());
-        runs.add(metrics, None);
-        runs.set_words(&metrics.words);
-        let alone = SweepData { title, keys: &[], settings: vec![&runs] };
+/// Like [`draw`](Plot::draw), where references can use these variables.
+pub fn draw_with(
+    plot: &Plot,
+    metrics: &Metrics,
+    title: &str,
+    duration: Duration,
+    window: Duration,
+    variables: &Variables,
+) -> Result<Drawing, PlotError> {
+    let it = complete(plot, &[])?;
+    let is_divided = it.grouping.is_some() || it.plot.of.is_some();
+    let (name, kind, y) = (&it.name, it.kind, &it.y);
+    let last = metrics.operations().last().map_or(Time::ZERO, |operation| operation.invoked);
+    let end = last.max(Time::ZERO + duration);
+    let has_windows = is_divided && !window.is_zero();
+    let mut runs =
+        Runs::new(&[], end - Time::ZERO, has_windows.then_some(window)).with_variables(variables.clone());
+    runs.add(metrics, None);
+    runs.set_words(&metrics.words);
+    let alone = SweepData { title, keys: &[], settings: vec![&runs] };
 
-        let has_points = *y == [Measure::Latency] && kind != Kind::Cdf;
-        let durations =
-            it.plot.of.as_ref().filter(|_| has_points).and_then(|of| Some((of, metrics.of_duration(of)?)));
+    let has_points = *y == [Measure::Latency] && kind != Kind::Cdf;
+    let durations =
+        it.plot.of.as_ref().filter(|_| has_points).and_then(|of| Some((of, metrics.of_duration(of)?)));
 
-        let mut chart = match (&y[..], &durations) {
-            _ if !self.shows_a_run() => {
-                return Err(PlotError::Unfit(format!("the figure `{name}` needs a sweep, or x=time")));
+    let mut chart = match (&y[..], &durations) {
+        _ if !plot.shows_a_run() => {
+            return Err(PlotError::Unfit(format!("the figure `{name}` needs a sweep, or x=time")));
+        }
+        (_, Some((of, durations))) => Chart { y: Quantity::latency(y, of), ..each_operation(durations, end) },
+        _ if is_divided && window.is_zero() => return Err(PlotError::EmptyWindow),
+        _ if is_divided || *y == [Measure::Recovery] => return alone.draw(plot),
+        _ if kind == Kind::Cdf => distribution(metrics),
+        ([Measure::Latency], _) => each_operation(metrics, end),
+        ([Measure::Gauge(_) | Measure::Gauges, ..], _) => gauges(metrics, y, end)?,
+        _ if window.is_zero() => return Err(PlotError::EmptyWindow),
+        _ => by_window(metrics, y, end, window, alone.basis()),
+    };
+    chart = chart.or_empty(y, metrics.operations().iter().any(|operation| operation.responded.is_some()));
+    if kind != Kind::Cdf {
+        chart.lanes = [metrics.leaders(), metrics.bands()].concat();
+        chart.panels = vec![Panel { shaded: metrics.bands().to_vec(), ..Panel::default() }];
+    }
+    for limit in metrics.limits() {
+        let (value, text) = match (*limit, &y[0]) {
+            (Limit::Latency(span), y) if y.quantity() == "latency" => (span.as_secs_f64(), format_span(span)),
+            (Limit::Availability(share), Measure::Availability) => {
+                (share, format!("{} %", significant(share * 100.0, 9)))
             }
-            (_, Some((of, durations))) => {
-                Chart { y: Quantity::latency(y, of), ..each_operation(durations, end) }
-            }
-            _ if is_divided && window.is_zero() => return Err(PlotError::EmptyWindow),
-            _ if is_divided || *y == [Measure::Recovery] => return alone.draw(self),
-            _ if kind == Kind::Cdf => distribution(metrics),
-            ([Measure::Latency], _) => each_operation(metrics, end),
-            ([Measure::Gauge(_) | Measure::Gauges, ..], _) => gauges(metrics, y, end)?,
-            _ if window.is_zero() => return Err(PlotError::EmptyWindow),
-            _ => by_window(metrics, y, end, window, alone.basis()),
+            (Limit::Throughput(rate), Measure::Throughput) => (rate, format!("{rate} per second")),
+            (Limit::Gauge(value), y) if y.quantity() == "gauge" => (value as f64, value.to_string()),
+            _ => continue,
         };
-        chart = chart.or_empty(y, metrics.operations().iter().any(|operation| operation.responded.is_some()));
-        if kind != Kind::Cdf {
-            chart.lanes = [metrics.leaders(), metrics.bands()].concat();
-            chart.panels = vec![Panel { shaded: metrics.bands().to_vec(), ..Panel::default() }];
-        }
-        for limit in metrics.limits() {
-            let (value, text) = match (*limit, &y[0]) {
-                (Limit::Latency(span), y) if y.quantity() == "latency" => {
-                    (span.as_secs_f64(), format_span(span))
-                }
-                (Limit::Availability(share), Measure::Availability) => {
-                    (share, format!("{} %", significant(share * 100.0, 9)))
-                }
-                (Limit::Throughput(rate), Measure::Throughput) => (rate, format!("{rate} per second")),
-                (Limit::Gauge(value), y) if y.quantity() == "gauge" => (value as f64, value.to_string()),
-                _ => continue,
-            };
-            let point = |at: f64| {
-                if kind == Kind::Cdf {
-                    Point::new(value, at)
-                } else {
-                    Point::new(at * end.as_seconds(), value)
-                }
-            };
-            chart.series.push(Series::new(
-                format!("limit: {text}"),
-                Mark::Line(1),
-                BLACK,
-                [0.0, 1.0].map(point).into(),
-            ));
-        }
-        let types = metrics.selected_types().filter(|_| y[0].quantity() != "gauge");
-        chart.series.extend(types.map(|types| Series::note(format!("operations: {}", types.join(", ")))));
-        chart.add_aliases(y, &metrics.words);
-        chart.scopes[0].variables = variables.clone();
-        chart.captions.extend(alone.method(&it).filter(|_| durations.is_none()));
-        chart.captions.extend(alone.availability(&it));
-        if !has_points {
-            chart.captions.extend(alone.unfinished(&it));
-        }
-        chart.captions.extend(alone.cautions(&it));
-        draw(chart, &it.plot, name, title)
+        let point = |at: f64| {
+            if kind == Kind::Cdf { Point::new(value, at) } else { Point::new(at * end.as_seconds(), value) }
+        };
+        chart.series.push(Series::new(
+            format!("limit: {text}"),
+            Mark::Line(1),
+            BLACK,
+            [0.0, 1.0].map(point).into(),
+        ));
     }
+    let types = metrics.selected_types().filter(|_| y[0].quantity() != "gauge");
+    chart.series.extend(types.map(|types| Series::note(format!("operations: {}", types.join(", ")))));
+    chart.add_aliases(y, &metrics.words);
+    chart.scopes[0].variables = variables.clone();
+    chart.captions.extend(alone.method(&it).filter(|_| durations.is_none()));
+    chart.captions.extend(alone.availability(&it));
+    if !has_points {
+        chart.captions.extend(alone.unfinished(&it));
+    }
+    chart.captions.extend(alone.cautions(&it));
+    draw(chart, &it.plot, name, title)
 }
 
 fn distribution(metrics: &Metrics) -> Chart {

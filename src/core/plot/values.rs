@@ -118,7 +118,6 @@ pub(super) fn choice<T: Clone>(texts: &[&str], known: &[(&str, T)], more: &str) 
 
 impl Measure {
     /// Returns the measure with this name, or an error that lists the names.
-    #[doc(hidden)]
     pub fn named(name: &str) -> Result<Measure, String> {
         match Measure::parse(&[name])? {
             Measure::Parameter(_) => Err(expected_measure()),

@@ -139,27 +139,11 @@ impl<'a> Promise<'a> {
     }
 
     /// Like [`of`](Self::of), but `judge` also receives the end of the run, which tells open operations from overdue ones.
-    #[doc(hidden)]
     pub fn of_run<O: Value, R: Value>(
         name: &str,
         judge: impl Fn(&History<O, R>, Time, Time) -> Verdict + Send + Sync + 'a,
     ) -> Self {
         Self::of_named(name, move |history, ended| Ok(judge(history, ended.healed, ended.now)))
-    }
-
-    /// Like [`of`](Self::of), for a history that programs print. `judge` fails with the reason if it cannot read the history.
-    #[doc(hidden)]
-    pub fn of_printed<O: Value, R: Value>(
-        name: &str,
-        judge: impl Fn(&History<O, R>) -> Result<Verdict, String> + Send + Sync + 'a,
-    ) -> Self {
-        Promise {
-            needs: "printed event of the type \"ok\"".to_string(),
-            has_enough: of_history(|history: &History<O, R>, _| {
-                history.operations().iter().any(|it| it.response.is_some())
-            }),
-            ..Self::of_named(name, move |history, _| judge(history))
-        }
     }
 
     /// `judges` is the name of the user's function, for a printed test.
@@ -203,6 +187,20 @@ impl<'a> Promise<'a> {
         );
         let promise = Self::of_named(name, move |history, ended| Ok(judge(history, ended.is_hasty)));
         Promise { holds_before: true, watch: Duration::ZERO, needs, ..promise }
+    }
+}
+
+/// Like [`of`](Promise::of), for a history that programs print. `judge` fails with the reason if it cannot read the history.
+pub fn promise_of_printed<'a, O: Value, R: Value>(
+    name: &str,
+    judge: impl Fn(&History<O, R>) -> Result<Verdict, String> + Send + Sync + 'a,
+) -> Promise<'a> {
+    Promise {
+        needs: "printed event of the type \"ok\"".to_string(),
+        has_enough: of_history(|history: &History<O, R>, _| {
+            history.operations().iter().any(|it| it.response.is_some())
+        }),
+        ..Promise::of_named(name, move |history, _| judge(history))
     }
 }
 

@@ -2,7 +2,7 @@
 
 pub(crate) mod blame;
 #[cfg(feature = "checker")]
-mod histories;
+pub(crate) mod histories;
 pub(crate) mod inconclusive;
 pub(crate) mod involved;
 pub mod judge;

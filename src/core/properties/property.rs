@@ -185,7 +185,6 @@ impl<'a> Property<'a> {
     }
 
     /// Like [`remembering`](Self::remembering), where a violation has the node that is at fault beside its reason.
-    #[doc(hidden)]
     pub fn blaming<T: Value>(
         when: When,
         name: &str,

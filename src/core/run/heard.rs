@@ -16,7 +16,6 @@ use std::time::Duration;
 /// An observer that records messages and operations. Attach it before the first step. It misses the fate of
 /// messages that were sent earlier.
 #[derive(Clone, Debug, Default)]
-#[doc(hidden)]
 pub struct Listener {
     messages: Vec<Message>,
     /// The first arrival of each message.
@@ -52,7 +51,6 @@ pub struct Message {
 
 /// The recording of a run.
 #[derive(Clone, Debug, Default)]
-#[doc(hidden)]
 pub struct Heard {
     /// All messages, in the order of sending.
     pub messages: Vec<Message>,

@@ -221,12 +221,6 @@ impl Engine {
         }
     }
 
-    /// Adds a cue whose faults happen only in the runs of seeds. A plan or a case has them already, so they shrink like others.
-    #[doc(hidden)]
-    pub fn declare_cue(&mut self, cue: &Cue) {
-        self.add_cue(Cue { armed_from: Time::MAX, ..cue.clone() });
-    }
-
     fn add_cue(&mut self, cue: Cue) {
         self.cues.all.push(cue);
         self.cues.waiting += 1;
@@ -236,27 +230,6 @@ impl Engine {
     /// Lets the faults of declared cues happen from this time on.
     pub(crate) fn arm_cues(&mut self, from: Time) {
         self.cues.all.iter_mut().for_each(|cue| cue.armed_from = cue.armed_from.min(from));
-    }
-
-    /// Returns the cues, in the order in which they were added.
-    #[doc(hidden)]
-    pub fn cues(&self) -> &[Cue] {
-        &self.cues.all
-    }
-
-    /// Describes the cues and edits that act in every run, and so are in no case.
-    #[doc(hidden)]
-    pub fn describe_cues(&self) -> Vec<String> {
-        let describe = |Cue { text, reaction, armed_from, .. }: &Cue| match reaction {
-            Reaction::Edit(change) => Some(format!("when {text}, the message {}", change.describe())),
-            Reaction::Faults { find, .. } if *armed_from == Time::ZERO => {
-                Some(format!("{} when {text}", find(&self.world).first()?))
-            }
-            Reaction::Faults { .. } => None,
-        };
-        let cues = self.cues.all.iter().filter_map(describe);
-        let edits = self.edits.waiting.values().map(Edit::describe);
-        cues.chain(edits).map(|text| format!("in every run: {text}")).collect()
     }
 
     /// Returns what has occurred instead of a [target](Self::targets) that is an event.
@@ -362,4 +335,28 @@ impl Engine {
         }
         change
     }
+}
+
+/// Adds a cue whose faults happen only in the runs of seeds. A plan or a case has them already, so they shrink like others.
+pub fn declare_cue(sim: &mut Engine, cue: &Cue) {
+    sim.add_cue(Cue { armed_from: Time::MAX, ..cue.clone() });
+}
+
+/// Returns the cues, in the order in which they were added.
+pub fn cues(sim: &Engine) -> &[Cue] {
+    &sim.cues.all
+}
+
+/// Describes the cues and edits that act in every run, and so are in no case.
+pub fn describe_cues(sim: &Engine) -> Vec<String> {
+    let describe = |Cue { text, reaction, armed_from, .. }: &Cue| match reaction {
+        Reaction::Edit(change) => Some(format!("when {text}, the message {}", change.describe())),
+        Reaction::Faults { find, .. } if *armed_from == Time::ZERO => {
+            Some(format!("{} when {text}", find(&sim.world).first()?))
+        }
+        Reaction::Faults { .. } => None,
+    };
+    let cues = sim.cues.all.iter().filter_map(describe);
+    let edits = sim.edits.waiting.values().map(Edit::describe);
+    cues.chain(edits).map(|text| format!("in every run: {text}")).collect()
 }

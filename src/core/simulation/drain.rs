@@ -18,7 +18,7 @@ impl Engine {
     /// Panics if `metrics` is not attached to this simulation.
     #[track_caller]
     pub fn drain(&mut self, metrics: Observed<Metrics>) -> Metrics {
-        self.drain_unless(self.observer(metrics).clone(), &|| false)
+        drain_unless(self, self.observer(metrics).clone(), &|| false)
     }
 
     /// Returns the region of each node that has one.
@@ -26,33 +26,32 @@ impl Engine {
         let region = |node| Some((node, self.network.region(node)?.to_string()));
         self.world.ids().filter_map(region).collect()
     }
+}
 
-    /// Like [`drain`](Self::drain), but stops early once `is_stopped` returns true.
-    #[doc(hidden)]
-    pub fn drain_unless(&mut self, mut metrics: Metrics, is_stopped: &dyn Fn() -> bool) -> Metrics {
-        metrics.ended(self.now);
-        metrics.drain = Some(Drain::default());
-        metrics.regions = self.regions_of_nodes();
-        let mut count = metrics.operations().len();
+/// Like [`drain`](Engine::drain), but stops early once `is_stopped` returns true.
+pub fn drain_unless(sim: &mut Engine, mut metrics: Metrics, is_stopped: &dyn Fn() -> bool) -> Metrics {
+    metrics.ended(sim.now);
+    metrics.drain = Some(Drain::default());
+    metrics.regions = sim.regions_of_nodes();
+    let mut count = metrics.operations().len();
 
-        self.close_cues();
-        let others = std::mem::take(&mut self.observers);
-        self.observers.push(Box::new(metrics));
-        let ran = caught(|| {
-            let last_unfinished =
-                |sim: &Engine, count| sim.observer_at(0).downcast_ref::<Metrics>()?.last_unfinished(count);
-            while let Some((index, overdue)) = last_unfinished(self, count).filter(|_| !is_stopped()) {
-                count = index + 1;
-                if overdue < self.now || !self.step_before(overdue) {
-                    return overdue.max(self.now);
-                }
+    sim.close_cues();
+    let others = std::mem::take(&mut sim.observers);
+    sim.observers.push(Box::new(metrics));
+    let ran = caught(|| {
+        let last_unfinished =
+            |sim: &Engine, count| sim.observer_at(0).downcast_ref::<Metrics>()?.last_unfinished(count);
+        while let Some((index, overdue)) = last_unfinished(sim, count).filter(|_| !is_stopped()) {
+            count = index + 1;
+            if overdue < sim.now || !sim.step_before(overdue) {
+                return overdue.max(sim.now);
             }
-            self.now
-        });
+        }
+        sim.now
+    });
 
-        let drained: Box<dyn Any> = std::mem::replace(&mut self.observers, others).remove(0);
-        let mut metrics: Metrics = *drained.downcast().expect("the metrics are the only observer");
-        metrics.drain = Some(Drain { until: *ran.as_ref().unwrap_or(&self.now), panic: ran.err() });
-        metrics
-    }
+    let drained: Box<dyn Any> = std::mem::replace(&mut sim.observers, others).remove(0);
+    let mut metrics: Metrics = *drained.downcast().expect("the metrics are the only observer");
+    metrics.drain = Some(Drain { until: *ran.as_ref().unwrap_or(&sim.now), panic: ran.err() });
+    metrics
 }

@@ -184,27 +184,9 @@ impl Engine {
     #[track_caller]
     pub fn use_nearest_servers(&mut self) {
         assert!(
-            self.try_use_nearest_servers(),
+            try_use_nearest_servers(self),
             "use_nearest_servers: no `Client` has a distance to a server; add and place the nodes first"
         );
-    }
-
-    /// Like [`use_nearest_servers`](Self::use_nearest_servers), but returns false where that panics.
-    #[doc(hidden)]
-    pub fn try_use_nearest_servers(&mut self) -> bool {
-        let default = self.network.default_link_mut().delay.mean();
-        let mut applies = false;
-        for client in (0..self.world.ids().count()).map(NodeId::new) {
-            let delays =
-                |server| [self.network.distance(client, server), self.network.distance(server, client)];
-            let servers = self.world.servers_to_ask(client);
-            applies |= servers.iter().any(|&server| delays(server) != [None, None]);
-            servers.cold_sort_by_key(|&server| {
-                let [there, back] = delays(server).map(|delay| delay.unwrap_or(default));
-                there.saturating_add(back)
-            });
-        }
-        applies
     }
 
     /// Sets the delay of messages, on links without settings of their own.
@@ -374,6 +356,22 @@ impl Engine {
     pub(super) fn assert_exists(&self, id: NodeId) {
         let _ = self.world.is_client(id);
     }
+}
+
+/// Like [`use_nearest_servers`](Engine::use_nearest_servers), but returns false where that panics.
+pub fn try_use_nearest_servers(sim: &mut Engine) -> bool {
+    let default = sim.network.default_link_mut().delay.mean();
+    let mut applies = false;
+    for client in (0..sim.world.ids().count()).map(NodeId::new) {
+        let delays = |server| [sim.network.distance(client, server), sim.network.distance(server, client)];
+        let servers = sim.world.servers_to_ask(client);
+        applies |= servers.iter().any(|&server| delays(server) != [None, None]);
+        servers.cold_sort_by_key(|&server| {
+            let [there, back] = delays(server).map(|delay| delay.unwrap_or(default));
+            there.saturating_add(back)
+        });
+    }
+    applies
 }
 
 #[track_caller]

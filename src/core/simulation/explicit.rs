@@ -2,8 +2,7 @@
 
 use super::Engine;
 use super::pending::Pending;
-use crate::base::node::NodeId;
-use crate::base::node::Nodes;
+use crate::base::node::{NodeId, Nodes};
 use crate::base::random::Domain;
 use crate::base::time::{Time, nanoseconds_of};
 use crate::faults::fault::Fault;
@@ -98,13 +97,6 @@ impl Engine {
         self.random.redraw(Domain::Client, self.world.key(client).place(), operation, seed);
     }
 
-    /// Acts as if every node sent every other one a message at this interval, which that ignores: all later messages get other
-    /// numbers, and so other delays and losses. For measuring how kept failures survive edits.
-    #[doc(hidden)]
-    pub fn add_periodic_message(&mut self, interval: Duration) {
-        self.scheduler.schedule(self.now, Pending::Periodic(nanoseconds_of(interval)));
-    }
-
     #[cold]
     pub(super) fn send_periodic(&mut self, interval: u64) {
         for from in self.world.ids() {
@@ -139,4 +131,10 @@ impl Engine {
             || self.network.delay_of_copy(from, to, drawn(&self.random, link, number, Block::Second));
         self.delay_of_kind(address, Block::Second).unwrap_or_else(of_link)
     }
+}
+
+/// Acts as if every node sent every other one a message at this interval, which that ignores: all later messages get other
+/// numbers, and so other delays and losses. For measuring how kept failures survive edits.
+pub fn add_periodic_message(sim: &mut Engine, interval: Duration) {
+    sim.scheduler.schedule(sim.now, Pending::Periodic(nanoseconds_of(interval)));
 }

@@ -3,6 +3,7 @@
 use super::Engine;
 use crate::base::random::Random;
 use crate::base::time::{Duration, Time};
+use crate::faults::fault::failures::flaw_of_failures;
 use crate::faults::fault::{Failures, FaultPlan};
 use crate::faults::nemesis::Origin;
 
@@ -28,7 +29,7 @@ impl Engine {
     /// Panics if no node or link is to fail, a node does not exist, or more than 100,000 failures are expected.
     #[track_caller]
     pub fn schedule_failures(&mut self, failures: &Failures, duration: Duration) {
-        if let Some(flaw) = failures.flaw(duration) {
+        if let Some(flaw) = flaw_of_failures(failures, duration) {
             panic!("schedule_failures: {flaw}");
         }
         for node in failures.faults().flat_map(|fault| fault.nodes()) {
@@ -38,15 +39,6 @@ impl Engine {
         let end = self.now + duration;
         self.schedule_plan(&failures.sample(&self.random, &|node| self.world.key(node), self.now, end));
         self.faults.failing.until = self.faults.failing.until.max(failures.can_occur().then_some(end));
-    }
-
-    /// Declares failures that an experiment adds to the plan of a seed, so that they are saved and shrunk like other faults.
-    #[doc(hidden)]
-    pub fn declare_failures(&mut self, name: &str, failures: &Failures, duration: Duration) {
-        if failures.can_occur() {
-            self.faults.failing.declared.push((name.to_string(), failures.clone(), duration));
-            self.faults.failing.until = Some(Time::MAX);
-        }
     }
 
     /// Samples the declared failures from `seed`.
@@ -77,5 +69,13 @@ impl Engine {
     /// Returns whether independent failures go on, so that the system may have had no time to recover.
     pub(crate) fn keeps_failing(&self) -> bool {
         self.faults.failing.until.is_some_and(|until| self.now <= until)
+    }
+}
+
+/// Declares failures that an experiment adds to the plan of a seed, so that they are saved and shrunk like other faults.
+pub fn declare_failures(sim: &mut Engine, name: &str, failures: &Failures, duration: Duration) {
+    if failures.can_occur() {
+        sim.faults.failing.declared.push((name.to_string(), failures.clone(), duration));
+        sim.faults.failing.until = Some(Time::MAX);
     }
 }

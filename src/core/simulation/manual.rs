@@ -10,33 +10,9 @@ use crate::observe::record::{What, is_minor};
 use crate::world::Event;
 
 impl Engine {
-    /// Returns whether a node has started, and is not down, paused or busy.
-    #[doc(hidden)]
-    pub fn can_act(&mut self, node: NodeId) -> bool {
-        !self.must_wait(node) && self.backlogs.awaited(node).is_none()
-    }
-
-    /// Returns the requests with which a [`Fault::Request`] has an effect now.
-    #[doc(hidden)]
-    pub fn manual_requests(&mut self, node: NodeId) -> &'static [&'static str] {
-        if self.can_act(node) { self.world.manual_requests(node) } else { &[] }
-    }
-
-    /// Returns the timers with which a [`Fault::FireEarly`] has an effect now, by when they are due.
-    #[doc(hidden)]
-    pub fn running_timers(&mut self, node: NodeId) -> Vec<(Time, String)> {
-        let clock = self.world.clock(node);
-        let mut timers = Vec::new();
-        for (slot, name) in self.named_timers(node) {
-            timers.extend(self.world.alarm(node, slot).map(|alarm| (clock.instant(alarm.due), name)));
-        }
-        timers.cold_sort();
-        timers
-    }
-
     /// Returns the slots and names of timers. Readers never see minor ones, and a name must fit into one line of a case.
     fn named_timers(&mut self, node: NodeId) -> Vec<(usize, String)> {
-        if !self.can_act(node) {
+        if !can_act(self, node) {
             return Vec::new();
         }
         let named = |slot| {
@@ -48,7 +24,7 @@ impl Engine {
 
     pub(super) fn make_request(&mut self, fault: &Fault, node: NodeId, request: &str) {
         let names = [request, renamed_request(request)];
-        let Some(index) = self.manual_requests(node).iter().position(|known| names.contains(known)) else {
+        let Some(index) = manual_requests(self, node).iter().position(|known| names.contains(known)) else {
             return;
         };
         self.record(What::Fault { fault, lost_writes: 0, lost_state: false });
@@ -72,4 +48,25 @@ impl Engine {
         self.faults.last_change = self.now;
         self.record(What::Fault { fault, lost_writes: 0, lost_state: false });
     }
+}
+
+/// Returns whether a node has started, and is not down, paused or busy.
+pub fn can_act(sim: &mut Engine, node: NodeId) -> bool {
+    !sim.must_wait(node) && sim.backlogs.awaited(node).is_none()
+}
+
+/// Returns the requests with which a [`Fault::Request`] has an effect now.
+pub fn manual_requests(sim: &mut Engine, node: NodeId) -> &'static [&'static str] {
+    if can_act(sim, node) { sim.world.manual_requests(node) } else { &[] }
+}
+
+/// Returns the timers with which a [`Fault::FireEarly`] has an effect now, by when they are due.
+pub fn running_timers(sim: &mut Engine, node: NodeId) -> Vec<(Time, String)> {
+    let clock = sim.world.clock(node);
+    let mut timers = Vec::new();
+    for (slot, name) in sim.named_timers(node) {
+        timers.extend(sim.world.alarm(node, slot).map(|alarm| (clock.instant(alarm.due), name)));
+    }
+    timers.cold_sort();
+    timers
 }

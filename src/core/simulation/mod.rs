@@ -14,14 +14,14 @@ mod checking;
 #[allow(missing_docs, missing_debug_implementations, reason = "internal")]
 pub(crate) mod cues;
 mod disks;
-mod drain;
+pub(crate) mod drain;
 mod edits;
 mod effects;
-mod engine;
+pub(crate) mod engine;
 mod environment;
 mod event_loop;
-mod explicit;
-mod failures;
+pub(crate) mod explicit;
+pub(crate) mod failures;
 mod faults;
 mod fork;
 mod gauges;
@@ -29,9 +29,9 @@ mod kinds;
 mod liveness;
 #[cfg(feature = "tracing")]
 mod logs;
-mod manual;
+pub(crate) mod manual;
 mod notices;
-mod observers;
+pub(crate) mod observers;
 pub(crate) mod operations;
 mod order;
 mod parts;
@@ -45,8 +45,8 @@ mod rehearsal;
 #[cfg(feature = "explorer")]
 mod search_start;
 pub(crate) mod stage;
-mod start_up;
-mod transmission;
+pub(crate) mod start_up;
+pub(crate) mod transmission;
 
 pub use crate::base::names::{Names, Place, prints_names, role_of};
 pub use crate::base::node::{Group, Handle, NodeId, Nodes, place_of};

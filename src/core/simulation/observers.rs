@@ -96,26 +96,12 @@ impl Engine {
         self.record_fact(NodeId::new(0), &self.world.prefixes().clone());
     }
 
-    /// Lets reports print the values of a store as 1, 2, 3 in the order of their writes, and not by the turns of the clients.
-    /// This takes memory for each write.
-    #[doc(hidden)]
-    pub fn number_writes_in_order(&mut self) {
-        self.world.keep_writes();
-        self.record_fact(NodeId::new(0), &self.world.prefixes().clone());
-    }
-
     pub(super) fn number_write(&self, operation: &dyn AnyValue) {
         if let Some(writes) = &self.world.prefixes().1
             && let Some(KeyValueOperation::Write { value, .. }) = operation.downcast_ref()
         {
             writes.add(value.client.index(), value.operation);
         }
-    }
-
-    /// Gives messages these texts in all views.
-    #[doc(hidden)]
-    pub fn label_messages(&mut self, label: Label) {
-        self.detail.label = Some(label);
     }
 
     pub(crate) fn record_fact(&mut self, node: NodeId, fact: &dyn AnyValue) {
@@ -159,7 +145,6 @@ impl Engine {
 
     /// Detaches all observers, including the built-in one that draws the end of a failing run. The simulation
     /// runs fastest without observers.
-    #[doc(hidden)]
     pub fn detach_all(&mut self) {
         self.observers.clear();
         self.detail.wants_states = false;
@@ -197,4 +182,16 @@ impl Engine {
             observer.observe(record);
         }
     }
+}
+
+/// Lets reports print the values of a store as 1, 2, 3 in the order of their writes, and not by the turns of the clients.
+/// This takes memory for each write.
+pub fn number_writes_in_order(sim: &mut Engine) {
+    sim.world.keep_writes();
+    sim.record_fact(NodeId::new(0), &sim.world.prefixes().clone());
+}
+
+/// Gives messages these texts in all views.
+pub fn label_messages(sim: &mut Engine, label: Label) {
+    sim.detail.label = Some(label);
 }

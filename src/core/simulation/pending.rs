@@ -50,7 +50,7 @@ pub(super) enum Pending {
     GraceEnds(NodeId),
     /// From now on, random numbers come from this seed.
     Reseed(u64),
-    /// See `Engine::add_periodic_message`. The interval is in nanoseconds.
+    /// See `add_periodic_message`. The interval is in nanoseconds.
     Periodic(u64),
 }
 

@@ -3,6 +3,7 @@
 use super::Engine;
 use super::pattern::Pattern;
 use super::pending::{Message, Pending};
+use super::start_up::spare_start_up;
 use crate::base::names::Names;
 use crate::base::node::{NodeId, Nodes};
 use crate::base::sorted::Set;
@@ -103,7 +104,7 @@ impl Engine {
             afterwards: Vec::new(),
         }));
         self.world.ready = None;
-        self.spare_start_up();
+        spare_start_up(self);
     }
 
     pub(crate) fn stage(&mut self) -> &mut Stage {

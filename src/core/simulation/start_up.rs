@@ -35,21 +35,9 @@ impl Engine {
         self.world.ready = None;
     }
 
-    /// Gives the start-up more than five minutes, for a system that declares long waits.
-    #[doc(hidden)]
-    pub fn extend_start_up(&mut self, by: Duration) {
-        self.start_up.extension += by;
-    }
-
     /// Returns the max duration of the start-up after its last fault.
     pub(crate) fn start_up_limit(&self) -> Duration {
         LIMIT + self.start_up.extension
-    }
-
-    /// Makes the nemesis wait for the end of the start-up in all seeds.
-    #[doc(hidden)]
-    pub fn spare_start_up(&mut self) {
-        self.start_up.is_spared = true;
     }
 
     pub(crate) fn spares_start_up(&self) -> bool {
@@ -106,4 +94,14 @@ impl Engine {
         let Some(ready) = self.world.ready else { return Time::MAX };
         healed.max(last.unwrap_or(ready)).max(ready + self.start_up.min_faulty)
     }
+}
+
+/// Gives the start-up more than five minutes, for a system that declares long waits.
+pub fn extend_start_up(sim: &mut Engine, by: Duration) {
+    sim.start_up.extension += by;
+}
+
+/// Makes the nemesis wait for the end of the start-up in all seeds.
+pub fn spare_start_up(sim: &mut Engine) {
+    sim.start_up.is_spared = true;
 }

@@ -30,7 +30,7 @@ pub(super) struct Transmission {
     pub(super) counters: Counters,
     pub(super) order: Order,
     pub(super) kind_delays: KindDelays,
-    /// See [`Engine::lose_messages_if`].
+    /// See [`lose_messages_if`].
     pub(super) filter: Option<Filter>,
     /// Whether some links keep order, or a fault alters their messages.
     pub(super) has_unusual_links: bool,
@@ -127,13 +127,6 @@ impl Engine {
 
     // ---- In the network ----
 
-    /// Loses all messages that `is_lost` selects. It is no fault and has no repair, so it shows whether checks notice a broken protocol.
-    #[doc(hidden)]
-    pub fn lose_messages_if(&mut self, is_lost: impl Fn(&dyn Debug) -> bool + 'static) {
-        self.transmission.filter = Some(Arc::new(is_lost));
-        self.transmission.has_unusual_links = true;
-    }
-
     /// Transmits a message that may be lost, duplicated, edited or slowed down.
     #[inline(never)]
     fn transmit_unusual(&mut self, message: Message, link: u64, first: [u64; 2]) {
@@ -188,7 +181,6 @@ impl Engine {
     }
 
     /// Returns whether a link is neither cut nor loses every message.
-    #[doc(hidden)]
     pub fn may_deliver(&self, from: NodeId, to: NodeId) -> bool {
         let losses = self.world.link_faults(from, to).filter(|fault| fault.kind() == FaultKind::Loss);
         self.world.connected(from, to)
@@ -335,4 +327,10 @@ impl Engine {
         self.mail.discard(letter);
         self.disturb_until(self.now);
     }
+}
+
+/// Loses all messages that `is_lost` selects. It is no fault and has no repair, so it shows whether checks notice a broken protocol.
+pub fn lose_messages_if(sim: &mut Engine, is_lost: impl Fn(&dyn Debug) -> bool + 'static) {
+    sim.transmission.filter = Some(Arc::new(is_lost));
+    sim.transmission.has_unusual_links = true;
 }

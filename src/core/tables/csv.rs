@@ -4,7 +4,6 @@
 ///
 /// Text that a spreadsheet would take for a formula, such as `=1+1`, gets a leading apostrophe. So does text that already has
 /// one before a formula, so that readers can undo this.
-#[doc(hidden)]
 pub fn csv_cell(text: &str) -> String {
     let is_number = text.parse::<f64>().is_ok_and(f64::is_finite);
     let is_formula = text.trim_start_matches('\'').starts_with(['=', '+', '-', '@', '\t', '\r']);

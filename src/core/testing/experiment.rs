@@ -4,6 +4,7 @@ use crate::base::time::Time;
 #[cfg(feature = "explorer")]
 use crate::explorer::Counterexample;
 use crate::properties::judge::Checked;
+use crate::replay::explain::explanation::explain_in_steps;
 use crate::replay::explain::{
     Causes, Comparison, Decided, Effort, Explained, Explainer, SingleFault, SingleFaults,
 };
@@ -88,7 +89,7 @@ impl Experiment<'_> {
         shrinking: Options,
         effort: &Effort<'_>,
     ) -> Option<Explained> {
-        Explained::in_steps(self, case, violated, shrinking, effort, &|_| {})
+        explain_in_steps(self, case, violated, shrinking, effort, &|_| {})
     }
 
     /// Returns the faults, messages and random choices without which a case does not violate `violated`, or `None` if it holds anyway.

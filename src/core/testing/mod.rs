@@ -22,16 +22,16 @@ use crate::replay::regressions;
 use crate::run::experiment::{End, Experiment};
 use crate::run::faults::FaultSchedule;
 use crate::run::pulse;
+use crate::simulation::programs::checks_with_defaults;
 use crate::simulation::{Checks, Engine};
 use crate::sweep::search;
 use crate::sweep::tally::{Allowed, Counter, Policy, Targets};
 use crate::world::World;
 use budgets::Budgets;
-use std::fmt;
 use std::ops::Range;
 use std::sync::Arc;
-use std::thread;
 use std::time::Duration;
+use std::{fmt, thread};
 use sweep::expected::MustRun;
 
 /// A sweep that tests a scenario under many seeds. Created by [`check()`].
@@ -117,61 +117,17 @@ impl<'a> Sweep<'a> {
             promises: Vec::new(),
             end: End::Settled { heal: Time::ZERO + seconds(10), within: WITHIN },
         };
-        let mut sweep =
-            Sweep::of_experiment(experiment, Policy::default(), Box::new(Targets), Budgets::OF_CODE);
+        let mut sweep = of_experiment(experiment, Policy::default(), Box::new(Targets), Budgets::OF_CODE);
 
         // If the scenario panics, its runs report that.
         let Checks { properties, promises, targets, finders } =
-            caught(|| (sweep.experiment.scenario)(0).checks_with_defaults()).unwrap_or_default();
+            caught(|| checks_with_defaults(&(sweep.experiment.scenario)(0))).unwrap_or_default();
         sweep.experiment.properties = properties;
         sweep.experiment.promises = promises;
         sweep.experiment.faults.targets = targets;
         finders
             .into_iter()
             .fold(sweep.ending(), |sweep, (name, find)| sweep.target(&name, move |world| find(world)))
-    }
-
-    /// Creates the sweep of an experiment that has its faults and checks.
-    #[doc(hidden)]
-    #[track_caller]
-    pub fn of_experiment(
-        mut experiment: Experiment<'a>,
-        policy: Policy,
-        counter: Box<dyn Counter + 'a>,
-        budgets: Budgets,
-    ) -> Self {
-        let set_up = experiment.scenario;
-        let on_hang = Arc::new(sweep::hang_reporter());
-        experiment.scenario = Box::new(move |seed| {
-            let _pulse = pulse::Pulse::of_set_up(on_hang.clone(), seed);
-            let mut sim = set_up(seed);
-            sim.silence_missed_events();
-            sim.checking.attachment = Some(on_hang.clone());
-            sim
-        });
-
-        let (End::At(end) | End::Settled { heal: end, .. }) = experiment.end;
-        Sweep {
-            nemesis: experiment.faults.nemesis.clone(),
-            experiment,
-            policy,
-            counter,
-            budgets,
-            seeds: 0..100,
-            duration: end - Time::ZERO,
-            has_duration: false,
-            within: None,
-            threads: thread::available_parallelism().map_or(1, usize::from),
-            allows_escapes: false,
-            twice: false,
-            regression_events: regressions::EVENTS,
-            has_seeds: false,
-            time_limit: None,
-            check_interval: 1,
-            has_script: false,
-            case: None,
-            expected: None,
-        }
     }
 
     /// Updates when runs end, and passes the settings of the sweep on to its nemesis and its properties.
@@ -494,5 +450,47 @@ impl<'a> Sweep<'a> {
     pub fn properties(mut self, properties: impl IntoIterator<Item = Property<'a>>) -> Self {
         properties.into_iter().for_each(|property| self.experiment.add_property(property));
         self.ending()
+    }
+}
+
+/// Creates the sweep of an experiment that has its faults and checks.
+#[track_caller]
+pub fn of_experiment<'a>(
+    mut experiment: Experiment<'a>,
+    policy: Policy,
+    counter: Box<dyn Counter + 'a>,
+    budgets: Budgets,
+) -> Sweep<'a> {
+    let set_up = experiment.scenario;
+    let on_hang = Arc::new(sweep::hang_reporter());
+    experiment.scenario = Box::new(move |seed| {
+        let _pulse = pulse::Pulse::of_set_up(on_hang.clone(), seed);
+        let mut sim = set_up(seed);
+        sim.silence_missed_events();
+        sim.checking.attachment = Some(on_hang.clone());
+        sim
+    });
+
+    let (End::At(end) | End::Settled { heal: end, .. }) = experiment.end;
+    Sweep {
+        nemesis: experiment.faults.nemesis.clone(),
+        experiment,
+        policy,
+        counter,
+        budgets,
+        seeds: 0..100,
+        duration: end - Time::ZERO,
+        has_duration: false,
+        within: None,
+        threads: thread::available_parallelism().map_or(1, usize::from),
+        allows_escapes: false,
+        twice: false,
+        regression_events: regressions::EVENTS,
+        has_seeds: false,
+        time_limit: None,
+        check_interval: 1,
+        has_script: false,
+        case: None,
+        expected: None,
     }
 }

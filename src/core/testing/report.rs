@@ -119,7 +119,7 @@ impl Sweep<'_> {
 
         let shrunk = finding.shrunk.clone()?;
         finding.repeat(experiment, 1, &|| false);
-        let scene = Scene::from(&finding.cause(experiment)?);
+        let scene = Scene::of(&finding.cause(experiment)?);
         let test = self.as_test(&shrunk.case, &shrunk.failure);
         Some(Small { shrunk, digest: finding.digest?, scene, test })
     }
@@ -139,7 +139,7 @@ impl Sweep<'_> {
             case: finding.original().as_case().cloned(),
             time,
             plan: run.map(|run| run.plan).unwrap_or_default(),
-            scene: finding.cause(&self.experiment).as_ref().map(Scene::from).unwrap_or_default(),
+            scene: finding.cause(&self.experiment).as_ref().map(Scene::of).unwrap_or_default(),
             digest: finding.digest.unwrap_or_else(|| "none".to_string()),
             small: None,
             page: None,

@@ -177,7 +177,6 @@ impl Harness {
     }
 
     /// Lets the loads begin. Call it when the start-up ends.
-    #[doc(hidden)]
     pub fn begin_loads(&self, now: Time) {
         self.lock().loads_from.get_or_insert(now);
     }

@@ -5,6 +5,7 @@ use crate::notes::Note;
 use crate::packet::{Packet, Purpose};
 use crate::wire::Label;
 use netsplit::fault::{DnsFault, Fault};
+use netsplit::internal::programs::ip_faults;
 use netsplit::observe::impact::Hit;
 use netsplit::prelude::*;
 use netsplit::simulation::time::nanoseconds_of;
@@ -29,7 +30,7 @@ impl Host {
 
     /// Returns the entries for the name server, or none while `/etc/hosts` suffices, which takes fewer syscalls.
     pub(super) fn dns_entries(&mut self, ctx: &Context<Self>) -> Vec<DnsEntry> {
-        let faults = ctx.ip_faults();
+        let faults = ip_faults(ctx);
         self.is_dns_only |= faults.iter().any(|it| matches!(it, Fault::Dns { .. } | Fault::Readdress(_)));
         if !self.is_dns_only {
             return Vec::new();
@@ -54,7 +55,7 @@ impl Host {
 
     /// Returns the node that has or had an address.
     pub(super) fn owner(&self, address: Ipv4Addr, ctx: &Context<Self>) -> Option<NodeId> {
-        match self.book.new_addresses(ctx.ip_faults()).iter().find(|(_, new)| *new == address) {
+        match self.book.new_addresses(ip_faults(ctx)).iter().find(|(_, new)| *new == address) {
             Some((node, _)) => Some(*node),
             None => ctx.nodes().nth(self.book.owner(address)?),
         }
@@ -76,7 +77,7 @@ impl Host {
             is_stale = address != current && self.owner(address, ctx).is_some();
         }
 
-        let (fault, reason) = match self.firewall.filter(packet, [from, to], ctx.ip_faults()) {
+        let (fault, reason) = match self.firewall.filter(packet, [from, to], ip_faults(ctx)) {
             _ if is_stale => (Fault::Readdress(to), format!("at the old address {address}")),
             Some(silence) => (silence, "on a silent connection".to_string()),
             None => return true,
@@ -100,7 +101,7 @@ impl Host {
                 ctx.report_fact(Hit(Fault::Readdress(node)));
             }
 
-            let faults = ctx.ip_faults().iter().filter_map(|it| match *it {
+            let faults = ip_faults(ctx).iter().filter_map(|it| match *it {
                 Fault::Dns { node: faulty, fault } if faulty == node => Some(fault),
                 _ => None,
             });
@@ -119,6 +120,6 @@ impl Host {
 
     /// Returns the address of a node, if a fault has changed it.
     fn new_address(&self, node: NodeId, ctx: &Context<Self>) -> Option<Ipv4Addr> {
-        Some(self.book.new_addresses(ctx.ip_faults()).iter().rfind(|(moved, _)| *moved == node)?.1)
+        Some(self.book.new_addresses(ip_faults(ctx)).iter().rfind(|(moved, _)| *moved == node)?.1)
     }
 }

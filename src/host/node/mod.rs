@@ -1,16 +1,14 @@
 //! A host as a node of the simulation: its state, its starts, and its handlers.
 
 mod account;
-#[doc(hidden)]
 pub mod checks;
 mod defaults;
+mod deployment;
 mod health;
 mod ip_faults;
 mod options;
-#[doc(hidden)]
 pub mod recovery;
 mod seen;
-#[doc(hidden)]
 pub mod test_commands;
 mod threads;
 mod turn;
@@ -18,6 +16,7 @@ mod unchecked;
 mod write_back;
 
 pub use account::last_lines;
+pub use deployment::Deployment;
 pub use health::no_dependency_fails;
 pub use seen::Line;
 
@@ -36,9 +35,9 @@ use crate::signal::Signal;
 use crate::startup::{POLL, Readiness};
 use crate::streams::Streams;
 use crate::wire::Wire;
-use netsplit::internal::programs::Programs;
+use netsplit::internal::programs::{Programs, Style, wipes};
 use netsplit::prelude::*;
-use netsplit::process::{Caveat, Notice, Status, Style};
+use netsplit::process::{Caveat, Notice, Status};
 use netsplit::simulation::time::Time;
 use netsplit_linux::{Event, Program, is_cancelled, variable_for};
 use seen::Seen;
@@ -156,8 +155,8 @@ impl Host {
         }
         let restarted = self.machine.is_some().then(|| ctx.true_time());
         self.report_lost_buffers(ctx);
-        if self.wipes != ctx.wipes() {
-            (self.machine, self.wipes) = (None, ctx.wipes());
+        if self.wipes != wipes(ctx) {
+            (self.machine, self.wipes) = (None, wipes(ctx));
         }
         // A new machine must not repeat the random numbers of the one that it replaces.
         let seed = ctx.seed() ^ u64::from(self.wipes).reverse_bits();

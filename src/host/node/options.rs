@@ -7,16 +7,14 @@ use crate::restart::Restart;
 use crate::signal::Signal;
 use crate::startup::{Ready, Stage, Startup};
 use netsplit::prelude::*;
-use netsplit_linux::{
-    Hosts, Machine, Program, RealFiles, Volumes, find_executable, native_command, real_files,
-};
+use netsplit_linux::{Hosts, Machine, Program, find_executable};
 use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
 impl Host {
-    fn with(mut self, change: impl FnOnce(&mut Program)) -> Host {
+    pub(super) fn with(mut self, change: impl FnOnce(&mut Program)) -> Host {
         change(Arc::make_mut(&mut self.program));
         self
     }
@@ -49,39 +47,6 @@ impl Host {
     #[must_use]
     pub fn copy_in(self, path: impl Into<String>) -> Host {
         self.with(|program| program.copied.push(path.into()))
-    }
-
-    /// Runs the program in a container image, which the command `netsplit` has unpacked.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn in_image(self, image: netsplit_linux::InImage) -> Host {
-        self.with(|program| program.image = Some(image))
-    }
-
-    /// Sets the volumes of the image that the node shares with others.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn sharing(self, volumes: Volumes) -> Host {
-        self.with(|program| program.volumes = volumes)
-    }
-
-    /// Keeps these canonical paths out of the installations that are mounted with programs.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn apart_from(self, private: Vec<PathBuf>) -> Host {
-        self.with(|program| program.private = private)
-    }
-
-    /// Returns the real files that are mounted or copied into the node.
-    #[doc(hidden)]
-    pub fn real_files(&self) -> io::Result<RealFiles> {
-        real_files(&self.program)
-    }
-
-    /// Returns a command that runs the program with the node's mounts and variables, but outside a simulation.
-    #[doc(hidden)]
-    pub fn native_command(&self, writable: &[PathBuf]) -> io::Result<std::process::Command> {
-        native_command(&self.program, writable)
     }
 
     /// Checks that the program and the files that it needs exist, which otherwise shows when it starts.
@@ -190,7 +155,6 @@ impl Host {
     }
 
     /// Sets the signal that a termination sends. The default is `SIGTERM`.
-    #[doc(hidden)]
     #[must_use]
     pub fn stop_signal(self, stop_signal: Signal) -> Host {
         Host { stop_signal, ..self }

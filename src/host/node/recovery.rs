@@ -5,7 +5,7 @@ use super::checks::hosts;
 use crate::restart::STABLE;
 use crate::startup::{Health, Ready};
 use netsplit::check::Property;
-use netsplit::internal::ending::{Quiet, Unmet};
+use netsplit::internal::ending::{Quiet, Unmet, at_end};
 use netsplit::internal::programs::NO_CRASH_LOOP;
 use netsplit::internal::tally::Lack;
 use netsplit::simulation::time::Time;
@@ -59,14 +59,14 @@ pub fn all_ready_since(world: &World) -> Option<Time> {
 /// Returns the check that each node of a role is ready at the end.
 pub fn is_healthy_again(name: &str, role: &str) -> Property<'static> {
     let role = role.to_string();
-    Property::at_end(name, (), move |(), world, quiet| {
+    at_end(name, (), move |(), world, quiet| {
         all(hosts_of(&role, world).map(|(node, host)| host.stays_healthy(node, world, quiet)))
     })
 }
 
 /// Returns the check that the programs which their policies restart stop failing.
 pub fn no_crash_loop() -> Property<'static> {
-    Property::at_end(NO_CRASH_LOOP, (), |(), world, quiet| {
+    at_end(NO_CRASH_LOOP, (), |(), world, quiet| {
         all(hosts(world).map(|(node, host)| host.stays_up(node, world, quiet)))
     })
 }
@@ -84,7 +84,7 @@ pub fn ends_or_goes_on(name: &str, role: &str) -> Property<'static> {
 /// The check is never violated, since a test that hangs looks like one that is slow.
 fn waits_for_end(name: &str, role: &str, is_endless: fn(&Host, Time) -> bool) -> Property<'static> {
     let role = role.to_string();
-    Property::at_end(name, (), move |(), world, quiet| {
+    at_end(name, (), move |(), world, quiet| {
         let deadline = deadline(world, quiet);
         for (node, host) in hosts_of(&role, world).filter(|(_, host)| !host.has_finished()) {
             let waited = wait_until(deadline, world, quiet)?;

@@ -4,13 +4,11 @@ use super::Host;
 use crate::colors::shows;
 use crate::ending::{describe, describe_loop};
 use crate::harness::Harness;
-use crate::inspection::Snapshot;
 use crate::memo::Running;
 use crate::startup::Stage;
 use netsplit::simulation::NodeId;
 use netsplit::simulation::time::Time;
 use netsplit_linux::Overrun;
-use std::io;
 
 /// The output and the exit status of the program since its last start.
 #[derive(Clone, Debug, Default)]
@@ -71,12 +69,6 @@ impl Host {
         self.seen.ended.map(|(status, _)| status)
     }
 
-    /// Returns whether the program has ended for good before this true time.
-    #[doc(hidden)]
-    pub fn has_finished_before(&self, time: Time) -> bool {
-        self.supervisor.due.is_none() && self.seen.ended.is_some_and(|(_, at)| at < time)
-    }
-
     /// Describes how the program has ended, with its panic, exception or signal: `ended with status 1: node.py:12: KeyError: 3`.
     pub fn ending(&self) -> Option<String> {
         let status = self.exit_status()?;
@@ -90,7 +82,6 @@ impl Host {
     }
 
     /// Returns whether the program has exceeded a limit of [`abort_endless_loops`](Self::abort_endless_loops).
-    #[doc(hidden)]
     pub fn is_endless(&self) -> bool {
         self.seen.overrun.is_some()
     }
@@ -104,12 +95,6 @@ impl Host {
     /// without guesses repeat exactly.
     pub fn guesses(&self) -> u64 {
         self.seen.guesses
-    }
-
-    /// Takes a snapshot of each process, for a debugger.
-    #[doc(hidden)]
-    pub fn snapshots(&self) -> io::Result<Vec<Snapshot>> {
-        self.running.as_ref().map_or(Ok(Vec::new()), Running::snapshots)
     }
 
     /// Returns the stage of another node for which its first start waits.

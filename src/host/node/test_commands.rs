@@ -5,37 +5,13 @@ use super::checks::hosts;
 use super::recovery::{all, deadline, hosts_of, wait_until};
 use crate::harness::{Ending, FinalCheck, Harness, Load, Member, Progress, TestCommands};
 use netsplit::check::Property;
-use netsplit::internal::ending::{Quiet, Unmet};
+use netsplit::internal::ending::{Quiet, Unmet, at_end};
 use netsplit::internal::programs::Reach;
 use netsplit::internal::tally::Lack;
 use netsplit::prelude::*;
-use std::time::Duration;
 
 impl Host {
-    /// Starts `command` again and again for the time `starting` after [`Harness::begin_loads`], and kills it after `duration`.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn with_load(
-        mut self,
-        harness: &Harness,
-        command: Vec<String>,
-        starting: Duration,
-        duration: Duration,
-    ) -> Host {
-        self.member_of(harness).load = Some(Load::new(command, starting, duration));
-        self.operations.needs_acceptance = true;
-        self
-    }
-
-    /// Sets the command of [`passes_final_check`], and for how long it is retried.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn with_final_check(mut self, harness: &Harness, command: Vec<String>, within: Duration) -> Host {
-        self.member_of(harness).final_check = Some(FinalCheck::new(command, within));
-        self
-    }
-
-    fn member_of(&mut self, harness: &Harness) -> &mut Member {
+    pub(super) fn member_of(&mut self, harness: &Harness) -> &mut Member {
         self.member.get_or_insert_with(|| Member::new(harness.clone(), None))
     }
 
@@ -72,7 +48,7 @@ impl Host {
 
 /// Returns the check that the last test command ends, and a singleton, too.
 pub fn test_commands_end() -> Property<'static> {
-    Property::at_end("the last test command ends", (), |(), world, quiet| have_commands_ended(world, quiet))
+    at_end("the last test command ends", (), |(), world, quiet| have_commands_ended(world, quiet))
 }
 
 fn have_commands_ended(world: &World, quiet: Quiet) -> Result<(), Unmet> {
@@ -100,7 +76,7 @@ fn have_commands_ended(world: &World, quiet: Quiet) -> Result<(), Unmet> {
 /// Returns the check that the final check succeeds in each node of a role. Only a check sees all nodes, so it also gives the start.
 pub fn passes_final_check(role: &str) -> Property<'static> {
     let role = role.to_string();
-    Property::at_end(&format!("{role} passes its final check"), (), move |(), world, quiet| {
+    at_end(&format!("{role} passes its final check"), (), move |(), world, quiet| {
         let harness = world.each::<Host>().find_map(Host::harness).expect("a final check has a harness");
         harness.begin_final_checks(|| is_settled(world, quiet)).map_err(|unmet| match unmet {
             Unmet::Violated(_, why) => Unmet::Inconclusive(Lack::Time, format!("it has not run: {why}")),

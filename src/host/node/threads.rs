@@ -3,6 +3,7 @@
 use super::Host;
 use super::checks::hosts;
 use netsplit::fault::{Stall, ThreadFault};
+use netsplit::internal::programs::thread_faults;
 use netsplit::process::Context;
 use netsplit::process::sorted::Set;
 use netsplit::simulation::time::{Duration, Time, nanoseconds_of};
@@ -34,7 +35,7 @@ impl Threads {
 
     /// Returns the faults for the next turn, if they have changed.
     pub(super) fn new_faults(&mut self, ctx: &Context<Host>) -> Option<ThreadFaults> {
-        let all = ctx.thread_faults();
+        let all = thread_faults(ctx);
         if std::mem::replace(&mut self.seen, all.len()) == all.len() && self.faults.random_stalls.is_none() {
             return None;
         }

@@ -12,20 +12,6 @@ const HAS_STALLED: &str =
 const IS_REJECTED: &str = "the server's work, since all its answers have a status of 4xx; check the URL";
 
 impl Host {
-    /// Declares that a check reads its output, so that the run says if some may be missing.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn with_checked_output(self) -> Host {
-        Host { is_output_checked: true, ..self }
-    }
-
-    /// Declares that nothing expects it to end, so that the run says if it does.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn presumed_service(self) -> Host {
-        Host { is_service: true, ..self }
-    }
-
     /// Reports the buffers that have ended with the last boot.
     pub(super) fn report_lost_buffers(&self, ctx: &mut Context<Self>) {
         self.buffers().for_each(|what| ctx.caveat(Caveat::NotChecked, what));

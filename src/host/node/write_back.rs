@@ -14,20 +14,12 @@ use std::mem::replace;
 #[derive(Clone, Debug, Default)]
 pub(super) struct FirstStart {
     /// The nodes that must all become ready. `None` once they have.
-    awaited: Option<Vec<NodeId>>,
+    pub(super) awaited: Option<Vec<NodeId>>,
     has_listened: bool,
     has_connected: bool,
 }
 
 impl Host {
-    /// Makes all earlier changes to the disk durable once these nodes of its [`Startup`](crate::Startup) are ready.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn durable_when_ready(mut self, nodes: Vec<NodeId>) -> Host {
-        self.first_start.awaited = Some(nodes);
-        self
-    }
-
     /// Brings the disk up to the true time `now`, and returns whether the start-up has ended since the last turn. A disk changes only
     /// in its host's turns, so it is still as it was at that end.
     pub(super) fn write_back(&self, now: Time) -> io::Result<bool> {

@@ -4,7 +4,8 @@
 use netsplit::internal::experiment::{End, Experiment, Trial};
 use netsplit::prelude::*;
 use netsplit::simulation::time::Time;
-use netsplit_host::{Host, Packet, cancel, checks, consistent};
+use netsplit_host::internal::{cancel, checks};
+use netsplit_host::{Host, Packet, consistent};
 use netsplit_tests::skip;
 use std::fs::{read_dir, read_to_string};
 

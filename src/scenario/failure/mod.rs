@@ -10,10 +10,11 @@ use crate::runner::{Finished, OF_FAULTS, Observe, Runner};
 use anyhow::Result;
 use file::{FailureFile, Saved};
 use netsplit::check::Way;
-use netsplit::check::shrink::{Case, Failure, Shrinking};
+use netsplit::check::shrink::{Case, Failure};
 use netsplit::internal::experiment::Trial;
 use netsplit::internal::finding::Finding;
 use netsplit::internal::judge::Checked;
+use netsplit::internal::shrink::Shrinking;
 use netsplit::simulation::page::Run;
 
 /// Stands for the digest of a case if there was no time to run it.

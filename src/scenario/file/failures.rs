@@ -3,11 +3,11 @@
 use super::Scenario;
 use super::entries::{Inert, Names, two_sides};
 use super::faults::is_rest;
-use super::keys::Scalar;
-use super::keys::section;
+use super::keys::{Scalar, section};
 use super::tables::{Conditions, LastColumn, MissingEnd, Unit};
 use anyhow::Result;
 use netsplit::fault::{Failures, Fault, FaultPlan};
+use netsplit::internal::flaw_of_failures;
 use netsplit::network::Probability;
 use netsplit::simulation::time::Duration;
 use netsplit::simulation::{NodeId, World};
@@ -80,7 +80,7 @@ impl Scenario {
             }
 
             let failures = self.failures_of(entry, world)?;
-            if let Some(flaw) = failures.flaw(self.content.duration) {
+            if let Some(flaw) = flaw_of_failures(&failures, self.content.duration) {
                 return Err(self.error(entry.span(), flaw));
             }
             // The repairs of one entry would cut the failures of the other short.

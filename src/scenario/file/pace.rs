@@ -2,7 +2,8 @@
 
 use super::Scenario;
 use crate::model::{Setup, Timer};
-use netsplit::distribution::{Distribution, time_of_chain};
+use netsplit::distribution::Distribution;
+use netsplit::internal::time_of_chain;
 use std::time::Duration;
 
 /// The slowest steps that the settings of a scenario describe. Faults play no part.

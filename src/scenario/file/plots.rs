@@ -4,6 +4,7 @@ use super::time_scale::noted;
 use super::{Content, Scenario, format_long, inputs, shipped};
 use crate::did_you_mean::unknown;
 use anyhow::{Context, Result, bail};
+use netsplit::internal::figures;
 use netsplit::internal::figures::{Key, SweepData, default_window};
 use netsplit::internal::tables::times::Clock;
 use netsplit::observe::metrics::Metrics;
@@ -56,9 +57,9 @@ impl Plots {
     /// Reads the files of the reference curves that are not read yet.
     pub fn read_files(&mut self, read: &dyn Fn(&str) -> Result<String>) -> Result<()> {
         let read = |named: &str| read(named).map_err(|error| format!("{error:#}"));
-        self.style.read_files_with_clock(self.clock, read)?;
+        figures::read_files_with_clock(&mut self.style, self.clock, read)?;
         for (place, plot) in &mut self.listed {
-            plot.read_files_with_clock(self.clock, read).context(place.clone())?;
+            figures::read_files_with_clock(plot, self.clock, read).context(place.clone())?;
         }
         Ok(())
     }
@@ -66,7 +67,7 @@ impl Plots {
     /// Makes the paths of fonts relative to the `directory` of the scenario.
     pub(super) fn locate_fonts(&mut self, directory: &Path) -> Result<()> {
         let plots = self.listed.iter_mut().map(|(_, plot)| plot).chain([&mut self.style]);
-        for file in plots.filter_map(Plot::font_file) {
+        for file in plots.filter_map(figures::font_file) {
             let path = directory.join(&*file);
             inputs::admit(&path)?;
             *file = path.display().to_string();
@@ -78,7 +79,7 @@ impl Plots {
     pub(crate) fn named_files(&mut self) -> Option<Vec<String>> {
         let mut names = Vec::new();
         for plot in self.listed.iter_mut().map(|(_, plot)| plot).chain([&mut self.style]) {
-            names.extend(plot.font_file().cloned());
+            names.extend(figures::font_file(plot).cloned());
             let stand_in = |name: &str| {
                 names.push(name.to_string());
                 Ok("x,y\n1,1\n2,2\n".to_string())
@@ -90,8 +91,9 @@ impl Plots {
 
     /// Removes the descriptions that would read a file. Returns whether there were any.
     pub(crate) fn remove_readers_of_files(&mut self) -> bool {
-        let reads_file =
-            |plot: &mut Plot| plot.font_file().is_some() || plot.read_files(|_| Err(String::new())).is_err();
+        let reads_file = |plot: &mut Plot| {
+            figures::font_file(plot).is_some() || plot.read_files(|_| Err(String::new())).is_err()
+        };
         let removed = self.listed.extract_if(.., |(_, plot)| reads_file(plot)).count();
         if reads_file(&mut self.style) {
             self.style = Plot::default();
@@ -139,7 +141,7 @@ impl Plots {
     fn check_references(&self, plot: &Plot, keys: &[Key]) -> Result<()> {
         let names = keys.iter().map(|key| &key.name).chain(&self.variables);
         let known = Vec::from_iter(names.map(String::as_str).chain(["x"]));
-        match plot.unknown_variable(&known) {
+        match figures::unknown_variable(plot, &known) {
             Some(name) => bail!("reference: {}", unknown("variable", &name, &known)),
             None => Ok(()),
         }
@@ -230,15 +232,15 @@ impl Scenario {
     pub fn figures(&self, metrics: &Metrics) -> Vec<Result<Drawing>> {
         let shown = self.shown(metrics);
         let draw = |(place, plot): &(String, Plot)| {
-            noted(plot, [self])
-                .draw_with(
-                    &shown,
-                    &self.title_of(plot, metrics),
-                    self.content.duration.max(metrics.end() - netsplit::simulation::time::Time::ZERO),
-                    self.window()?,
-                    &self.variables(),
-                )
-                .context(place.clone())
+            figures::draw_with(
+                &noted(plot, [self]),
+                &shown,
+                &self.title_of(plot, metrics),
+                self.content.duration.max(metrics.end() - netsplit::simulation::time::Time::ZERO),
+                self.window()?,
+                &self.variables(),
+            )
+            .context(place.clone())
         };
         self.plots.listed.iter().filter(|(_, plot)| plot.shows_a_run()).map(draw).collect()
     }

@@ -15,6 +15,7 @@ use anyhow::Result;
 use lesson::{point, prices};
 use netsplit::check::shrink::{Case, Failure};
 use netsplit::internal::experiment::{Faults, Stop, Trial};
+use netsplit::internal::viewer::describe_case;
 use netsplit::plot::Drawing;
 use netsplit::simulation::page::{Page, Recording, Run};
 use netsplit::simulation::time::format_span;
@@ -99,7 +100,7 @@ pub fn warn_if_cut(what: &str, recording: &Recording, warn: &dyn Fn(&str)) {
 /// Describes a run.
 pub fn run(name: &str, case: &Case, finished: &Finished) -> Run {
     let mut recording = finished.recording.clone();
-    case.describe_in(&mut recording);
+    describe_case(case, &mut recording);
     Run {
         name: name.to_string(),
         seed: case.seed,

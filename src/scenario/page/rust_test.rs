@@ -1,7 +1,8 @@
 //! Prints a shrunk failure as a Rust test.
 
 use crate::runner::Runner;
-use netsplit::check::shrink::{Case, Failure, call_of_case};
+use netsplit::check::shrink::{Case, Failure};
+use netsplit::internal::shrink::call_of_case;
 
 /// The longest scenario that a test contains, in bytes. Recorded requests can be longer.
 const LONGEST_SCENARIO: usize = 20_000;

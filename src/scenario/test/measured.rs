@@ -7,6 +7,7 @@ use netsplit::internal::driver::{Driver, Job};
 use netsplit::internal::experiment::Trial;
 use netsplit::internal::figures::Wanted;
 use netsplit::internal::tally::{Extent, Status, Tally};
+use netsplit::internal::testing;
 use netsplit::plot::{Measure, Runs};
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -45,7 +46,7 @@ impl Scenario {
         let is_plain = passes && self.expected.is_none() && tally.keys.values().all(Option::is_none);
         let sweep = self.seeds(seeds).sweep(runner).search_states(0);
         if is_plain {
-            sweep.run_without_seeds();
+            testing::run_without_seeds(sweep);
         } else {
             sweep.run();
         }

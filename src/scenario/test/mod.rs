@@ -16,7 +16,7 @@ use crate::models::Models;
 use crate::runner::Runner;
 use anyhow::Result;
 use netsplit::check::{Answer, Played, Property, Script, Sweep};
-use netsplit::internal::MustRun;
+use netsplit::internal::{MustRun, testing};
 use netsplit::simulation::World;
 use netsplit::simulation::time::format_span;
 use serde::Serialize;
@@ -155,11 +155,11 @@ impl Scenario {
         let mut runner = self.take_runner();
         let goes_on = runner.scenario.has_faults() || self.settings.iter().any(|it| it.key() == "duration");
         let steps = move |run: &mut Script<'_>| {
-            run.read_faults_with(fault_words::read);
+            testing::read_faults_with(run, fault_words::read);
             steps(run);
         };
         runner.experiment = runner.experiment.with_script(Arc::new(steps), goes_on);
-        self.sweep(runner).play(goes_on)
+        testing::play(self.sweep(runner), goes_on)
     }
 
     fn with_setting(mut self, setting: &str) -> Self {

@@ -2,7 +2,7 @@
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
-use netsplit_command::Portable;
+use netsplit_command::internal::Portable;
 
 fuzz_target!(|input: &str| {
     let settings = input.lines().filter_map(|line| line.strip_prefix("#set "));

@@ -4,6 +4,7 @@ use super::{Add, Counter, assert_has, counter, panic_of};
 use netsplit::check::explain::{Explanation, Suspect};
 use netsplit::client::{Client, Script};
 use netsplit::explorer::Verdict;
+use netsplit::internal::testing;
 use netsplit::simulation::time::Time;
 use netsplit::{nemesis, prelude::*, service::*};
 use std::sync::Arc;
@@ -277,7 +278,7 @@ fn a_fleet_does_not_shield_its_coordinator_from_crashes() {
         sim
     };
     let sweep = netsplit::check(fleet).seeds(0..30).faults(netsplit::nemesis::all()).search_states(0);
-    let tally = sweep.always("it is up", |world| world.is_up(NodeId::new(0))).tally();
+    let tally = testing::tally(&sweep.always("it is up", |world| world.is_up(NodeId::new(0))));
     assert!((6..=12).contains(&tally.failing), "{}", tally.failing);
 }
 
@@ -302,7 +303,8 @@ fn replies_count_by_their_outcome_and_timers_by_their_place() {
         sim.add_client_running("client", client);
         sim
     };
-    let tally = netsplit::check(system).faults(nemesis::crashes()).seeds(0..3).search_states(0).tally();
+    let tally =
+        testing::tally(&netsplit::check(system).faults(nemesis::crashes()).seeds(0..3).search_states(0));
 
     let [messages, timers] = tally
         .handled()

@@ -2,7 +2,7 @@
 
 use super::Lab;
 use crate::support::{Capture, command, empty_directory, netsplit};
-use netsplit_command::Portable;
+use netsplit_command::internal::Portable;
 use serde_json::Value;
 use std::fs;
 use std::path::PathBuf;

@@ -3,6 +3,7 @@
 use super::run::{Run, Setup};
 use netsplit::check::shrink::{Case, Spell};
 use netsplit::fault::{Change, Edit, Fault};
+use netsplit::internal::engine;
 use netsplit::network::links::Links;
 use netsplit::observe::record::kind_of;
 use netsplit::simulation::time::{Duration, Time, milliseconds, seconds};
@@ -119,7 +120,7 @@ fn of_messages(run: &Run) -> Vec<Offer> {
 
 fn of_node(run: &mut Run, node: NodeId, at: Time) -> Vec<Offer> {
     let mut offers = Vec::new();
-    for request in run.sim.manual_requests(node) {
+    for request in engine::manual_requests(&mut run.sim, node) {
         let case = with_fault(&run.case, Fault::Request { node, request: request.to_string() }, at);
         offers.push(Offer { control: "manual requests".to_string(), case });
     }

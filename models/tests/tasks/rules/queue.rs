@@ -4,6 +4,7 @@ use super::changes::{Offer, with_fault};
 use super::{Rule, Run, Setup, all, assert_refuted, check, check_explanation};
 use netsplit::check::shrink::Case;
 use netsplit::fault::Fault;
+use netsplit::internal::engine;
 use netsplit::process::station::Order;
 use netsplit::simulation::NodeId;
 use netsplit::simulation::time::{Time, milliseconds};
@@ -25,7 +26,7 @@ const ROUNDING: f64 = 100.0;
 pub(super) fn offers(setup: &Setup, case: &Case, end: Time) -> Vec<Offer> {
     let node = NodeId::new(1);
     let mut run = setup.run(case, end);
-    let requests = run.sim.manual_requests(node);
+    let requests = engine::manual_requests(&mut run.sim, node);
     let instants = &run.log().instants;
     let last = instants.iter().copied().fold(setup.end, Time::max);
 

@@ -10,7 +10,7 @@ use netsplit::observe::record::{Observer, Record, What};
 use netsplit::process::AnyValue;
 use netsplit::simulation::time::Time;
 use netsplit::simulation::{Engine, NodeId, Observed, World};
-use netsplit_command::Portable;
+use netsplit_command::internal::Portable;
 use netsplit_scenario::internal::runner::{Observe, Runner};
 use std::ops::RangeInclusive;
 use std::sync::Arc;

@@ -68,7 +68,7 @@ pub(super) fn export(lab: &Lab<'_>, mut site: Site, out: &Path, wasm: Option<&Pa
     Ok(())
 }
 
-/// Returns the simulator of the page at `path`, with the fields of a [`Portable`](crate::Portable).
+/// Returns the simulator of the page at `path`, with the fields of a [`Portable`](crate::internal::Portable).
 fn engine(path: &str, scenario: &Scenario) -> Engine {
     let mut fields =
         vec![("name", scenario.name.clone()), ("text", scenario.text_with_requests(str::to_string))];

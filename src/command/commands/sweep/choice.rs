@@ -101,5 +101,6 @@ pub(super) fn substitutes(scenario: &Scenario) -> [Plot; 3] {
 pub(super) fn may_be_over_time(plan: &Plan, scenario: &Scenario, keys: &[Key]) -> bool {
     let listed = &scenario.plots.listed;
     let has_presets = listed.is_empty() && !plan.only_measures;
-    has_presets || added(plan, scenario, keys).iter().chain(listed).any(|(_, plot)| plot.is_over_time(keys))
+    has_presets
+        || added(plan, scenario, keys).iter().chain(listed).any(|(_, plot)| figures::is_over_time(plot, keys))
 }

@@ -5,6 +5,7 @@ use super::row::Row;
 use crate::system::terminal::warn;
 use anyhow::{Context, Result, bail};
 use netsplit::internal::experiment::Trial;
+use netsplit::internal::figures;
 use netsplit::internal::figures::SweepData;
 use netsplit_scenario::internal::did_you_mean::{closest, unknown};
 use netsplit_scenario::internal::file::Scenario;
@@ -20,7 +21,7 @@ pub(super) fn check(plan: &Plan, rows: &[Row]) -> Result<()> {
     let scenario = &rows[0].runner.scenario;
     for (place, plot) in &scenario.plots.listed {
         sweep.check(plot).context(place.clone())?;
-        if let Some(groups) = plot.divided_by(&keys)
+        if let Some(groups) = figures::divided_by(plot, &keys)
             && rows.iter().all(|row| rules_out(&row.runner.scenario, groups))
         {
             // The figure knows what it lacks.

@@ -173,7 +173,10 @@ fn marked_if_partial(plot: &Plot, plan: &Plan, rows: &[Row]) -> Plot {
     }
 
     let of_all = if plan.is_endless() { String::new() } else { format!(" of {planned}") };
-    plot.clone().before_note(&format!("Partial results: only {finished}{of_all} runs have finished."))
+    figures::before_note(
+        plot.clone(),
+        &format!("Partial results: only {finished}{of_all} runs have finished."),
+    )
 }
 
 /// Returns the titles of the models of these rows, each once.

@@ -1,11 +1,9 @@
 //! The output of `netsplit sweep`: summary, JSON and CSV.
 
-use super::plotted;
 use super::row::{Failure, Row, models};
 use super::state::SweepResults;
-use super::table;
 use super::values::{Stated, billionths, latency, ok_per_second, with_band};
-use super::verdicts;
+use super::{plotted, table, verdicts};
 use crate::commands::run::{NO_MESSAGES, RANKS};
 use crate::results::failure::say_finding;
 use crate::results::gaps;
@@ -15,8 +13,8 @@ use crate::system::output::say_written;
 use crate::system::terminal::{program, say, say_caveats, say_factors, say_title, say_under};
 use netsplit::internal::figures::{Table, Warning, csv_cell, estimate_cells};
 use netsplit::internal::finding::Finding;
+use netsplit::internal::metrics::gauge_label;
 use netsplit::internal::tally::{CheckTally, Extent, Gap, Verdict};
-use netsplit::observe::metrics::gauge_label;
 use netsplit::plot::{Measure, OverSeeds, Runs};
 use serde_json::{Map, Value as Json, json};
 use std::collections::BTreeSet;

@@ -5,7 +5,7 @@ use super::values::{DETAIL, PROCESSING, SERVED, Stated, basis, latency, method, 
 use crate::results::operations::percent;
 use crate::results::received::Per;
 use crate::system::terminal::{WIDTH, say, say_fitted, say_wrapped};
-use netsplit::observe::metrics::gauge_label;
+use netsplit::internal::metrics::gauge_label;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 

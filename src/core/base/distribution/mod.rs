@@ -5,15 +5,13 @@
 //! logarithm and exponential differ between platforms in the last bit, so `arithmetic` has its own.
 
 pub(crate) mod arithmetic;
-mod chain;
+pub(crate) mod chain;
 #[cfg(feature = "data")]
 mod data;
 mod decimal;
 mod parts;
 mod zipf;
 
-#[doc(hidden)]
-pub use chain::time_of_chain;
 pub use decimal::Decimal;
 pub use parts::{Measured, Mixture};
 pub use zipf::Zipf;

@@ -133,7 +133,6 @@ impl RecordedHistory {
     }
 
     /// Sets the clients that witnesses name for these processes.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_clients(self, clients: BTreeMap<u64, ClientId>) -> RecordedHistory {
         RecordedHistory { clients, ..self }

@@ -86,24 +86,8 @@ impl Failures {
     }
 
     /// Returns the fault of each node and link.
-    #[doc(hidden)]
     pub fn faults(&self) -> impl Iterator<Item = &Fault> {
         self.faults.values()
-    }
-
-    /// Returns why the failures cannot go on for `duration`, or `None` if they can.
-    #[doc(hidden)]
-    pub fn flaw(&self, duration: Duration) -> Option<String> {
-        if self.faults.is_empty() {
-            return Some("no node or link is selected to fail".to_string());
-        }
-        let expected = self.faults.len() as f64 * duration.div_duration_f64(self.mttf + self.mttr);
-        (expected > MAX_FAILURES).then(|| {
-            format!(
-                "about {expected:.0} failures in {}: expected at most {MAX_FAILURES}; raise the mean times or shorten the run",
-                format_span(duration)
-            )
-        })
     }
 
     pub(crate) fn can_occur(&self) -> bool {
@@ -146,4 +130,18 @@ impl Failures {
         faults.cold_sort_by_key(|planned| planned.at);
         FaultPlan { faults }
     }
+}
+
+/// Returns why the failures cannot go on for `duration`, or `None` if they can.
+pub fn flaw_of_failures(failures: &Failures, duration: Duration) -> Option<String> {
+    if failures.faults.is_empty() {
+        return Some("no node or link is selected to fail".to_string());
+    }
+    let expected = failures.faults.len() as f64 * duration.div_duration_f64(failures.mttf + failures.mttr);
+    (expected > MAX_FAILURES).then(|| {
+        format!(
+            "about {expected:.0} failures in {}: expected at most {MAX_FAILURES}; raise the mean times or shorten the run",
+            format_span(duration)
+        )
+    })
 }

@@ -4,11 +4,11 @@
 //! shows. For random faults, use a [nemesis](crate::nemesis).
 
 mod disk;
-mod failures;
+pub(crate) mod failures;
 mod in_force;
 mod lasting;
 mod link;
-mod nesting;
+pub(crate) mod nesting;
 mod programs;
 
 pub use disk::DiskFault;
@@ -16,8 +16,6 @@ pub use failures::Failures;
 pub(crate) use in_force::InForce;
 pub(crate) use lasting::{Lasting, describe, smaller_side};
 pub use link::LinkFault;
-#[doc(hidden)]
-pub use nesting::NESTS_FROM_ENGINE;
 pub(crate) use nesting::Nesting;
 pub use programs::dns::DnsFault;
 pub use programs::threads::{Stall, ThreadFault};
@@ -263,7 +261,6 @@ impl Fault {
     }
 
     /// Returns the links that the fault hits or repairs, if it names some.
-    #[doc(hidden)]
     pub fn links(&self) -> Option<&Links> {
         match self {
             Fault::Partition(links) | Fault::HealPartition(links) => Some(links),
@@ -348,7 +345,6 @@ impl Fault {
     }
 
     /// Returns the fault with its links normalized, so that equal faults compare equal.
-    #[doc(hidden)]
     #[must_use]
     pub fn normalized(&self) -> Fault {
         let mut fault = self.clone();

@@ -11,6 +11,7 @@ use crate::nodes::process::{AnyValue, Mark};
 use crate::nodes::timing::Timing;
 use crate::observe::metrics::Metrics;
 use crate::observe::record::{Observer, Record};
+use crate::simulation::drain::drain_unless;
 use crate::simulation::{Engine, Observed};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
@@ -52,7 +53,7 @@ impl Folding {
     /// Takes the observer, and [drains](Engine::drain) its run until `is_stopped` returns true.
     pub fn drain(sim: &mut Engine, observed: Observed<Folding>, is_stopped: &dyn Fn() -> bool) -> Folding {
         let folding = std::mem::take(sim.observer_mut(observed));
-        Folding { metrics: sim.drain_unless(folding.metrics, is_stopped), ..folding }
+        Folding { metrics: drain_unless(sim, folding.metrics, is_stopped), ..folding }
     }
 
     /// Folds the rest of the run. Returns `None` if it was folded too early.

@@ -236,7 +236,6 @@ pub enum KeyValueOperation {
 
 impl KeyValueOperation {
     /// Returns the name of a key in reports: `x`, `x1`, `x2` and so on.
-    #[doc(hidden)]
     pub fn variable(key: u64) -> String {
         if key == 0 { "x".to_string() } else { format!("x{key}") }
     }

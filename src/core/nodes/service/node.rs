@@ -94,7 +94,6 @@ impl<S: Value> Node<S> {
     }
 
     /// Returns this node's value of type `T`, and creates it at the first call after each start.
-    #[doc(hidden)]
     #[track_caller]
     pub fn local<T: Clone + Send + Sync + 'static>(self, create: impl FnOnce() -> T) -> T {
         let known = learn(|runtime| runtime.locals.iter().find_map(|local| local.downcast_ref().cloned()));

@@ -20,7 +20,6 @@ pub(crate) struct Snapshot {
 
 impl Station<RequestId> {
     /// Shows the jobs to the trace viewer. Call it after a job has arrived with its work, and after jobs have started or left.
-    #[doc(hidden)]
     #[inline]
     pub fn show<P: Process>(&self, ctx: &mut Context<P>) {
         if ctx.core.environment.traced() {

@@ -8,7 +8,6 @@ use std::time::Duration;
 pub(crate) const GAUGE_LABELS: [[&str; 2]; 2] = [["line", "queue length"], ["handed out", "unacknowledged"]];
 
 /// Returns the words for a gauge in reports and figures.
-#[doc(hidden)]
 pub fn gauge_label(name: &str) -> &str {
     GAUGE_LABELS.iter().find(|[known, _]| *known == name).map_or(name, |[_, label]| label)
 }

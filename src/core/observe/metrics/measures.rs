@@ -89,12 +89,6 @@ impl Metrics {
         self.measures_during(self.interval(self.end()))
     }
 
-    /// Leaves an idle start-up before `planned` out of the measures, and all that follows it.
-    #[doc(hidden)]
-    pub fn set_planned(&mut self, planned: Range<Time>) {
-        self.planned = Some(planned);
-    }
-
     /// Returns the measured part of a run that lasts until `end`.
     pub(crate) fn interval(&self, end: Time) -> Range<Time> {
         let Some(planned) = &self.planned else { return self.start()..end };
@@ -119,4 +113,9 @@ impl Metrics {
         queued.peek()?;
         Windows::single(self.start()..self.end(), self.end()).measure(&mut queued, self).pop()
     }
+}
+
+/// Leaves an idle start-up before `planned` out of the measures, and all that follows it.
+pub fn set_planned(metrics: &mut Metrics, planned: Range<Time>) {
+    metrics.planned = Some(planned);
 }

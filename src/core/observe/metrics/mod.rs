@@ -6,17 +6,17 @@
 mod attempts;
 mod deadline;
 mod durations;
-mod gauge;
+pub(crate) mod gauge;
 mod gauges;
 mod indices;
 mod kinds;
-mod measures;
+pub(crate) mod measures;
 mod messages;
 mod operations;
 mod prediction;
 mod probe;
 #[cfg_attr(not(feature = "plot"), allow(dead_code))]
-mod scheduled;
+pub(crate) mod scheduled;
 mod selection;
 #[cfg(feature = "plot")]
 mod settled;
@@ -30,7 +30,7 @@ mod words;
 pub(crate) use attempts::Attempts;
 pub use deadline::Deadlines;
 pub(crate) use gauge::GAUGE_LABELS;
-pub use gauge::{Gauge, Level, gauge_label};
+pub use gauge::{Gauge, Level};
 pub use measures::{Fraction, Measures};
 pub(crate) use operations::{Details, Drain};
 pub use prediction::Prediction;
@@ -212,7 +212,6 @@ impl Metrics {
     }
 
     /// Names the gauges that count what goes wrong, or the length of a queue. They exist even if no node sets them.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_prices(self, prices: Vec<&'static str>) -> Self {
         Metrics { prices, ..self }
@@ -230,7 +229,6 @@ impl Metrics {
     }
 
     /// Says whether the run is meant to be overloaded.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_overload(self, shows_overload: bool) -> Self {
         Metrics { shows_overload, ..self }

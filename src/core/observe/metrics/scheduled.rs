@@ -4,13 +4,6 @@ use super::{Band, Metrics};
 use crate::base::time::Time;
 
 impl Metrics {
-    /// Says when the scheduled faults of the run begin.
-    #[doc(hidden)]
-    pub fn set_scheduled(&mut self, mut times: Vec<Time>) {
-        times.sort_unstable();
-        self.scheduled = Some(times);
-    }
-
     /// Returns `None` if the schedule is not known.
     fn is_scheduled(&self, fault: &Band) -> Option<bool> {
         Some(self.scheduled.as_ref()?.binary_search(&fault.from).is_ok())
@@ -34,4 +27,10 @@ impl Metrics {
             .find(|faults| self.is_scheduled(&faults[0]) == Some(true) && faults.iter().all(is_over))?
             .first()
     }
+}
+
+/// Says when the scheduled faults of the run begin.
+pub fn set_scheduled(metrics: &mut Metrics, mut times: Vec<Time>) {
+    times.sort_unstable();
+    metrics.scheduled = Some(times);
 }

@@ -38,7 +38,6 @@ pub struct Key {
 
 impl Key {
     /// Returns whether its values reach a real program as they are, such as arguments and variables.
-    #[doc(hidden)]
     pub fn is_text_of_program(&self) -> bool {
         self.name.starts_with("nodes.") && !self.name.ends_with(".count")
     }
@@ -60,7 +59,6 @@ impl Key {
     }
 
     /// Returns some values between `value` and the next higher one, each as a number and in the syntax of a scenario.
-    #[doc(hidden)]
     pub fn values_after(&self, value: &str) -> Vec<(f64, String)> {
         let place = self.values.iter().position(|it| it == value).filter(|_| !value.starts_with('{'));
         let Some((place, (axis, numbers))) = place.zip(self.numbers()) else { return Vec::new() };

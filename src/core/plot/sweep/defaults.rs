@@ -85,7 +85,6 @@ pub fn suitable_with_load(sweep: &SweepData, varies_load: bool) -> Vec<&'static 
 
 impl SweepData<'_> {
     /// Returns a title that says what a figure shows of a system: `Raft: latency against loss`.
-    #[doc(hidden)]
     pub fn title_of(&self, plot: &Plot, system: &str) -> Option<String> {
         let it = completed(plot, self.keys).ok()?;
         let name = |measure: &Measure| match measure {
@@ -122,7 +121,6 @@ impl SweepData<'_> {
     }
 
     /// Returns a default figure if it suits the sweep. The latency of a queue then includes the waiting until a message is processed.
-    #[doc(hidden)]
     pub fn fitted(&self, plot: Plot) -> Option<Plot> {
         let Ok(it) = completed(&plot, self.keys) else { return Some(plot) };
         let is_latency = it.grouping.is_none() && it.y[0].quantity() == "latency";

@@ -8,7 +8,7 @@ use crate::measure::examples::{Ending, Event, Examples, Facts, Subject, magnitud
 use crate::measure::grouping::{Grouping, LATENCY, STAGES};
 use crate::measure::groups::SIDES;
 use crate::measure::quantity::Measure;
-use crate::observe::metrics::gauge_label;
+use crate::observe::metrics::gauge::gauge_label;
 use crate::plot::spot::Datum;
 use crate::viewer::{Explanation, Recording, Symptom};
 use std::fmt;

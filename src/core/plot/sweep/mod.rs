@@ -43,18 +43,16 @@ impl Plot {
     pub fn check(&self, keys: &[Key]) -> Result<String, PlotError> {
         Ok(completed(self, keys)?.name)
     }
+}
 
-    /// Returns the name of the groups that it divides operations into, in a sweep over `keys`.
-    #[doc(hidden)]
-    pub fn divided_by(&self, keys: &[Key]) -> Option<&'static str> {
-        Some(completed(self, keys).ok()?.grouping?.name())
-    }
+/// Returns the name of the groups that it divides operations into, in a sweep over `keys`.
+pub fn divided_by(plot: &Plot, keys: &[Key]) -> Option<&'static str> {
+    Some(completed(plot, keys).ok()?.grouping?.name())
+}
 
-    /// Returns whether its horizontal axis is time in a sweep over `keys`.
-    #[doc(hidden)]
-    pub fn is_over_time(&self, keys: &[Key]) -> bool {
-        completed(self, keys).is_ok_and(|it| it.is_over_time())
-    }
+/// Returns whether its horizontal axis is time in a sweep over `keys`.
+pub fn is_over_time(plot: &Plot, keys: &[Key]) -> bool {
+    completed(plot, keys).is_ok_and(|it| it.is_over_time())
 }
 
 fn completed(plot: &Plot, keys: &[Key]) -> Result<Complete, PlotError> {
@@ -126,7 +124,6 @@ impl SweepData<'_> {
     }
 
     /// Returns the names that a figure asks for and these runs lack, each with its kind and the names that they have.
-    #[doc(hidden)]
     pub fn missing_names(&self, plot: &Plot) -> Vec<(&'static str, String, Vec<&str>)> {
         let Ok(it) = completed(plot, self.keys) else { return Vec::new() };
         let durations = self.settings.iter().flat_map(|runs| runs.durations()).collect();
@@ -242,7 +239,6 @@ impl SweepData<'_> {
 }
 
 /// Returns the names of all presets.
-#[doc(hidden)]
 pub fn names() -> Vec<&'static str> {
     PRESETS.map(|(name, _)| name).into()
 }

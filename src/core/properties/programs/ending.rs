@@ -22,30 +22,28 @@ pub enum Unmet {
 }
 
 impl<'a> Property<'a> {
-    /// Creates a property that is evaluated from the planned end of a run on, and must hold at its actual end.
-    #[doc(hidden)]
-    pub fn at_end<T: Value>(
-        name: &str,
-        start: T,
-        holds: impl Fn(&mut T, &World, Quiet) -> Result<(), Unmet> + Send + Sync + 'a,
-    ) -> Self {
-        let own_name = name.to_string();
-        let decide =
-            move |memory: &mut Memory, world: &World, quiet| match holds(memory.value(), world, quiet) {
-                Ok(()) => Some(Decision::Holds),
-                Err(Unmet::Pending) => None,
-                Err(Unmet::Inconclusive(lack, why)) => Some(Decision::Inconclusive(lack.because(why))),
-                Err(Unmet::Violated(node, how)) => {
-                    blame(&own_name, node);
-                    Some(Decision::Violated(how))
-                }
-            };
-
-        let property = Property::remembering(When::EventuallyAfterHeal, name, start, |_, _| true);
-        property.of_kind(Kind::AtEnd(Box::new(decide)))
-    }
-
     pub(crate) fn is_at_end(&self) -> bool {
         matches!(self.kind(), Some(Kind::AtEnd(_)))
     }
+}
+
+/// Creates a property that is evaluated from the planned end of a run on, and must hold at its actual end.
+pub fn at_end<'a, T: Value>(
+    name: &str,
+    start: T,
+    holds: impl Fn(&mut T, &World, Quiet) -> Result<(), Unmet> + Send + Sync + 'a,
+) -> Property<'a> {
+    let own_name = name.to_string();
+    let decide = move |memory: &mut Memory, world: &World, quiet| match holds(memory.value(), world, quiet) {
+        Ok(()) => Some(Decision::Holds),
+        Err(Unmet::Pending) => None,
+        Err(Unmet::Inconclusive(lack, why)) => Some(Decision::Inconclusive(lack.because(why))),
+        Err(Unmet::Violated(node, how)) => {
+            blame(&own_name, node);
+            Some(Decision::Violated(how))
+        }
+    };
+
+    let property = Property::remembering(When::EventuallyAfterHeal, name, start, |_, _| true);
+    property.of_kind(Kind::AtEnd(Box::new(decide)))
 }

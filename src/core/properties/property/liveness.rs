@@ -36,7 +36,7 @@ pub(crate) enum Kind<'a> {
     Progress,
     /// Progress of a number.
     Grows(Box<Count<'a>>),
-    /// See [`Property::at_end`].
+    /// See [`at_end`](crate::properties::programs::ending::at_end).
     AtEnd(Box<Decide<'a>>),
     ClientsFinish(ClientsFinish),
 }

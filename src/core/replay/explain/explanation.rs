@@ -42,35 +42,32 @@ pub struct Partial<'p> {
     causes: Option<&'p Causes>,
 }
 
-impl Explained {
-    /// Like [`Experiment::explain`], and calls `on_step` after each step with the results so far.
-    #[doc(hidden)]
-    pub fn in_steps(
-        experiment: &Experiment<'_>,
-        case: &Case,
-        violated: &Checked,
-        shrinking: Options,
-        effort: &Effort<'_>,
-        on_step: &dyn Fn(Partial<'_>),
-    ) -> Option<Explained> {
-        let failure = Failure::of(violated);
-        let interrupted = || !(effort.goes_on)();
-        let shrunk = (shrinking.runs > 0)
-            .then(|| experiment.shrink(case, violated, shrinking, &|_| {}, &interrupted))
-            .flatten();
-        let partial = Partial { failure: &failure, shrunk: shrunk.as_ref(), causes: None };
-        on_step(partial);
+/// Like [`Experiment::explain`], and calls `on_step` after each step with the results so far.
+pub fn explain_in_steps(
+    experiment: &Experiment<'_>,
+    case: &Case,
+    violated: &Checked,
+    shrinking: Options,
+    effort: &Effort<'_>,
+    on_step: &dyn Fn(Partial<'_>),
+) -> Option<Explained> {
+    let failure = Failure::of(violated);
+    let interrupted = || !(effort.goes_on)();
+    let shrunk = (shrinking.runs > 0)
+        .then(|| experiment.shrink(case, violated, shrinking, &|_| {}, &interrupted))
+        .flatten();
+    let partial = Partial { failure: &failure, shrunk: shrunk.as_ref(), causes: None };
+    on_step(partial);
 
-        let small = shrunk.as_ref().map_or(case, |shrunk| &shrunk.case);
-        let causes = experiment.causes(small, violated, effort)?;
-        // After an early end, a suspect that was not tried would count as no cause.
-        on_step(Partial { causes: (!interrupted()).then_some(&causes), ..partial });
+    let small = shrunk.as_ref().map_or(case, |shrunk| &shrunk.case);
+    let causes = experiment.causes(small, violated, effort)?;
+    // After an early end, a suspect that was not tried would count as no cause.
+    on_step(Partial { causes: (!interrupted()).then_some(&causes), ..partial });
 
-        let without = causes.causes.first().map(|cause| &cause.passing);
-        let difference = without.and_then(|passing| experiment.compare(small, (experiment, passing)).ok());
-        let decided = experiment.decided(case, violated, effort)?;
-        Some(Explained { failure, shrunk, causes, difference, decided })
-    }
+    let without = causes.causes.first().map(|cause| &cause.passing);
+    let difference = without.and_then(|passing| experiment.compare(small, (experiment, passing)).ok());
+    let decided = experiment.decided(case, violated, effort)?;
+    Some(Explained { failure, shrunk, causes, difference, decided })
 }
 
 impl fmt::Display for Explanation {

@@ -8,7 +8,7 @@ mod branches;
 mod causes;
 mod comparison;
 mod decided;
-mod explanation;
+pub(crate) mod explanation;
 mod log;
 mod single;
 
@@ -16,8 +16,6 @@ use crate::run::experiment::Experiment;
 pub use causes::{Cause, Causes, Suspect};
 pub use comparison::{Comparison, Row};
 pub use decided::{Decided, Moment};
-#[doc(hidden)]
-pub use explanation::Partial;
 pub use explanation::{Explained, Explanation};
 pub use log::Event;
 pub use single::{SingleFault, SingleFaults, Weakness};

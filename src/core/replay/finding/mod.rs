@@ -11,6 +11,7 @@ mod trace;
 
 pub use crate::replay::programs::memo::Memo;
 use crate::replay::reproduce::Reproduction;
+use crate::simulation::cues::describe_cues;
 pub use repeat::Nondeterminism;
 pub(crate) use repeat::Signature;
 pub(crate) use text::headline_with;
@@ -97,7 +98,7 @@ impl Finding {
             tolerance: experiment.faults.tolerance.clone(),
             has_lossy_network: sim.as_ref().is_some_and(Engine::loses_messages),
             caveats: Caveats::default(),
-            cues: names.scope(|| sim.iter().flat_map(Engine::describe_cues).collect()),
+            cues: names.scope(|| sim.iter().flat_map(describe_cues).collect()),
             total_loss: sim.as_ref().and_then(Engine::describe_total_loss),
             names,
             programs: world.map_or(&Programs::NONE, Programs::of),
@@ -185,7 +186,7 @@ impl Finding {
         {
             let mut sim = (experiment.scenario)(case.seed);
             sim.cancel_triggers();
-            self.cues = self.names.scope(|| sim.describe_cues());
+            self.cues = self.names.scope(|| describe_cues(&sim));
         }
     }
 

@@ -39,9 +39,8 @@ impl fmt::Display for Scene {
     }
 }
 
-#[doc(hidden)]
-impl From<&Cause> for Scene {
-    fn from(cause: &Cause) -> Scene {
+impl Scene {
+    pub(crate) fn of(cause: &Cause) -> Scene {
         Scene { state: cause.state.clone(), story: cause.events().render(None) }
     }
 }

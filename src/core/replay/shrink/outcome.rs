@@ -20,7 +20,6 @@ impl Default for Options {
 }
 
 /// The limits of a search, and how its caller follows it.
-#[doc(hidden)]
 #[allow(missing_docs, missing_debug_implementations, reason = "internal")]
 pub struct Shrinking<'s> {
     pub options: Options,
@@ -48,7 +47,6 @@ impl Shrinking<'_> {
 
 /// The progress of a search.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Progress {
     /// The number of runs so far.
     pub runs: u64,

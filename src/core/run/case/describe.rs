@@ -12,7 +12,6 @@ const MAX_ENTRIES: usize = 6;
 
 impl Case {
     /// Returns the lines of the case in plain words, beginning with its seed. Faults have the form in which they can be typed.
-    #[doc(hidden)]
     pub fn describe(&self, names: &Names) -> Vec<String> {
         names.scope(|| {
             let mut lines = vec![format!("seed {}", self.seed)];
@@ -33,16 +32,6 @@ impl Case {
         })
     }
 
-    /// Gives the page of its run a sentence for each fault and edit, also for those that have not happened.
-    #[doc(hidden)]
-    pub fn describe_in(&self, recording: &mut Recording) {
-        let trace = &recording.trace;
-        let faults = self.faults.iter().map(|it| (it.fault.to_string(), trace.describe_fault(&it.fault)));
-        let edits =
-            self.edits.iter().map(|edit| (edit.to_string(), trace.naming().scope(|| edit.describe())));
-        recording.case = faults.chain(edits).collect();
-    }
-
     fn describe_network(&self) -> Option<String> {
         let other = if self.edits.is_empty() { "" } else { " other" };
         match self.base {
@@ -51,6 +40,14 @@ impl Case {
             Base::Constant(delay) => Some(format!("all{other} messages take {}", format_span(delay))),
         }
     }
+}
+
+/// Gives the page of its run a sentence for each fault and edit, also for those that have not happened.
+pub fn describe_case(case: &Case, recording: &mut Recording) {
+    let trace = &recording.trace;
+    let faults = case.faults.iter().map(|it| (it.fault.to_string(), trace.describe_fault(&it.fault)));
+    let edits = case.edits.iter().map(|edit| (edit.to_string(), trace.naming().scope(|| edit.describe())));
+    recording.case = faults.chain(edits).collect();
 }
 
 impl Redraw {

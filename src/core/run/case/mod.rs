@@ -4,8 +4,8 @@ mod describe;
 mod line;
 mod text;
 
+pub use describe::describe_case;
 pub(crate) use line::as_item;
-#[doc(hidden)]
 pub use line::call_of_case;
 pub use text::ParseCaseError;
 pub(crate) use text::read_line;

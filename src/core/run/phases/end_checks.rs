@@ -1,4 +1,4 @@
-//! The phase for [`Property::at_end`].
+//! The phase for [`at_end`](crate::properties::programs::ending::at_end).
 //!
 //! Programs cannot be copied, and their events are too expensive for the limits of liveness. So the run itself goes on, with its
 //! observers and its other checks, and each property sets its own limit.

@@ -8,6 +8,7 @@ use crate::base::node::NodeId;
 use crate::base::time::Duration;
 use crate::faults::fault::Fault;
 use crate::network::links::Links;
+use crate::simulation::manual::running_timers;
 use crate::world::World;
 
 /// Returns the faults that the words of `--fault` mean in a world, and how long they last.
@@ -93,7 +94,7 @@ impl Script<'_> {
         self.await_turn(&node);
 
         // A fault names its timer with ids.
-        let running = Names::default().scope(|| self.sim().running_timers(id));
+        let running = Names::default().scope(|| running_timers(self.sim(), id));
         let running = Vec::from_iter(running.into_iter().map(|(_, name)| name));
         let kind = |name: &str| name.split(['(', ' ']).next().unwrap_or_default().to_string();
         let Some(name) = running.iter().find(|name| *name == timer || kind(name) == timer) else {
@@ -120,12 +121,6 @@ impl Script<'_> {
             }
             Applied::Words(words) => self.apply_words(&words),
         }
-    }
-
-    /// Lets [`apply`](Self::apply) take words.
-    #[doc(hidden)]
-    pub fn read_faults_with(&mut self, read: ReadFaults) {
-        self.read_faults = Some(read);
     }
 
     #[track_caller]
@@ -170,4 +165,9 @@ impl Script<'_> {
         self.advance(self.now(), &mut |sim| !sim.is_last_fault_pending());
         assert!(self.answers().faults > before && !heals_nothing, "`{shown}` changes nothing in this state,");
     }
+}
+
+/// Lets [`apply`](Script::apply) take words.
+pub fn read_faults_with(script: &mut Script<'_>, read: ReadFaults) {
+    script.read_faults = Some(read);
 }

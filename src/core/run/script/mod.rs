@@ -11,7 +11,7 @@ mod requests;
 
 #[cfg(feature = "plot")]
 pub(crate) use events::Matched;
-pub use faults::Applied;
+pub use faults::{Applied, read_faults_with};
 pub(crate) use report::Listing;
 
 use super::experiment::{End, Experiment};
@@ -20,6 +20,7 @@ use crate::base::node::NodeId;
 use crate::base::time::{Duration, Time, format_span, seconds};
 use crate::network::Address;
 use crate::properties::property::Answer;
+use crate::simulation::observers::number_writes_in_order;
 use crate::simulation::{Engine, Observed};
 use crate::world::World;
 use faults::ReadFaults;
@@ -86,7 +87,7 @@ impl Experiment<'_> {
             assert!(!sim.stepped, "the set-up runs the simulation; move these steps into the script");
             targets.iter().for_each(|(name, find)| sim.add_target(name, Arc::new(*find)));
             sim.set_script(steps.clone());
-            sim.number_writes_in_order();
+            number_writes_in_order(&mut sim);
             sim
         };
         self.scenario = Box::new(move |seed| probe::set_up(&|| staged(seed)));

@@ -11,6 +11,7 @@ use crate::network::Address;
 use crate::nodes::client::RequestId;
 use crate::nodes::process::{AnyValue, Outcome, Value};
 use crate::observe::record::{Observer, Record, What};
+use crate::simulation::manual::{can_act, manual_requests};
 use std::any::type_name;
 use std::fmt::Debug;
 use std::sync::Arc;
@@ -51,7 +52,7 @@ impl Script<'_> {
     pub fn request(&mut self, node: &str, request: &str) -> RequestId {
         self.begin_step(format!("request({node:?}, {request:?})"), true);
         let client = self.await_turn(node);
-        let known = self.sim().manual_requests(client);
+        let known = manual_requests(self.sim(), client);
         if !known.contains(&request) {
             panic!("{node} does not take the request `{request}`; {},", self.list_requests(request));
         }
@@ -156,7 +157,7 @@ impl Script<'_> {
         assert!(self.world().is_up(node), "{name} is down,");
         assert!(!self.world().is_paused(node), "{name} is paused,");
 
-        let can_act = self.try_wait(&mut |sim| sim.can_act(node));
+        let can_act = self.try_wait(&mut |sim| can_act(sim, node));
         assert!(can_act, "{}, {name} is always busy,", self.within());
         node
     }

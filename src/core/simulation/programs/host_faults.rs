@@ -10,9 +10,9 @@ use crate::world::Event;
 /// The faults that handlers can ask about. They share one reference, which each event copies.
 #[derive(Clone, Default)]
 pub(in crate::simulation) struct HostFaults {
-    /// See [`Context::ip_faults`](crate::process::Context::ip_faults).
+    /// See [`ip_faults`](crate::nodes::process::ip_faults).
     pub(in crate::simulation) ip: Vec<Fault>,
-    /// See [`Context::thread_faults`](crate::process::Context::thread_faults). A case can have thousands.
+    /// See [`thread_faults`](crate::nodes::process::thread_faults). A case can have thousands.
     pub(in crate::simulation) threads: Vec<(NodeId, ThreadFault)>,
 }
 

@@ -155,12 +155,6 @@ impl Engine {
         Programs::of_style(self.world().style_of(node)).is_some()
     }
 
-    /// Returns the assertions that programs have reported so far.
-    #[doc(hidden)]
-    pub fn assertions(&self) -> Assertions {
-        (self.programs().assertions)(self.world())
-    }
-
     /// Returns whether a node has no process that a fault could hit, and never gets one again.
     pub(super) fn is_finished_job(&self, node: NodeId) -> bool {
         (self.programs().is_finished_job)(self.world(), node)
@@ -174,19 +168,23 @@ impl Engine {
         }
         caveats
     }
+}
 
-    /// Returns the checks of the parts, followed by the default checks of programs and of async nodes.
-    #[doc(hidden)]
-    pub fn checks_with_defaults(&self) -> Checks {
-        let mut checks = self.checks();
-        let mut defaults = (self.programs().checks)(self.world());
-        defaults.extend(self.world().has_async_nodes().then(Property::clients_finish));
-        for mut property in defaults {
-            property.is_default = true;
-            if checks.properties.iter().all(|other| other.name != property.name) {
-                checks.properties.push(property);
-            }
+/// Returns the assertions that programs have reported so far.
+pub fn assertions(sim: &Engine) -> Assertions {
+    (sim.programs().assertions)(sim.world())
+}
+
+/// Returns the checks of the parts, followed by the default checks of programs and of async nodes.
+pub fn checks_with_defaults(sim: &Engine) -> Checks {
+    let mut checks = sim.checks();
+    let mut defaults = (sim.programs().checks)(sim.world());
+    defaults.extend(sim.world().has_async_nodes().then(Property::clients_finish));
+    for mut property in defaults {
+        property.is_default = true;
+        if checks.properties.iter().all(|other| other.name != property.name) {
+            checks.properties.push(property);
         }
-        checks
     }
+    checks
 }

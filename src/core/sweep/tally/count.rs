@@ -10,6 +10,7 @@ use crate::properties::judge::Checked;
 use crate::properties::property::When;
 use crate::run::experiment::{Experiment, Reporting, Run, Trial};
 use crate::simulation::Engine;
+use crate::simulation::programs::assertions;
 
 const UNCHECKED_SET_UP: &str = "the set-up runs the simulation, and no check sees those events; move its steps into a `script`, \
      or wait with `set_ready_when`";
@@ -61,7 +62,7 @@ impl Tally {
             coverage: kinds.map(|it| Coverage::of(run.sim.observer(it))).unwrap_or_default(),
             fault_free: u64::from(begins_fault_free && run.plan.is_empty() && run.sim.is_fault_free()),
             caveats: run.sim.final_caveats(),
-            assertions: run.sim.assertions(),
+            assertions: assertions(&run.sim),
             absent_types: evidence.absent_types,
             ..Tally::of_run(trial.seed, checks)
         };

@@ -10,15 +10,16 @@ use std::panic::Location;
 
 /// Fails a test that is dropped before it has run.
 #[derive(Debug)]
-#[doc(hidden)]
 pub struct MustRun(&'static Location<'static>);
 
 impl MustRun {
+    /// Creates the guard of the test at the caller's line.
     #[track_caller]
     pub fn here() -> MustRun {
         MustRun(Location::caller())
     }
 
+    /// Records that the test runs.
     pub fn disarm(self) {
         std::mem::forget(self);
     }

@@ -9,7 +9,7 @@ use super::place::{Place, as_file_name};
 use super::replay::{Reported, is_generated};
 use crate::base::caught::caught;
 use crate::base::sorted::Set;
-use crate::faults::fault::NESTS_FROM_ENGINE;
+use crate::faults::fault::nesting::NESTS_FROM_ENGINE;
 use crate::replay::finding::{Finding, headline_with};
 use crate::replay::regressions::{Again, Kept, Misfit, field, lines, one_line};
 use crate::replay::report::{Document, terminal};

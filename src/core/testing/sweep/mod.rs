@@ -62,16 +62,6 @@ impl Sweep<'_> {
         self.run_once(requested, &Place::of(Location::caller()));
     }
 
-    /// Like [`run`](Self::run), for a caller that has run the seeds itself and seen them pass.
-    #[doc(hidden)]
-    #[track_caller]
-    pub fn run_without_seeds(self) {
-        if is_single_run() {
-            return self.run();
-        }
-        self.run_regressions(&Place::of(Location::caller()));
-    }
-
     /// Runs all seeds. Returns the one that shows the result best.
     #[track_caller]
     fn run_all(&mut self) -> u64 {
@@ -145,12 +135,6 @@ impl Sweep<'_> {
         if !gaps.is_empty() {
             terminal::fail(&self.describe_gaps(&gaps, offers_replay));
         }
-    }
-
-    /// Runs all seeds, also after a failure, and returns their tally, as the command does.
-    #[doc(hidden)]
-    pub fn tally(&self) -> Tally {
-        self.sweep(&Driver { fail_fast: FailFast::None, ..self.driver() }).tally
     }
 
     /// Returns whether it has one seed with a plan, as under proptest.
@@ -233,4 +217,18 @@ impl Sweep<'_> {
         }
         verdicts
     }
+}
+
+/// Like [`run`](Sweep::run), for a caller that has run the seeds itself and seen them pass.
+#[track_caller]
+pub fn run_without_seeds(sweep: Sweep<'_>) {
+    if is_single_run() {
+        return sweep.run();
+    }
+    sweep.run_regressions(&Place::of(Location::caller()));
+}
+
+/// Runs all seeds, also after a failure, and returns their tally, as the command does.
+pub fn tally(sweep: &Sweep<'_>) -> Tally {
+    sweep.sweep(&Driver { fail_fast: FailFast::None, ..sweep.driver() }).tally
 }

@@ -36,26 +36,25 @@ impl<'a> Sweep<'a> {
     pub fn script(mut self, steps: impl Fn(&mut Script<'_>) + Send + Sync + 'static) -> Played<'a> {
         let goes_on = self.has_duration || !self.experiment.faults.is_empty();
         self.experiment = self.experiment.with_script(Arc::new(steps), goes_on);
-        self.play(goes_on)
+        play(self, goes_on)
+    }
+}
+
+/// Runs a sweep whose experiment has a script.
+#[track_caller]
+pub fn play<'a>(mut sweep: Sweep<'a>, goes_on: bool) -> Played<'a> {
+    sweep.has_script = true;
+    if !goes_on {
+        sweep.duration = Duration::ZERO;
+        if !sweep.has_seeds && sweep.time_limit.is_none() {
+            sweep.seeds = 0..SEEDS;
+        }
     }
 
-    /// Runs a sweep whose experiment has a script.
-    #[doc(hidden)]
-    #[track_caller]
-    pub fn play(mut self, goes_on: bool) -> Played<'a> {
-        self.has_script = true;
-        if !goes_on {
-            self.duration = Duration::ZERO;
-            if !self.has_seeds && self.time_limit.is_none() {
-                self.seeds = 0..SEEDS;
-            }
-        }
-
-        if Requested::of_environment().is_some() || self.case.is_some() {
-            self.run();
-            return Played { run: None };
-        }
-        let seed = self.run_all();
-        Played { run: Some((self.experiment, seed)) }
+    if Requested::of_environment().is_some() || sweep.case.is_some() {
+        sweep.run();
+        return Played { run: None };
     }
+    let seed = sweep.run_all();
+    Played { run: Some((sweep.experiment, seed)) }
 }

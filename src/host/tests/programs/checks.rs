@@ -6,8 +6,8 @@ use netsplit::check::{Property, Sweep};
 use netsplit::internal::experiment::{End, Experiment, Trial};
 use netsplit::internal::finding::Trace;
 use netsplit::simulation::time::Time;
-use netsplit_host::checks::{ends_with_status, no_program_fails};
 use netsplit_host::harness::Harness;
+use netsplit_host::internal::checks::{ends_with_status, no_program_fails};
 
 /// Returns a simulation in which `host` runs beside a program that ends well.
 fn pair(seed: u64, host: Host) -> Simulation<Packet> {

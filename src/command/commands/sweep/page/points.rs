@@ -6,6 +6,7 @@ use crate::commands::sweep::plotted;
 use crate::commands::sweep::row::Row;
 use crate::commands::sweep::values::{Stated, billionths, text_of, with_band};
 use crate::results::operations::rate;
+use netsplit::internal::figures;
 use netsplit::internal::figures::{Cell, Column, Datum, Example, Examples, Table};
 use netsplit::internal::viewer::Explanation;
 use netsplit::plot::{Drawing, Measure};
@@ -124,13 +125,13 @@ impl Points<'_> {
     pub(super) fn figures(&mut self, figures: &[Drawing]) -> Vec<Value> {
         let mut shown = Vec::new();
         for figure in figures.iter().filter(|figure| figure.why_empty.is_none()) {
-            let stride = (figure.spots().len() * figures.len()).div_ceil(MAX_SPOTS).max(1);
+            let stride = (figures::spots(figure).len() * figures.len()).div_ceil(MAX_SPOTS).max(1);
             if stride > 1 {
                 self.notes
                     .push(format!("In “{}”, one of every {stride} points leads to a run.", figure.name));
             }
 
-            let spots = Vec::from_iter(figure.spots().iter().step_by(stride).map(|spot| {
+            let spots = Vec::from_iter(figures::spots(figure).iter().step_by(stride).map(|spot| {
                 let point = self.add_value(&spot.datum);
                 let edges = spot.edges.map(|edge| (edge * 1e4).round() / 1e4);
                 json!({"point": point, "series": spot.series, "edges": edges})
