@@ -68,7 +68,7 @@ fn digest_of_many(count: usize, seed: u64) -> String {
 
 #[test]
 fn digests_are_pinned() {
-    assert_eq!(netsplit::ENGINE, 10, "a new digest needs a new engine version");
+    assert_eq!(netsplit::ENGINE, 11, "a new digest needs a new engine version");
     assert_eq!(digest_of_everything(1), "c9d209a52ed304bccfc05b45ba8269d5");
     // Enough nodes for numbering messages by sender, and for all parts of the event queue.
     assert_eq!(digest_of_many(300, 1), "6d37f7bf327565036c9329133a725428");

@@ -30,7 +30,7 @@ use std::fmt;
 /// The version of the engine. Runs with equal versions, seeds and scenarios have equal digests.
 ///
 /// Raise it whenever a pinned digest changes. Replay commands and reports include it.
-pub const ENGINE: u32 = 10;
+pub const ENGINE: u32 = 11;
 
 /// An error about a text or a number that is not a valid value, such as `5 parsecs` for a duration. The message says
 /// what was expected.
