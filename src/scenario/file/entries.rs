@@ -548,16 +548,12 @@ impl<'de> Deserialize<'de> for DrawnKind {
             });
         }
 
-        let Some(untargeted) = nemesis::each_kind().find(|nemesis| nemesis.kinds().contains(kind)) else {
-            let known: String =
-                nemesis::each_kind().flat_map(|it| it.kinds()).map(|name| format!("`{name}`, ")).collect();
+        let Some(found) = Kind::iter().find(|it| it.to_string() == kind) else {
+            let known: String = Kind::iter().map(|name| format!("`{name}`, ")).collect();
             let expected = format!("expected one of {known}`default`, `all`");
             return Err(de::Error::custom(format!("unknown variant `{kind}`, {expected}")));
         };
-        // `Kind` is released, and lacks the later kinds.
-        let released: Result<Kind, de::value::Error> = Kind::deserialize(kind.into_deserializer());
-        let hits_one_node = released.ok().map_or(kind != "power_failures", Kind::hits_one_node);
-        Ok(DrawnKind { untargeted: Some(untargeted), hits_one_node, target })
+        Ok(DrawnKind { untargeted: Some(Nemesis::of(found)), hits_one_node: found.hits_one_node(), target })
     }
 }
 

@@ -2,7 +2,7 @@
 //!
 //! A protocol need not tolerate any others, so a violation that needs one is a false alarm.
 
-use super::kind::{AnyKind, DRIFTS, Kind, SLOWEST};
+use super::kind::{DRIFTS, Kind, SLOWEST};
 use super::{Action, Nemesis, Victims};
 use crate::base::node::NodeId;
 use crate::base::time::{Duration, milliseconds, nanoseconds_of};
@@ -97,7 +97,7 @@ impl AllowedFaults {
     }
 
     fn of(&self, kind: Kind) -> impl Iterator<Item = &Action> {
-        self.actions.iter().filter(move |action| action.kind == AnyKind::Listed(kind))
+        self.actions.iter().filter(move |action| action.kind == kind)
     }
 }
 
@@ -126,35 +126,35 @@ impl Action {
     ) -> bool {
         let reaches = || self.reaches(&[from], &[to], servers);
         match (change, self.kind) {
-            (Change::Drop, AnyKind::Losses) | (Change::Duplicate(_), AnyKind::Duplicates) => {
+            (Change::Drop, Kind::Losses) | (Change::Duplicate(_), Kind::Duplicates) => {
                 from != to && reaches()
             }
             // A partition can lose a single message if it is short.
-            (Change::Drop, AnyKind::Listed(Kind::Partitions)) => {
+            (Change::Drop, Kind::Partitions) => {
                 from != to && self.spans(whole).0 <= nanoseconds_of(milliseconds(1)) && reaches()
             }
             // Without a limit, `slow_links` says that the protocol relies on no bound of delays, not even for clients.
-            (Change::Delay(_), AnyKind::Listed(Kind::SlowLinks)) => self.victims.is_none() || reaches(),
+            (Change::Delay(_), Kind::SlowLinks) => self.victims.is_none() || reaches(),
             _ => false,
         }
     }
 
     pub(super) fn has_kind_of(&self, fault: &Fault) -> bool {
         match fault {
-            Fault::JumpClock { .. } => self.kind == AnyKind::Listed(Kind::ClockJumps),
+            Fault::JumpClock { .. } => self.kind == Kind::ClockJumps,
             Fault::DriftClock { parts_per_million, .. } => {
                 // Only `max_drift` says that the protocol relies on a bound.
                 let is_within =
                     self.drifts == DRIFTS || u64::from(parts_per_million.unsigned_abs()) <= self.drifts.1;
-                self.kind == AnyKind::Listed(Kind::ClockDrifts) && is_within
+                self.kind == Kind::ClockDrifts && is_within
             }
-            Fault::Disk { fault: DiskFault::Slow(_), .. } => self.kind == AnyKind::SlowDisks,
-            Fault::Disk { fault: DiskFault::WriteErrors, .. } => self.kind == AnyKind::WriteErrors,
-            Fault::Disk { fault: DiskFault::SyncErrors, .. } => self.kind == AnyKind::SyncErrors,
-            Fault::Disk { fault: DiskFault::Full, .. } => self.kind == AnyKind::FullDisks,
-            Fault::Dns { fault: DnsFault::Missing, .. } => self.kind == AnyKind::MissingNames,
-            Fault::Dns { fault: DnsFault::Slow(_), .. } => self.kind == AnyKind::SlowLookups,
-            Fault::Dns { fault: DnsFault::Unanswered, .. } => self.kind == AnyKind::UnansweredLookups,
+            Fault::Disk { fault: DiskFault::Slow(_), .. } => self.kind == Kind::SlowDisks,
+            Fault::Disk { fault: DiskFault::WriteErrors, .. } => self.kind == Kind::WriteErrors,
+            Fault::Disk { fault: DiskFault::SyncErrors, .. } => self.kind == Kind::SyncErrors,
+            Fault::Disk { fault: DiskFault::Full, .. } => self.kind == Kind::FullDisks,
+            Fault::Dns { fault: DnsFault::Missing, .. } => self.kind == Kind::MissingNames,
+            Fault::Dns { fault: DnsFault::Slow(_), .. } => self.kind == Kind::SlowLookups,
+            Fault::Dns { fault: DnsFault::Unanswered, .. } => self.kind == Kind::UnansweredLookups,
             _ => fault.kind() == Some(self.kind.fault()),
         }
     }

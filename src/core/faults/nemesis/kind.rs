@@ -1,4 +1,4 @@
-//! The kinds of faults that a nemesis draws, and how it draws them.
+//! The kinds of faults of a nemesis, and how it generates each.
 
 use crate::base::clock::Offset;
 use crate::base::node::NodeId;
@@ -13,97 +13,8 @@ pub(super) const MILLISECOND: u64 = 1_000_000;
 pub(crate) const SLOWEST: u64 = (MILLISECOND << 9) - 1;
 /// The drifts of clocks in parts per million, unless they have a bound.
 pub(super) const DRIFTS: (u64, u64) = (100, (100 << 12) - 1);
-
-/// The kinds of faults that a nemesis draws. Each is described by the function of the same name, such as
-/// [`partitions`](super::partitions).
-// Users match on all variants, so new kinds go into `AnyKind`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[cfg_attr(feature = "data", derive(serde::Deserialize))]
-#[cfg_attr(feature = "data", serde(rename_all = "snake_case"))]
-#[allow(missing_docs, reason = "the functions describe them")]
-pub enum Kind {
-    Partitions,
-    Crashes,
-    Pauses,
-    Halves,
-    Isolations,
-    OneWayPartitions,
-    MajoritiesRing,
-    Bridges,
-    Flapping,
-    ClockJumps,
-    ClockDrifts,
-    SlowLinks,
-    Kills,
-}
-
-/// The name in a scenario: `majorities_ring`.
-impl fmt::Display for Kind {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        AnyKind::Listed(*self).fmt(f)
-    }
-}
-
-impl Kind {
-    /// Returns true if each fault affects a single node, which is then the first node that it names.
-    pub fn hits_one_node(self) -> bool {
-        AnyKind::Listed(self).hits_one_node()
-    }
-
-    /// Draws faults that happen at the same time. Returns none if there are too few nodes.
-    pub(super) fn draw(self, stream: &mut Stream<'_>, nodes: &[NodeId], drifts: (u64, u64)) -> Vec<Fault> {
-        let node = one_of(nodes, stream);
-        let others = || nodes.iter().copied().filter(|&other| other != node).collect();
-        let required = match self {
-            Kind::Crashes | Kind::Kills | Kind::Pauses | Kind::ClockJumps | Kind::ClockDrifts => 1,
-            Kind::MajoritiesRing | Kind::Bridges => 3,
-            _ => 2,
-        };
-        if nodes.len() < required {
-            return Vec::new();
-        }
-        match self {
-            Kind::Crashes => vec![Fault::Crash(node)],
-            Kind::Kills => vec![Fault::Kill(node)],
-            Kind::Pauses => vec![Fault::Pause(node)],
-            Kind::Partitions => {
-                let isolates = stream.below(2) == 0;
-                let cut = 1 + stream.below(nodes.len() as u64 - 1) as usize;
-                let order = shuffled(nodes, stream);
-                let (from, to) = match isolates {
-                    true => (vec![node], others()),
-                    false => (order[..cut].to_vec(), order[cut..].to_vec()),
-                };
-                let one_way = stream.below(4) == 0;
-                vec![Fault::Partition(Links { from, to, one_way }.normalized())]
-            }
-            Kind::Isolations => vec![Fault::Partition(Links::between(vec![node], others()))],
-            Kind::Halves | Kind::Flapping => {
-                vec![Fault::Partition(halves(&shuffled(nodes, stream)))]
-            }
-            Kind::OneWayPartitions => {
-                vec![Fault::Partition(Links { one_way: true, ..halves(&shuffled(nodes, stream)) })]
-            }
-            Kind::Bridges => vec![Fault::Partition(halves(&shuffled(nodes, stream)[1..]))],
-            Kind::MajoritiesRing => majorities(&shuffled(nodes, stream)),
-            Kind::ClockJumps => {
-                let span = Duration::from_nanos(magnitude(stream, MILLISECOND, (MILLISECOND << 18) - 1));
-                let by = if stream.below(2) == 0 { Offset::ahead(span) } else { Offset::behind(span) };
-                vec![Fault::JumpClock { node, by }]
-            }
-            Kind::ClockDrifts => {
-                let size = magnitude(stream, drifts.0, drifts.1) as i32;
-                let parts_per_million = if stream.below(2) == 0 { size } else { -size };
-                vec![Fault::DriftClock { node, parts_per_million }]
-            }
-            Kind::SlowLinks => {
-                let by = Duration::from_nanos(magnitude(stream, MILLISECOND, SLOWEST));
-                vec![Fault::SlowLinks { links: Links::between(vec![node], others()), by }]
-            }
-        }
-    }
-}
-
+/// The longest jump of a clock, in nanoseconds.
+const LONGEST_JUMP: u64 = (MILLISECOND << 18) - 1;
 /// The longest time that a slow disk adds to a sync, in nanoseconds.
 pub(super) const SLOWEST_DISK: u64 = (MILLISECOND << 12) - 1;
 
@@ -118,10 +29,28 @@ const PERCENTAGES: [u32; 4] = [10, 25, 50, 90];
 /// The links of a flapping fault change their state at least so many times.
 pub(super) const FLAPS: u64 = 10;
 
-/// A [`Kind`], or one that was added later. Each has a row in the [table](super::table).
+/// The kinds of faults that a nemesis generates. Each is described by the function of the same name, such as
+/// [`partitions`](super::partitions).
+// Each has a row in `table.rs`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum AnyKind {
-    Listed(Kind),
+#[cfg_attr(feature = "data", derive(serde::Deserialize))]
+#[cfg_attr(feature = "data", serde(rename_all = "snake_case"))]
+#[allow(missing_docs, reason = "the functions describe them")]
+#[non_exhaustive]
+pub enum Kind {
+    Partitions,
+    Crashes,
+    Pauses,
+    Halves,
+    Isolations,
+    OneWayPartitions,
+    MajoritiesRing,
+    Bridges,
+    Flapping,
+    ClockJumps,
+    ClockDrifts,
+    SlowLinks,
+    Kills,
     SlowDisks,
     WriteErrors,
     SyncErrors,
@@ -141,67 +70,112 @@ pub(super) enum AnyKind {
     PowerFailures,
 }
 
-impl fmt::Display for AnyKind {
+/// The name in a scenario: `majorities_ring`.
+impl fmt::Display for Kind {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.row().name)
     }
 }
 
-impl AnyKind {
+impl Kind {
+    /// Returns true if each fault affects a single node, which is then the first node that it names.
+    pub fn hits_one_node(self) -> bool {
+        self.row().hits_one_node
+    }
+
     pub(super) fn fault(self) -> FaultKind {
         self.row().fault
     }
 
-    pub(super) fn hits_one_node(self) -> bool {
-        self.row().hits_one_node
-    }
-
+    /// Generates faults that happen at the same time. Returns none if there are too few nodes.
+    ///
+    /// The order in which a kind takes numbers from `stream` determines the faults of every seed.
     pub(super) fn draw(self, stream: &mut Stream<'_>, nodes: &[NodeId], drifts: (u64, u64)) -> Vec<Fault> {
         let fault = match self {
-            AnyKind::Listed(kind) => return kind.draw(stream, nodes, drifts),
-            AnyKind::Terminations => {
-                return vec![Fault::Terminate { node: one_of(nodes, stream), grace: Fault::GRACE }];
+            Kind::Partitions
+            | Kind::Halves
+            | Kind::Isolations
+            | Kind::OneWayPartitions
+            | Kind::MajoritiesRing
+            | Kind::Bridges
+            | Kind::Flapping => return self.draw_partitions(stream, nodes),
+
+            Kind::Crashes => Fault::Crash(one_of(nodes, stream)),
+            Kind::Kills => Fault::Kill(one_of(nodes, stream)),
+            Kind::Pauses => Fault::Pause(one_of(nodes, stream)),
+            Kind::Terminations => Fault::Terminate { node: one_of(nodes, stream), grace: Fault::GRACE },
+            Kind::Resets => Fault::Reset(one_of(nodes, stream)),
+            Kind::Wipes => Fault::Wipe(one_of(nodes, stream)),
+            Kind::NewAddresses => Fault::Readdress(one_of(nodes, stream)),
+            Kind::Silences => Fault::Silence(one_of(nodes, stream)),
+            Kind::PowerFailures => return nodes.iter().copied().map(Fault::Crash).collect(),
+
+            Kind::ClockJumps => clock_jump(one_of(nodes, stream), stream),
+            Kind::ClockDrifts => clock_drift(one_of(nodes, stream), drifts, stream),
+
+            Kind::SlowLinks => {
+                let links = links_of_one(nodes, stream);
+                if nodes.len() < 2 {
+                    return Vec::new();
+                }
+                let by = Duration::from_nanos(magnitude(stream, MILLISECOND, SLOWEST));
+                Fault::SlowLinks { links, by }
             }
-            AnyKind::PowerFailures => return nodes.iter().copied().map(Fault::Crash).collect(),
-            AnyKind::Resets => return vec![Fault::Reset(one_of(nodes, stream))],
-            AnyKind::Wipes => return vec![Fault::Wipe(one_of(nodes, stream))],
-            AnyKind::NewAddresses => return vec![Fault::Readdress(one_of(nodes, stream))],
-            // They have no times to sample: see `stalls::draw`.
-            AnyKind::Stalls => return Vec::new(),
-            AnyKind::Silences => return vec![Fault::Silence(one_of(nodes, stream))],
-            AnyKind::MissingNames | AnyKind::SlowLookups | AnyKind::UnansweredLookups => {
-                return vec![Fault::Dns { node: one_of(nodes, stream), fault: self.draw_dns(stream) }];
-            }
-            AnyKind::Throttles | AnyKind::Losses | AnyKind::Duplicates if nodes.len() < 2 => {
-                return Vec::new();
-            }
-            AnyKind::Losses | AnyKind::Duplicates => {
-                let (links, percent) = (links_of_one(nodes, stream), one_of(&PERCENTAGES, stream));
-                let fault = if self == AnyKind::Losses { LinkFault::Loss } else { LinkFault::Duplication };
-                return vec![Fault::Link { links, fault: fault(percent * 10_000) }];
-            }
-            AnyKind::Throttles => {
+            Kind::Throttles | Kind::Losses | Kind::Duplicates if nodes.len() < 2 => return Vec::new(),
+            Kind::Throttles => {
                 let links = links_of_one(nodes, stream);
                 let bytes_per_second = magnitude(stream, BANDWIDTHS.0, BANDWIDTHS.1) as u32;
-                return vec![Fault::Throttle { links, bytes_per_second }];
+                Fault::Throttle { links, bytes_per_second }
             }
-            AnyKind::SlowDisks => {
-                DiskFault::Slow(Duration::from_nanos(magnitude(stream, MILLISECOND, SLOWEST_DISK)))
+            Kind::Losses => link_fault(LinkFault::Loss, nodes, stream),
+            Kind::Duplicates => link_fault(LinkFault::Duplication, nodes, stream),
+
+            Kind::SlowDisks => {
+                let by = Duration::from_nanos(magnitude(stream, MILLISECOND, SLOWEST_DISK));
+                disk_fault(DiskFault::Slow(by), nodes, stream)
             }
-            AnyKind::WriteErrors => DiskFault::WriteErrors,
-            AnyKind::SyncErrors => DiskFault::SyncErrors,
-            AnyKind::FullDisks => DiskFault::Full,
+            Kind::WriteErrors => disk_fault(DiskFault::WriteErrors, nodes, stream),
+            Kind::SyncErrors => disk_fault(DiskFault::SyncErrors, nodes, stream),
+            Kind::FullDisks => disk_fault(DiskFault::Full, nodes, stream),
+
+            Kind::MissingNames | Kind::SlowLookups | Kind::UnansweredLookups => {
+                Fault::Dns { node: one_of(nodes, stream), fault: self.draw_dns(stream) }
+            }
+            // They have no times to sample: see `stalls::draw`.
+            Kind::Stalls => return Vec::new(),
         };
-        vec![Fault::Disk { node: one_of(nodes, stream), fault }]
+        vec![fault]
     }
 
-    /// Draws the fault of one of the three kinds of DNS.
+    /// Generates the faults of one of the kinds of partitions.
+    fn draw_partitions(self, stream: &mut Stream<'_>, nodes: &[NodeId]) -> Vec<Fault> {
+        // Every kind samples this node, even if it does not use it.
+        let isolation = links_of_one(nodes, stream);
+
+        let min_nodes = if matches!(self, Kind::MajoritiesRing | Kind::Bridges) { 3 } else { 2 };
+        if nodes.len() < min_nodes {
+            return Vec::new();
+        }
+
+        let links = match self {
+            Kind::Partitions => any_partition(isolation, nodes, stream),
+            Kind::Isolations => isolation,
+            Kind::Halves | Kind::Flapping => halves(&shuffled(nodes, stream)),
+            Kind::OneWayPartitions => Links { one_way: true, ..halves(&shuffled(nodes, stream)) },
+            Kind::Bridges => halves(&shuffled(nodes, stream)[1..]),
+            Kind::MajoritiesRing => return majorities(&shuffled(nodes, stream)),
+            _ => unreachable!("{self} are no partitions"),
+        };
+        vec![Fault::Partition(links)]
+    }
+
+    /// Generates the fault of one of the three kinds of DNS.
     pub(super) fn draw_dns(self, stream: &mut Stream<'_>) -> DnsFault {
         match self {
-            AnyKind::SlowLookups => {
+            Kind::SlowLookups => {
                 DnsFault::Slow(Duration::from_nanos(magnitude(stream, LOOKUP_DELAYS.0, LOOKUP_DELAYS.1)))
             }
-            AnyKind::UnansweredLookups => DnsFault::Unanswered,
+            Kind::UnansweredLookups => DnsFault::Unanswered,
             _ => DnsFault::Missing,
         }
     }
@@ -209,7 +183,7 @@ impl AnyKind {
     /// Returns the intervals between `from` and `end` in which the faults are in force: one, or several if they
     /// flap.
     pub(super) fn phases(self, stream: &mut Stream<'_>, from: u64, end: u64) -> Vec<(u64, u64)> {
-        if self != AnyKind::Listed(Kind::Flapping) {
+        if self != Kind::Flapping {
             return vec![(from, end)];
         }
         let shortest = (end - from) / (4 * FLAPS) + 1;
@@ -223,6 +197,43 @@ impl AnyKind {
         }
         phases
     }
+}
+
+fn clock_jump(node: NodeId, stream: &mut Stream<'_>) -> Fault {
+    let size = Duration::from_nanos(magnitude(stream, MILLISECOND, LONGEST_JUMP));
+    let by = if stream.below(2) == 0 { Offset::ahead(size) } else { Offset::behind(size) };
+    Fault::JumpClock { node, by }
+}
+
+fn clock_drift(node: NodeId, drifts: (u64, u64), stream: &mut Stream<'_>) -> Fault {
+    let size = magnitude(stream, drifts.0, drifts.1) as i32;
+    let parts_per_million = if stream.below(2) == 0 { size } else { -size };
+    Fault::DriftClock { node, parts_per_million }
+}
+
+/// Returns a fault of the links of a random node. `fault` gets its probability in parts per million.
+fn link_fault(fault: fn(u32) -> LinkFault, nodes: &[NodeId], stream: &mut Stream<'_>) -> Fault {
+    let links = links_of_one(nodes, stream);
+    let percent = one_of(&PERCENTAGES, stream);
+    Fault::Link { links, fault: fault(percent * 10_000) }
+}
+
+fn disk_fault(fault: DiskFault, nodes: &[NodeId], stream: &mut Stream<'_>) -> Fault {
+    Fault::Disk { node: one_of(nodes, stream), fault }
+}
+
+/// Returns `isolation` or a random split of `nodes`. One time in four, it cuts only one direction.
+fn any_partition(isolation: Links, nodes: &[NodeId], stream: &mut Stream<'_>) -> Links {
+    let isolates = stream.below(2) == 0;
+    let cut = 1 + stream.below(nodes.len() as u64 - 1) as usize;
+    let order = shuffled(nodes, stream);
+    let one_way = stream.below(4) == 0;
+
+    if isolates {
+        return Links { one_way, ..isolation }.normalized();
+    }
+    let (from, to) = order.split_at(cut);
+    Links { from: from.to_vec(), to: to.to_vec(), one_way }.normalized()
 }
 
 /// Returns the links between a random node and all others.
@@ -251,7 +262,7 @@ fn majorities(nodes: &[NodeId]) -> Vec<Fault> {
     faults
 }
 
-/// Draws a number from `low` to `high`, where each power of two between them is about equally likely.
+/// Samples a number from `low` to `high`, where each power of two between them is about equally likely.
 pub(crate) fn magnitude(stream: &mut Stream<'_>, low: u64, high: u64) -> u64 {
     let from = low << stream.below(u64::from((high / low).ilog2()) + 1);
     stream.between(from, (2 * from - 1).min(high))

@@ -2,7 +2,7 @@
 //!
 //! A repair can rescue a protocol that is stuck, and so hides bugs of liveness. The idea is that of TigerBeetle's liveness mode.
 
-use super::kind::{AnyKind, Kind, one_of, shuffled};
+use super::kind::{Kind, one_of, shuffled};
 use super::table::Use;
 use super::{Action, Nemesis};
 use crate::base::node::NodeId;
@@ -51,7 +51,10 @@ impl Nemesis {
 impl Action {
     /// Returns the faults of this kind that could last at `node`.
     fn lasting(&self, node: NodeId, servers: &[NodeId], stream: &mut Stream<'_>) -> Vec<Fault> {
-        let AnyKind::Listed(kind) = self.kind else { return Vec::new() };
+        if !self.kind.samples_lasting_faults() {
+            return Vec::new();
+        }
+
         let mut others = shuffled(if self.splits_victims() { self.nodes(servers) } else { servers }, stream);
         others.retain(|other| *other != node);
 
@@ -63,7 +66,7 @@ impl Action {
 
         let (isolated, partial) = (cut(&[node], &others, false), cut(&[node], some, false));
         let (deaf, mute) = (cut(&others, &[node], true), cut(&[node], &others, true));
-        match kind {
+        match self.kind {
             Kind::Crashes => vec![Fault::Crash(node)],
             Kind::Kills => vec![Fault::Kill(node)],
             Kind::Pauses => vec![Fault::Pause(node)],
@@ -73,7 +76,7 @@ impl Action {
             Kind::OneWayPartitions => vec![deaf, mute],
             Kind::Bridges => vec![partial],
             Kind::MajoritiesRing => vec![partial, cut(some, &[node], true), cut(&[node], some, true)],
-            Kind::Flapping | Kind::ClockJumps | Kind::ClockDrifts | Kind::SlowLinks => Vec::new(),
+            _ => Vec::new(),
         }
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! Leases and failure detectors compare clocks or count ticks, so their timeouts set no timer, and can be many times the longest one.
 
-use super::kind::{AnyKind, Kind};
+use super::kind::Kind;
 use super::{Action, Group, Nemesis, table};
 use std::time::Duration;
 
@@ -69,7 +69,7 @@ impl Action {
 
     /// Returns whether it has long faults that keep a node from renewing a lease or from sending heartbeats.
     pub(super) fn silences_for_long(&self) -> bool {
-        self.is_long && matches!(self.kind, AnyKind::Listed(Kind::Partitions | Kind::Pauses | Kind::Crashes))
+        self.is_long && matches!(self.kind, Kind::Partitions | Kind::Pauses | Kind::Crashes)
     }
 
     /// Returns how long a long fault lasts at least and at most, in a plan of `whole` nanoseconds.

@@ -37,7 +37,7 @@ use crate::base::node::NodeId;
 use crate::base::random::{Random, Stream};
 use crate::base::time::{Time, milliseconds, nanoseconds_of, seconds};
 use crate::faults::fault::{Fault, FaultKind, FaultPlan};
-use kind::{AnyKind, DRIFTS, one_of};
+use kind::{DRIFTS, one_of};
 use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -67,7 +67,7 @@ pub struct Nemesis {
 /// A kind of fault.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Action {
-    kind: AnyKind,
+    kind: Kind,
     /// The name of its target, if it has one.
     target: Option<String>,
     /// The shortest and the longest span of a fault. `None` depends on the length of the plan.
@@ -133,11 +133,6 @@ pub fn all() -> Nemesis {
     Nemesis::of_group(table::ALL.map(|kind| (kind, Group::All)))
 }
 
-/// Returns a nemesis for each kind of fault.
-pub fn each_kind() -> impl Iterator<Item = Nemesis> {
-    table::KINDS.iter().map(|row| Nemesis::of_any(row.kind))
-}
-
 /// The longest timer that [`all`] takes for a timeout.
 pub(crate) const LONGEST_TIMEOUT: Duration = Duration::from_secs(30);
 
@@ -156,7 +151,7 @@ pub fn crashes() -> Nemesis {
 
 /// Repeatedly crashes all servers at once, and restarts them together.
 pub fn power_failures() -> Nemesis {
-    Nemesis::of_any(AnyKind::PowerFailures)
+    Nemesis::of(Kind::PowerFailures)
 }
 
 /// Repeatedly kills the process of a random node and restarts it. See [`Fault::Kill`].
@@ -223,63 +218,63 @@ pub fn slow_links() -> Nemesis {
 
 /// Repeatedly loses 10 to 90 % of the messages to and from a random node, which may be a client.
 pub fn losses() -> Nemesis {
-    Nemesis::of_any(AnyKind::Losses)
+    Nemesis::of(Kind::Losses)
 }
 
 /// Repeatedly duplicates 10 to 90 % of the messages to and from a random node, which may be a client.
 pub fn duplicates() -> Nemesis {
-    Nemesis::of_any(AnyKind::Duplicates)
+    Nemesis::of(Kind::Duplicates)
 }
 
 /// Repeatedly restarts a random node with an empty disk. Few protocols tolerate this, so no other nemesis includes it.
 pub fn wipes() -> Nemesis {
-    Nemesis::of_any(AnyKind::Wipes)
+    Nemesis::of(Kind::Wipes)
 }
 
 /// Repeatedly makes each sync of a random node take 1 ms to 4 s longer.
 pub fn slow_disks() -> Nemesis {
-    Nemesis::of_any(AnyKind::SlowDisks)
+    Nemesis::of(Kind::SlowDisks)
 }
 
 /// Repeatedly makes the writes of a random node fail with `EIO`. Affects only real programs: see
 /// [`DiskFault`](crate::fault::DiskFault).
 pub fn write_errors() -> Nemesis {
-    Nemesis::of_any(AnyKind::WriteErrors)
+    Nemesis::of(Kind::WriteErrors)
 }
 
 /// Repeatedly makes the syncs of a random node fail with `EIO`. Affects only real programs.
 pub fn sync_errors() -> Nemesis {
-    Nemesis::of_any(AnyKind::SyncErrors)
+    Nemesis::of(Kind::SyncErrors)
 }
 
 /// Repeatedly fills the disk of a random node, so that writes fail with `ENOSPC`. Affects only real programs.
 pub fn full_disks() -> Nemesis {
-    Nemesis::of_any(AnyKind::FullDisks)
+    Nemesis::of(Kind::FullDisks)
 }
 
 /// Repeatedly asks the process of a random node to exit, and restarts it, as a rolling deployment does. See [`Fault::Terminate`].
 pub fn terminations() -> Nemesis {
-    Nemesis::of_any(AnyKind::Terminations)
+    Nemesis::of(Kind::Terminations)
 }
 
 /// Repeatedly resets the connections of a random node. Affects only real programs.
 pub fn resets() -> Nemesis {
-    Nemesis::of_any(AnyKind::Resets)
+    Nemesis::of(Kind::Resets)
 }
 
 /// Repeatedly makes the connections of a random node go silent for good. See [`Fault::Silence`]. Affects only real programs.
 pub fn silences() -> Nemesis {
-    Nemesis::of_any(AnyKind::Silences)
+    Nemesis::of(Kind::Silences)
 }
 
 /// Repeatedly restarts a random node with a new IP address. See [`Fault::Readdress`]. Affects only real programs.
 pub fn new_addresses() -> Nemesis {
-    Nemesis::of_any(AnyKind::NewAddresses)
+    Nemesis::of(Kind::NewAddresses)
 }
 
 /// Repeatedly limits the links of a random node to between 1 kB/s and 1 MB/s. Affects only real programs.
 pub fn throttles() -> Nemesis {
-    Nemesis::of_any(AnyKind::Throttles)
+    Nemesis::of(Kind::Throttles)
 }
 
 /// The faults that a nemesis has drawn.
@@ -350,19 +345,6 @@ impl fmt::Display for Action {
 impl Nemesis {
     /// Returns a nemesis that draws one kind of fault for ten seconds.
     pub fn of(kind: Kind) -> Self {
-        Nemesis::of_any(AnyKind::Listed(kind))
-    }
-
-    fn of_group(kinds: impl IntoIterator<Item = (AnyKind, Group)>) -> Self {
-        let of_kind = |(kind, group)| {
-            let mut nemesis = Nemesis::of_any(kind);
-            nemesis.actions[0].group = group;
-            nemesis
-        };
-        kinds.into_iter().map(of_kind).reduce(Nemesis::and).expect("a group has kinds")
-    }
-
-    fn of_any(kind: AnyKind) -> Self {
         let action = Action {
             kind,
             target: None,
@@ -386,6 +368,15 @@ impl Nemesis {
             may_cut_power: true,
             excludes_slow_links: false,
         }
+    }
+
+    fn of_group(kinds: impl IntoIterator<Item = (Kind, Group)>) -> Self {
+        let of_kind = |(kind, group)| {
+            let mut nemesis = Nemesis::of(kind);
+            nemesis.actions[0].group = group;
+            nemesis
+        };
+        kinds.into_iter().map(of_kind).reduce(Nemesis::and).expect("a group has kinds")
     }
 
     /// Combines two nemeses, which then act at the same time. The end is the later of those that [`until`](Self::until) has set.
@@ -418,21 +409,21 @@ impl Nemesis {
     #[doc(hidden)]
     pub fn try_without(mut self, other: &Nemesis) -> Result<Self, String> {
         let covers = |unwanted: &Action, action: &Action| match unwanted.kind {
-            AnyKind::Listed(Kind::Partitions) => {
+            Kind::Partitions => {
                 action.kind.fault() == FaultKind::Partition
-                    || action.kind == AnyKind::Losses && action.group == Group::All
+                    || action.kind == Kind::Losses && action.group == Group::All
             }
             kind => action.kind == kind && (unwanted.target.is_none() || action.target == unwanted.target),
         };
         // The losses may have gone with the partitions, and the power failures of `all` are a part of its crashes.
         let has = |it: &Action| {
-            matches!(it.kind, AnyKind::Losses | AnyKind::PowerFailures) && self.has_all()
+            matches!(it.kind, Kind::Losses | Kind::PowerFailures) && self.has_all()
                 || self.actions.iter().any(|own| covers(it, own))
         };
         if let Some(absent) = other.actions.iter().find(|it| !has(it)) {
             return Err(format!("the nemesis has no {absent}"));
         }
-        self.may_cut_power &= other.actions.iter().all(|it| it.kind != AnyKind::PowerFailures);
+        self.may_cut_power &= other.actions.iter().all(|it| it.kind != Kind::PowerFailures);
         self.excludes_slow_links |= other.actions.iter().any(Action::slows_links);
         self.actions.retain(|own| !other.actions.iter().any(|it| covers(it, own)));
         if self.actions.is_empty() { Err("no kind of fault is left".to_string()) } else { Ok(self) }
@@ -505,16 +496,7 @@ impl Nemesis {
     #[track_caller]
     pub fn at(mut self, target: &str) -> Self {
         for Action { kind, target: current, .. } in &mut self.actions {
-            if let AnyKind::Listed(kind) = kind {
-                assert!(
-                    kind.hits_one_node(),
-                    "{kind:?} cannot be aimed at a target: they affect several nodes"
-                );
-            }
-            assert!(
-                *kind != AnyKind::PowerFailures,
-                "{kind} cannot be aimed at a target: they affect all servers"
-            );
+            assert!(kind.hits_one_node(), "{kind} cannot be aimed at a target: they affect several nodes");
             *current = Some(target.to_string());
         }
         self
@@ -605,8 +587,7 @@ impl Nemesis {
 
         let has_server_traffic = self.has_server_traffic && servers.len() > 1;
         // Clients that need not tolerate losses need not tolerate partitions either.
-        let splits_clients =
-            splits_clients && self.actions.iter().any(|action| action.kind == AnyKind::Losses);
+        let splits_clients = splits_clients && self.actions.iter().any(|action| action.kind == Kind::Losses);
         for action in &mut nemesis.actions {
             if action.victims.is_none() && action.hits_clients(has_server_traffic, splits_clients) {
                 action.victims = Some(Victims { name: String::new(), nodes: all.clone(), all: all.clone() });
@@ -628,7 +609,7 @@ impl Nemesis {
     /// Leaves out the repairs of clock jumps that have no duration of their own.
     pub(crate) fn keep_clock_jumps(&mut self) {
         for action in &mut self.actions {
-            action.stays = action.kind == AnyKind::Listed(Kind::ClockJumps) && action.lasting.is_none();
+            action.stays = action.kind == Kind::ClockJumps && action.lasting.is_none();
         }
     }
 
@@ -653,11 +634,11 @@ impl Nemesis {
         let is_chosen = |index: &usize| table::is_in_subset(random.seed(), place(*index));
         let actions = programs::lookups::with_companions(&self.actions, random);
         programs::few::draw(&actions, random, whole, &mut drawn);
-        for action in actions.iter().filter(|action| action.kind == AnyKind::Stalls) {
+        for action in actions.iter().filter(|action| action.kind == Kind::Stalls) {
             programs::stalls::draw(action, random, nodes, self.until, &mut drawn);
         }
 
-        let is_repeated = |action: &Action| action.weight().is_none() && action.kind != AnyKind::Stalls;
+        let is_repeated = |action: &Action| action.weight().is_none() && action.kind != Kind::Stalls;
         let all = (0..self.actions.len()).filter(|index| is_repeated(&self.actions[*index]));
         let chosen: Vec<usize> = all.clone().filter(is_chosen).collect();
         for index in if chosen.is_empty() { all.collect() } else { chosen } {
@@ -693,7 +674,7 @@ const MOST_FAULTS: u64 = 100_000;
 
 impl Action {
     fn slows_links(&self) -> bool {
-        self.kind == AnyKind::Listed(Kind::SlowLinks)
+        self.kind == Kind::SlowLinks
     }
 
     fn hits_clients(&self, has_server_traffic: bool, splits_clients: bool) -> bool {
@@ -738,7 +719,7 @@ impl Action {
             None => {
                 // A shorter termination would be a kill.
                 let shortest = match self.kind {
-                    AnyKind::Terminations => nanoseconds_of(seconds(1)).min(whole / 7),
+                    Kind::Terminations => nanoseconds_of(seconds(1)).min(whole / 7),
                     _ => nanoseconds_of(milliseconds(1)).min(whole / 50),
                 };
                 (shortest, self.beyond_timeout().clamp(whole / 7, whole / 2))
@@ -755,12 +736,11 @@ impl Action {
     fn faults(&self, stream: &mut Stream<'_>, nodes: &[NodeId]) -> Vec<Fault> {
         let mut faults = match &self.victims {
             None => self.kind.draw(stream, nodes, self.drifts),
-            Some(Victims { nodes, .. }) if self.splits_victims() || self.kind == AnyKind::PowerFailures => {
+            Some(Victims { nodes, .. }) if self.splits_victims() || self.kind == Kind::PowerFailures => {
                 self.kind.draw(stream, nodes, self.drifts)
             }
             Some(Victims { nodes, all, .. }) => {
-                let kind =
-                    if self.kind.hits_one_node() { self.kind } else { AnyKind::Listed(Kind::Isolations) };
+                let kind = if self.kind.hits_one_node() { self.kind } else { Kind::Isolations };
                 let (victim, faults) = (one_of(nodes, stream), kind.draw(stream, all, self.drifts));
                 faults.iter().map(|fault| fault.swapped(fault.nodes()[0], victim)).collect()
             }

@@ -7,8 +7,8 @@
 //!
 //! All keep the limits of the nemesis: its kinds, their nodes, targets and durations, its end, and one fault of each kind at a time.
 
-use super::kind::{AnyKind, FLAPS, MILLISECOND, SLOWEST_DISK, one_of};
-use super::{Action, Group, Kind, Nemesis, Style, describe_target, magnitude};
+use super::kind::{FLAPS, Kind, MILLISECOND, SLOWEST_DISK, one_of};
+use super::{Action, Group, Nemesis, Style, describe_target, magnitude};
 use crate::base::node::NodeId;
 use crate::base::random::Stream;
 use crate::base::sorted::Set;
@@ -82,7 +82,7 @@ impl<'n> Reactive<'n> {
 
         let count = nemesis.actions.len();
         let mut choose = |usual: [Kind; 2]| {
-            let find = |kind| nemesis.actions.iter().position(|it| it.kind == AnyKind::Listed(kind));
+            let find = |kind| nemesis.actions.iter().position(|it| it.kind == kind);
             let mut chosen = Vec::from_iter(usual.into_iter().find_map(find));
             if style.is_mixed || chosen.is_empty() {
                 chosen.extend([(); 2].map(|()| stream.below(count as u64) as usize));
@@ -189,8 +189,8 @@ impl<'n> Reactive<'n> {
         let is_used = |index: usize, action: &Action| {
             self.style.round > 0 && self.of_rounds.contains(&index)
                 || self.of_strikes.contains(&index)
-                || self.style.is_leaky && action.kind == AnyKind::Losses
-                || self.style.has_slow_disks && action.kind == AnyKind::SlowDisks
+                || self.style.is_leaky && action.kind == Kind::Losses
+                || self.style.has_slow_disks && action.kind == Kind::SlowDisks
         };
         let mut actions = self.nemesis.actions.iter().enumerate();
         actions.any(|(index, action)| is_used(index, action) && kinds.contains(&action.to_string()))
@@ -209,7 +209,7 @@ impl<'n> Reactive<'n> {
         for (index, action) in self.nemesis.actions.iter().enumerate() {
             let has_begun = |(_, fault, own): &&(Time, Fault, usize)| match fault {
                 // A leaky round has this fault in place of its partition.
-                Fault::Link { fault: LinkFault::TOTAL_LOSS, .. } => action.kind == AnyKind::Losses,
+                Fault::Link { fault: LinkFault::TOTAL_LOSS, .. } => action.kind == Kind::Losses,
                 _ => *own == index,
             };
             let has_edited = |Edit { address, change, .. }: &Edit| {
@@ -269,13 +269,13 @@ impl<'n> Reactive<'n> {
     fn durations(&self, index: usize) -> (u64, u64) {
         let action = &self.nemesis.actions[index];
         let (shortest, longest) = action.spans(nanoseconds_of(self.nemesis.until));
-        let cuts = if action.kind == AnyKind::Listed(Kind::Flapping) { FLAPS } else { 1 };
+        let cuts = if action.kind == Kind::Flapping { FLAPS } else { 1 };
         (shortest.div_ceil(cuts), longest.div_ceil(cuts))
     }
 
     /// Slows the disk of some server for a few timeouts, unless one is slow already.
     fn slow_a_disk(&mut self, at: u64, find: Find<'_>) {
-        let Some(index) = self.nemesis.actions.iter().position(|it| it.kind == AnyKind::SlowDisks) else {
+        let Some(index) = self.nemesis.actions.iter().position(|it| it.kind == Kind::SlowDisks) else {
             return;
         };
         if at < self.free[index] || self.syncing.is_empty() {
@@ -312,7 +312,7 @@ impl<'n> Reactive<'n> {
             return;
         }
 
-        let is_restart = matches!(action.kind, AnyKind::Listed(Kind::Crashes | Kind::Kills));
+        let is_restart = matches!(action.kind, Kind::Crashes | Kind::Kills);
         let is_instant = is_restart && self.stream.chance(if self.style.is_mixed { 50 } else { 90 });
         let duration = if is_instant { 0 } else { self.stream.below(2 * self.style.timeout) };
         let (shortest, longest) = self.durations(index);
@@ -350,7 +350,7 @@ impl<'n> Reactive<'n> {
 
     fn draw(&mut self, action: &Action, victim: Option<NodeId>) -> Vec<Fault> {
         let nodes = action.nodes(self.servers);
-        let is_crash_of_all = action.kind == AnyKind::Listed(Kind::Crashes) && action.group == Group::All;
+        let is_crash_of_all = action.kind == Kind::Crashes && action.group == Group::All;
         if is_crash_of_all && self.nemesis.may_cut_power && action.target.is_none() && self.stream.chance(8) {
             return nodes.iter().copied().map(Fault::Crash).collect();
         }
@@ -366,7 +366,7 @@ impl<'n> Reactive<'n> {
     }
 
     fn cuts_off_minority(&self, action: &Action) -> bool {
-        action.kind == AnyKind::Listed(Kind::Partitions) && !self.style.is_mixed
+        action.kind == Kind::Partitions && !self.style.is_mixed
     }
 
     /// Puts `victim` into a minority of the servers among `nodes`, with half of the clients. Returns `None` if no node is left.

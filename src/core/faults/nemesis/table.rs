@@ -2,8 +2,7 @@
 //!
 //! A change in this file changes the runs of seeds, and so needs a new [`ENGINE`](crate::ENGINE).
 
-use super::kind::AnyKind::{self, *};
-use super::kind::Kind::*;
+use super::kind::Kind::{self, *};
 use crate::base::random::{Domain, Random, Stream};
 use crate::faults::fault::FaultKind as Of;
 
@@ -11,7 +10,7 @@ use crate::faults::fault::FaultKind as Of;
 
 /// One kind of fault.
 pub(super) struct Row {
-    pub(super) kind: AnyKind,
+    pub(super) kind: Kind,
     /// Its name in a scenario, which is also that of its function.
     pub(super) name: &'static str,
     /// Its part of the addresses of its streams.
@@ -24,24 +23,24 @@ pub(super) struct Row {
 const ONE: bool = true;
 const SEVERAL: bool = false;
 
-const fn row(number: u64, kind: AnyKind, name: &'static str, fault: Of, hits_one_node: bool) -> Row {
+const fn row(number: u64, kind: Kind, name: &'static str, fault: Of, hits_one_node: bool) -> Row {
     Row { kind, name, number, fault, hits_one_node }
 }
 
-pub(super) static KINDS: [Row; 30] = [
-    row(0, Listed(Partitions), "partitions", Of::Partition, SEVERAL),
-    row(1, Listed(Crashes), "crashes", Of::Crash, ONE),
-    row(2, Listed(Pauses), "pauses", Of::Pause, ONE),
-    row(3, Listed(Halves), "halves", Of::Partition, SEVERAL),
-    row(4, Listed(Isolations), "isolations", Of::Partition, ONE),
-    row(5, Listed(OneWayPartitions), "one_way_partitions", Of::Partition, SEVERAL),
-    row(6, Listed(MajoritiesRing), "majorities_ring", Of::Partition, SEVERAL),
-    row(7, Listed(Bridges), "bridges", Of::Partition, SEVERAL),
-    row(8, Listed(Flapping), "flapping", Of::Partition, SEVERAL),
-    row(9, Listed(ClockJumps), "clock_jumps", Of::Clock, ONE),
-    row(10, Listed(ClockDrifts), "clock_drifts", Of::Clock, ONE),
-    row(11, Listed(SlowLinks), "slow_links", Of::SlowLinks, ONE),
-    row(12, Listed(Kills), "kills", Of::Kill, ONE),
+static KINDS: [Row; 30] = [
+    row(0, Partitions, "partitions", Of::Partition, SEVERAL),
+    row(1, Crashes, "crashes", Of::Crash, ONE),
+    row(2, Pauses, "pauses", Of::Pause, ONE),
+    row(3, Halves, "halves", Of::Partition, SEVERAL),
+    row(4, Isolations, "isolations", Of::Partition, ONE),
+    row(5, OneWayPartitions, "one_way_partitions", Of::Partition, SEVERAL),
+    row(6, MajoritiesRing, "majorities_ring", Of::Partition, SEVERAL),
+    row(7, Bridges, "bridges", Of::Partition, SEVERAL),
+    row(8, Flapping, "flapping", Of::Partition, SEVERAL),
+    row(9, ClockJumps, "clock_jumps", Of::Clock, ONE),
+    row(10, ClockDrifts, "clock_drifts", Of::Clock, ONE),
+    row(11, SlowLinks, "slow_links", Of::SlowLinks, ONE),
+    row(12, Kills, "kills", Of::Kill, ONE),
     row(13, SlowDisks, "slow_disks", Of::Disk, ONE),
     row(14, WriteErrors, "write_errors", Of::Disk, ONE),
     row(15, SyncErrors, "sync_errors", Of::Disk, ONE),
@@ -62,32 +61,32 @@ pub(super) static KINDS: [Row; 30] = [
 ];
 
 /// The kinds of [`all`](super::all).
-pub(super) const ALL: [AnyKind; 13] = [
-    Listed(Crashes),
-    Listed(Partitions),
-    Listed(Bridges),
-    Listed(MajoritiesRing),
-    Listed(Flapping),
-    Listed(SlowLinks),
+pub(super) const ALL: [Kind; 13] = [
+    Crashes,
+    Partitions,
+    Bridges,
+    MajoritiesRing,
+    Flapping,
+    SlowLinks,
     Losses,
     Duplicates,
-    Listed(Kills),
-    Listed(Pauses),
-    Listed(ClockJumps),
-    Listed(ClockDrifts),
+    Kills,
+    Pauses,
+    ClockJumps,
+    ClockDrifts,
     SlowDisks,
 ];
 
 /// The kinds of [`programs`](super::programs), each with its weight, and whether it hits clients.
-pub(super) const PROGRAMS: [(AnyKind, u64, bool); 12] = [
-    (Listed(Kills), 3, false),
-    (Listed(Crashes), 3, false),
-    (Listed(Pauses), 3, true),
-    (Listed(Isolations), 2, true),
-    (Listed(Partitions), 1, true),
+pub(super) const PROGRAMS: [(Kind, u64, bool); 12] = [
+    (Kills, 3, false),
+    (Crashes, 3, false),
+    (Pauses, 3, true),
+    (Isolations, 2, true),
+    (Partitions, 1, true),
     (Terminations, 1, false),
     (Resets, 1, true),
-    (Listed(SlowLinks), 1, true),
+    (SlowLinks, 1, true),
     (Throttles, 1, true),
     (SlowDisks, 1, false),
     // Some seeds have stalls throughout, and missing names only accompany kills and crashes.
@@ -95,9 +94,20 @@ pub(super) const PROGRAMS: [(AnyKind, u64, bool); 12] = [
     (MissingNames, 0, false),
 ];
 
-impl AnyKind {
+impl Kind {
+    /// Returns every kind.
+    pub fn iter() -> impl Iterator<Item = Kind> {
+        KINDS.iter().map(|row| row.kind)
+    }
+
     pub(super) fn row(self) -> &'static Row {
         KINDS.iter().find(|row| row.kind == self).expect("each kind has a row")
+    }
+
+    /// Returns whether the kind takes numbers from [`Use::LastingFaults`]. Some of these kinds never last.
+    pub(super) fn samples_lasting_faults(self) -> bool {
+        self.fault() == Of::Partition
+            || matches!(self, Crashes | Kills | Pauses | ClockJumps | ClockDrifts | SlowLinks)
     }
 }
 
@@ -122,7 +132,7 @@ pub(crate) enum Use {
 }
 
 /// Returns the place of a kind that a nemesis has so many times before.
-pub(super) fn place(kind: AnyKind, earlier: usize) -> u64 {
+pub(super) fn place(kind: Kind, earlier: usize) -> u64 {
     kind.row().number << 32 | earlier as u64
 }
 

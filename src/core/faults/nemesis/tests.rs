@@ -147,11 +147,11 @@ fn a_range_that_is_empty_is_refused() {
 #[test]
 fn every_kind_draws_faults_of_its_kind() {
     for Action { kind, .. } in all().actions {
-        let plan = plan(&Nemesis::of_any(kind), 1, 5);
+        let plan = plan(&Nemesis::of(kind), 1, 5);
         let mut faults = plan.iter().filter_map(|planned| planned.fault.kind()).peekable();
         assert!(faults.peek().is_some() && faults.all(|fault| fault == kind.fault()), "{kind:?}");
         // A single node has no links that could be cut or slow.
-        let single_node = self::plan(&Nemesis::of_any(kind), 1, 1);
+        let single_node = self::plan(&Nemesis::of(kind), 1, 1);
         let needs_links = matches!(kind.fault(), FaultKind::Partition | FaultKind::SlowLinks);
         assert_eq!(single_node.is_empty(), needs_links, "{kind:?}");
     }
@@ -271,7 +271,7 @@ fn aimed_faults_hit_their_target_instead_of_the_drawn_node() {
 }
 
 #[test]
-#[should_panic(expected = "Halves cannot be aimed")]
+#[should_panic(expected = "halves cannot be aimed")]
 fn halves_cannot_be_aimed() {
     let _ = halves().at("leader");
 }

@@ -9,7 +9,7 @@ use crate::base::random::Stream;
 use crate::base::sorted::Map;
 use crate::base::time::{Duration, Time, nanoseconds_of};
 use crate::faults::fault::{Fault, FaultKind, FaultPlan};
-use crate::faults::nemesis::kind::{AnyKind, magnitude, one_of};
+use crate::faults::nemesis::kind::{Kind, magnitude, one_of};
 use crate::faults::nemesis::{Action, Drawn};
 
 /// The moments of a request and its response: each is sent and received.
@@ -88,12 +88,12 @@ impl Strike {
     }
 }
 
-impl AnyKind {
+impl Kind {
     /// Returns a test for the moments without which this kind cannot affect a node.
     pub(super) fn need(self) -> Option<fn(Moment) -> bool> {
         match self {
-            AnyKind::Resets => Some(|moment| matches!(moment, Moment::Connect(_))),
-            AnyKind::SlowDisks => Some(|moment| moment == Moment::Sync),
+            Kind::Resets => Some(|moment| matches!(moment, Moment::Connect(_))),
+            Kind::SlowDisks => Some(|moment| moment == Moment::Sync),
             _ => None,
         }
     }

@@ -6,7 +6,7 @@ use crate::base::random::{Random, Stream};
 use crate::base::sort::ColdSort;
 use crate::base::time::{Duration, Time, nanoseconds_of};
 use crate::faults::fault::{Fault, FaultKind};
-use crate::faults::nemesis::kind::{AnyKind, Kind, magnitude, one_of};
+use crate::faults::nemesis::kind::{Kind, magnitude, one_of};
 use crate::faults::nemesis::table::{self, Use};
 use crate::faults::nemesis::{Action, Drawn, Group, Nemesis, SHORTEST, Victims};
 
@@ -87,8 +87,7 @@ pub(in crate::faults::nemesis) fn draw(actions: &[Action], random: &Random, whol
     }
     add_second_breaks(&turns, whole, aiming, drawn);
 
-    let is_slow =
-        |action: &&&Action| action.kind == AnyKind::Listed(Kind::SlowLinks) && action.lasting.is_none();
+    let is_slow = |action: &&&Action| action.kind == Kind::SlowLinks && action.lasting.is_none();
     if let Some(action) = turns.iter().find(is_slow).filter(|_| !table::has_stalls(random.seed())) {
         add_distance(action, whole, stream, drawn);
     }
@@ -116,8 +115,7 @@ fn draw_strike(action: &Action, lasting: u64, stream: &mut Stream<'_>) -> Strike
 ///
 /// Half of the seeds have none, since a reset also frees a program that hangs on a dead connection.
 fn add_second_breaks(turns: &[&Action], whole: u64, stream: &mut Stream<'_>, drawn: &mut Drawn) {
-    let resets =
-        turns.iter().find(|it| it.kind == AnyKind::Resets && it.every.is_none() && it.target.is_none());
+    let resets = turns.iter().find(|it| it.kind == Kind::Resets && it.every.is_none() && it.target.is_none());
     let Some(resets) = resets.filter(|_| stream.below(2) == 0) else { return };
     for _ in 0..SECOND_BREAKS {
         drawn.ambushes.push(Ambush::at_reconnect(draw_strike(resets, 0, stream), whole, stream));
@@ -136,7 +134,7 @@ fn spans(action: &Action, whole: u64, stream: &mut Stream<'_>) -> (u64, u64) {
     let middle = SECOND.min(whole / 8);
     match action.lasting {
         Some(_) => action.spans(whole),
-        None if action.kind != AnyKind::Terminations && stream.below(3) == 0 => {
+        None if action.kind != Kind::Terminations && stream.below(3) == 0 => {
             (MILLISECOND.min(middle), middle)
         }
         None => (middle, LONGEST.min(whole / 4 * 3)),

@@ -7,7 +7,7 @@ use crate::base::node::NodeId;
 use crate::base::random::Random;
 use crate::base::time::Time;
 use crate::faults::fault::{DnsFault, Fault, FaultKind};
-use crate::faults::nemesis::kind::{AnyKind, one_of};
+use crate::faults::nemesis::kind::{Kind, one_of};
 use crate::faults::nemesis::table::Use;
 use crate::faults::nemesis::{Action, Drawn, Nemesis, Victims};
 use std::borrow::Cow;
@@ -15,17 +15,17 @@ use std::borrow::Cow;
 /// Repeatedly removes the DNS records of a random node. In half of the seeds, this also hits each node that the nemesis has killed or
 /// crashed, until its restart. Affects only real programs.
 pub fn missing_names() -> Nemesis {
-    Nemesis::of_any(AnyKind::MissingNames)
+    Nemesis::of(Kind::MissingNames)
 }
 
 /// Like [`missing_names`], but the lookups of the node take 125 ms to 4 s.
 pub fn slow_lookups() -> Nemesis {
-    Nemesis::of_any(AnyKind::SlowLookups)
+    Nemesis::of(Kind::SlowLookups)
 }
 
 /// Like [`missing_names`], but the lookups of the node get no answer.
 pub fn unanswered_lookups() -> Nemesis {
-    Nemesis::of_any(AnyKind::UnansweredLookups)
+    Nemesis::of(Kind::UnansweredLookups)
 }
 
 /// A fault of DNS that lasts while a node is down.

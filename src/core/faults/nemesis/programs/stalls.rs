@@ -4,7 +4,7 @@ use crate::base::node::NodeId;
 use crate::base::random::Random;
 use crate::base::time::{Duration, Time};
 use crate::faults::fault::{Fault, ThreadFault};
-use crate::faults::nemesis::kind::AnyKind;
+use crate::faults::nemesis::kind::Kind;
 use crate::faults::nemesis::table::{self, Use};
 use crate::faults::nemesis::{Action, Drawn, Nemesis};
 
@@ -14,7 +14,7 @@ const CPUS: [u32; 4] = [1, 1, 2, 4];
 /// Stalls the threads of all nodes at random places for 0.1 to 33 ms, which finds races between threads and between processes. In
 /// half of the seeds, programs also see several CPUs. Affects only real programs.
 pub fn stalls() -> Nemesis {
-    Nemesis::of_any(AnyKind::Stalls)
+    Nemesis::of(Kind::Stalls)
 }
 
 pub(in crate::faults::nemesis) fn draw(
@@ -28,7 +28,7 @@ pub(in crate::faults::nemesis) fn draw(
         return;
     }
 
-    let stream = &mut Use::Faults(table::place(AnyKind::Stalls, 0)).stream(random);
+    let stream = &mut Use::Faults(table::place(Kind::Stalls, 0)).stream(random);
     let cpus = crate::faults::nemesis::one_of(&CPUS, stream);
     for &node in action.nodes(servers) {
         let fault = ThreadFault::RandomStalls { lasting, seed: stream.below(1_000_000) };
