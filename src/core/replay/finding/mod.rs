@@ -25,7 +25,7 @@ use crate::properties::judge::Checked;
 use crate::properties::property::When;
 use crate::replay::report::Cause;
 use crate::replay::shrink::{Shrinking, Shrunk};
-use crate::run::case::{Case, Failure, Redraw};
+use crate::run::case::{Case, Failure};
 use crate::run::experiment::{Experiment, Stop, Trial};
 use crate::simulation::programs::Programs;
 use crate::simulation::{Caveats, Engine};
@@ -181,7 +181,7 @@ impl Finding {
         }
 
         if let Some(Shrunk { case, .. }) = &self.shrunk
-            && case.redraws.contains(&Redraw::NO_TRIGGERS)
+            && case.cancels_triggers
         {
             let mut sim = (experiment.scenario)(case.seed);
             sim.cancel_triggers();

@@ -5,7 +5,7 @@
 
 use super::Reproduction;
 use crate::replay::shrink::Shrunk;
-use crate::run::case::{Case, Redraw, Spell};
+use crate::run::case::{Case, Spell};
 use crate::simulation::Engine;
 
 /// Calls `shrink` without the triggered faults of a case, and adds those to its result that the violation needs.
@@ -34,7 +34,7 @@ fn list_triggered(reproduction: Reproduction<'_>, mut shrunk: Shrunk) -> Option<
 
     let first = shrunk.case.faults.len();
     shrunk.case.faults.extend(triggered);
-    shrunk.case.redraws.push(Redraw::NO_TRIGGERS);
+    shrunk.case.cancels_triggers = true;
     shrunk.failure = failure_of(&shrunk.case)?;
 
     for index in (first..shrunk.case.faults.len()).rev() {

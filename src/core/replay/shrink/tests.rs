@@ -38,13 +38,23 @@ fn every_kind() -> Case {
     let base = Base::Constant(milliseconds(5));
     let drawn = [Drawn::From(at(seconds(3))), Drawn::Number(b, 5), Drawn::Operation(c, 3)];
     let redraws = drawn.map(|what| Redraw { what, seed: 99 }).to_vec();
-    Case { seed: 17, base, faults, edits, absent: Set::from([c]), operations, redraws }
+    Case {
+        seed: 17,
+        base,
+        faults,
+        edits,
+        absent: Set::from([c]),
+        operations,
+        cancels_triggers: true,
+        redraws,
+    }
 }
 
 #[test]
 fn a_case_is_read_as_it_is_written() {
     let case = every_kind();
     assert_eq!(case.to_string().parse(), Ok(case.clone()), "{case}");
+    assert!(case.to_string().contains("\ncancel triggers\n"), "{case}");
     let lossless = Case { base: Base::Lossless, ..Case::default() };
     assert_eq!(lossless.to_string().parse(), Ok(lossless));
 }

@@ -28,6 +28,9 @@ impl Case {
                 _ => lines.push(format!("{absent} never start")),
             }
 
+            if self.cancels_triggers {
+                lines.push("triggers add no other faults".to_string());
+            }
             lines.extend(self.redraws.iter().map(Redraw::describe));
             lines
         })
@@ -56,7 +59,6 @@ impl Case {
 impl Redraw {
     fn describe(&self) -> String {
         let what = match self.what {
-            _ if *self == Redraw::NO_TRIGGERS => return "triggers add no other faults".to_string(),
             Drawn::From(at) => format!("every random number from {at} on"),
             Drawn::Number(node, number) => format!("random number {number} of {node}"),
             Drawn::Operation(client, operation) => format!("operation {operation} of {client}"),

@@ -53,6 +53,9 @@ pub struct Case {
     pub absent: Set<NodeId>,
     /// The only operations that these clients invoke, with their times.
     pub operations: Map<NodeId, Vec<(u64, Time)>>,
+    /// Whether it [cancels the triggers](Engine::cancel_triggers) of the scenario, because `faults` lists
+    /// the triggered faults.
+    pub cancels_triggers: bool,
     /// What is drawn from other seeds.
     pub redraws: Vec<Redraw>,
 }
@@ -64,12 +67,6 @@ pub struct Redraw {
     pub what: Drawn,
     /// The other seed.
     pub seed: u64,
-}
-
-impl Redraw {
-    /// Marks a case that lists its triggered faults, and so [cancels the triggers](Engine::cancel_triggers): the scenario's own
-    /// faults never begin. It is a redraw because [`Case`] is released, and can get no further field.
-    pub(crate) const NO_TRIGGERS: Redraw = Redraw { what: Drawn::From(Time::MAX), seed: 0 };
 }
 
 /// A part of what a run draws from its seed.
@@ -226,7 +223,7 @@ impl Case {
     /// Returns from when on everything is drawn again, and the seed.
     pub(crate) fn redrawn_from(&self) -> Option<(Time, u64)> {
         self.redraws.iter().find_map(|redraw| match redraw.what {
-            Drawn::From(at) if *redraw != Redraw::NO_TRIGGERS => Some((at, redraw.seed)),
+            Drawn::From(at) => Some((at, redraw.seed)),
             _ => None,
         })
     }
@@ -281,9 +278,11 @@ impl Case {
                 operations.iter().map(|&(number, at)| (number, at.since(Time::ZERO))).collect();
             sim.only_operations(client, &spans);
         }
-        for &redraw @ Redraw { what, seed } in &self.redraws {
+        if self.cancels_triggers {
+            sim.cancel_triggers();
+        }
+        for &Redraw { what, seed } in &self.redraws {
             match what {
-                _ if redraw == Redraw::NO_TRIGGERS => sim.cancel_triggers(),
                 Drawn::From(at) => sim.redraw_from(at - Time::ZERO, seed),
                 Drawn::Number(node, number) => sim.redraw_number(node, number, seed),
                 Drawn::Operation(client, operation) => sim.redraw_operation(client, operation, seed),

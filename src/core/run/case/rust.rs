@@ -38,9 +38,11 @@ pub fn commands(case: &Case) -> Vec<String> {
             .collect();
         lines.push(format!("sim.only_operations({}, &[{}]);", node(*client), all.join(", ")));
     }
-    for redraw @ Redraw { what, seed } in &case.redraws {
+    if case.cancels_triggers {
+        lines.push("sim.cancel_triggers();".to_string());
+    }
+    for Redraw { what, seed } in &case.redraws {
         lines.push(match what {
-            _ if *redraw == Redraw::NO_TRIGGERS => "sim.cancel_triggers();".to_string(),
             Drawn::From(at) => format!("sim.redraw_from({}, {seed});", span(*at - Time::ZERO)),
             Drawn::Number(id, number) => format!("sim.redraw_number({}, {number}, {seed});", node(*id)),
             Drawn::Operation(id, number) => {

@@ -39,7 +39,6 @@ impl fmt::Display for Edit {
 impl fmt::Display for Redraw {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.what {
-            _ if *self == Redraw::NO_TRIGGERS => return f.write_str("cancel triggers"),
             Drawn::From(at) => write!(f, "redraw all from {at}")?,
             Drawn::Number(node, number) => write!(f, "redraw number {number} of {node}")?,
             Drawn::Operation(client, operation) => write!(f, "redraw operation {operation} of {client}")?,
@@ -63,6 +62,9 @@ impl fmt::Display for Case {
             let all: Vec<String> =
                 operations.iter().map(|(number, at)| format!("{number} at {at}")).collect();
             write!(f, "\noperations of {client}: {}", all.join(", "))?;
+        }
+        if self.cancels_triggers {
+            write!(f, "\ncancel triggers")?;
         }
         self.redraws.iter().try_for_each(|redraw| write!(f, "\n{redraw}"))
     }
@@ -128,7 +130,7 @@ pub(crate) fn read_line(case: &mut Case, line: &str) -> Option<()> {
         "delay" if rest.starts_with("of all ") => {
             case.base = Base::Constant(parse_span(rest.strip_prefix("of all ")?).ok()?);
         }
-        "cancel" => case.redraws.push((rest == "triggers").then_some(Redraw::NO_TRIGGERS)?),
+        "cancel" if rest == "triggers" => case.cancels_triggers = true,
         "redraw" => case.redraws.push(redraw(rest)?),
         "drop" | "delay" | "duplicate" => case.edits.push(edit(word, rest)?),
         _ => case.faults.push(spell(line)?),
