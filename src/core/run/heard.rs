@@ -33,8 +33,7 @@ pub struct Listener {
     numbers: Map<NodeId, Vec<Time>>,
     clients: Vec<NodeId>,
     nodes: Vec<NodeId>,
-    /// [`Heard`] is released, and can get no field for these.
-    pub(crate) threads: Vec<(NodeId, ThreadFault)>,
+    threads: Vec<(NodeId, ThreadFault)>,
 }
 
 /// A message of a run.
@@ -68,6 +67,8 @@ pub struct Heard {
     pub clients: Vec<NodeId>,
     /// All other nodes.
     pub nodes: Vec<NodeId>,
+    /// The stalls of threads, and the schedules of restarted programs.
+    pub threads: Vec<(NodeId, ThreadFault)>,
 }
 
 impl Observer for Listener {
@@ -133,6 +134,7 @@ impl Listener {
             numbers: self.numbers.clone(),
             clients: self.clients.clone(),
             nodes: self.nodes.clone(),
+            threads: self.threads.clone(),
             ..Heard::default()
         };
         for message @ Message { address, kind, .. } in &self.messages {

@@ -54,8 +54,6 @@ pub struct Finding {
     pub trace: Option<Trace>,
     /// Lets its further runs reuse the turns of programs.
     pub memo: Memo,
-    /// Without one, only threads are perturbed.
-    has_nemesis: bool,
     tolerance: Option<Tolerance>,
     has_lossy_network: bool,
     /// The number of events, the digest and the caveats of the run that was [repeated](Self::repeat) last.
@@ -93,7 +91,6 @@ impl Finding {
             digest: None,
             is_preceded: false,
             is_adopted: false,
-            has_nemesis: experiment.faults.searched().is_some(),
             tolerance: experiment.faults.tolerance.clone(),
             has_lossy_network: sim.as_ref().is_some_and(Engine::loses_messages),
             caveats: Caveats::default(),

@@ -76,7 +76,6 @@ impl Finding {
     pub fn origin(&self) -> String {
         match self.way {
             Some(Way::Seed) => format!("under seed {}", self.case.seed),
-            Some(Way::Spread) if !self.has_nemesis => "by stalling threads".to_string(),
             Some(way) => way.to_string(),
             None => "in the given case".to_string(),
         }

@@ -13,11 +13,6 @@ const MAX_IN_VAIN: u32 = 24;
 const NEARBY: [(u64, u32); 10] =
     [(0, 0), (1, 0), (2, 0), (3, 0), (4, 0), (7, 0), (12, 0), (1, 1), (6, 1), (11, 1)];
 
-/// The stalls of a run, and the schedules of its restarts.
-pub(in crate::replay) type Happened = Vec<(NodeId, ThreadFault)>;
-
-/// Runs a case like its subject.
-type Watch<'s> = &'s dyn Fn(&Case) -> (Option<Failure>, Happened);
 type ShrinkRest<'s> = &'s dyn Fn(Subject<'_>, &Case, &Shrinking<'_>) -> Option<Shrunk>;
 
 struct Search<'s> {
@@ -33,17 +28,16 @@ struct Search<'s> {
 /// Shrinks the faults of threads, and calls `shrink_rest` for a case without them, whose subject adds them to each run.
 pub(in crate::replay) fn shrink(
     subject: Subject<'_>,
-    watch: Watch<'_>,
     case: &Case,
     shrinking: &Shrinking<'_>,
     shrink_rest: ShrinkRest<'_>,
 ) -> Option<Shrunk> {
     let mut rest = case.clone();
     let threads: Vec<Spell> = rest.faults.extract_if(.., |spell| of_threads(spell).is_some()).collect();
-    let (failure, happened) = watch(case);
-    let mut search = Search { subject, shrinking, rest, threads, failure: failure?, runs: 0 };
+    let ran = (subject.run)(case, Mode::Listening);
+    let mut search = Search { subject, shrinking, rest, threads, failure: ran.failure?, runs: 0 };
 
-    let listed = listed(&search.threads, &happened);
+    let listed = listed(&search.threads, &ran.heard.threads);
     if !search.threads.is_empty() && !search.try_threads(Vec::new()) && search.try_threads(listed.clone()) {
         search.remove_later();
         search.try_last_alone();
@@ -60,7 +54,7 @@ pub(in crate::replay) fn shrink(
     search.runs += shrunk.runs;
 
     shrunk.after.faults -= search.rest.faults.len();
-    if search.remove_restart(watch) == Some(true) || has_fewer {
+    if search.remove_restart() == Some(true) || has_fewer {
         is_minimal = search.remove_earlier();
     }
 
@@ -170,16 +164,18 @@ impl Search<'_> {
     }
 
     /// A restart may matter only because it gives a program another schedule. Tries that schedule in the first start, without faults.
-    fn remove_restart(&mut self, watch: Watch<'_>) -> Option<bool> {
+    fn remove_restart(&mut self) -> Option<bool> {
         let restarted = |spell: &Spell| {
             spell.until.and(spell.fault.repair()).filter(|it| matches!(it, Fault::Restart(_)))
         };
         self.rest.faults.iter().find_map(restarted).filter(|_| !self.is_stopped())?;
 
         let whole = joined(&self.rest, &self.threads);
-        let ((_, happened), blamed) = record_blame(&self.failure.property, || watch(&whole));
+        let (ran, blamed) =
+            record_blame(&self.failure.property, || (self.subject.run)(&whole, Mode::Listening));
         let node = blamed?;
-        let own = Vec::from_iter(happened.iter().filter(|(other, _)| *other == node).map(|(_, it)| *it));
+        let own =
+            Vec::from_iter(ran.heard.threads.iter().filter(|(other, _)| *other == node).map(|(_, it)| *it));
         let last_start = own.iter().rposition(|fault| matches!(fault, ThreadFault::Schedule(_)))?;
 
         let in_first_start = own[last_start..].iter().map(|fault| match *fault {

@@ -13,7 +13,7 @@ use crate::properties::judge::{Checked, Haste, violation_of};
 use crate::properties::promise::Promise;
 use crate::properties::property::When;
 use crate::replay::programs::memo::Memo;
-use crate::replay::programs::threads::{self, Happened};
+use crate::replay::programs::threads;
 use crate::replay::shrink::{Budget, Mode, Ran, Shrinking, Shrunk, Subject, shrink};
 use crate::run::case::{Case, Failure, Spell};
 use crate::run::experiment::{End, Experiment, Stop, Trial};
@@ -53,16 +53,11 @@ impl<'r> Reproduction<'r> {
     }
 
     pub(super) fn repeat_trial(&self, trial: &Trial<'_>, mode: Mode) -> Ran {
-        self.repeat_and_inspect(trial, mode, &|_| {}).0
+        self.repeat_and_inspect(trial, mode, &|_| {})
     }
 
-    /// Like [`repeat_trial`](Self::repeat_trial), but also returns the faults of threads, and shows the end of the run to `inspect`.
-    fn repeat_and_inspect(
-        &self,
-        trial: &Trial<'_>,
-        mode: Mode,
-        inspect: &dyn Fn(&Engine),
-    ) -> (Ran, Happened) {
+    /// Like [`repeat_trial`](Self::repeat_trial), but shows the end of the run to `inspect`.
+    fn repeat_and_inspect(&self, trial: &Trial<'_>, mode: Mode, inspect: &dyn Fn(&Engine)) -> Ran {
         let watchdog = Watchdog::new(&|| true);
         let count = || watchdog.tick() || trial.is_interrupted();
         let counted = Trial { interrupted: Some(&count), ..*trial };
@@ -76,9 +71,8 @@ impl<'r> Reproduction<'r> {
         let Ok((sim, checks)) = run else { return Default::default() };
         inspect(&sim);
         let same = violation_of(&checks, &self.violated.name);
-        let listener = listener.map(|listener| sim.observer(listener));
-        let (heard, happened) = listener.map(|it| (it.heard(&sim), it.threads.clone())).unwrap_or_default();
-        (Ran { failure: same.map(Failure::of), heard, events: watchdog.events() }, happened)
+        let heard = listener.map(|listener| sim.observer(listener).heard(&sim)).unwrap_or_default();
+        Ran { failure: same.map(Failure::of), heard, events: watchdog.events() }
     }
 
     /// Returns how a case violates the check, with names.
@@ -122,7 +116,7 @@ impl<'r> Reproduction<'r> {
                 limit.store(limit_after(at).as_nanoseconds(), Relaxed);
             }
         };
-        let repeat = |case: &Case, mode: Mode| -> (Ran, Happened) {
+        let run = |case: &Case, mode: Mode| -> Ran {
             let is_too_early = earliest.get().is_some_and(|earliest| first_fault(case) < *earliest);
             if is_too_early || removed_for_good(case, kept).iter().any(|node| !removed.contains(node)) {
                 return Default::default();
@@ -132,15 +126,10 @@ impl<'r> Reproduction<'r> {
             if is_of_history && mode == Mode::Hasty {
                 trial.limit = limit_after(Failure::of(violated).time);
             }
-            let (ran, happened) = memo.reuse(|| self.repeat_and_inspect(&trial, mode, &inspect));
+            let ran = memo.reuse(|| self.repeat_and_inspect(&trial, mode, &inspect));
             let ran = ran.only_if(|_| !is_cancelled());
             smallest.add(case, mode, &ran);
-            (ran, happened)
-        };
-        let run = |case: &Case, mode: Mode| repeat(case, mode).0;
-        let watch = |case: &Case| {
-            let (ran, happened) = repeat(case, Mode::Listening);
-            (ran.failure, happened)
+            ran
         };
 
         let is_eventual = !violated.must_hold(When::Always);
@@ -171,7 +160,7 @@ impl<'r> Reproduction<'r> {
             false => shrink(&subject, case, shrinking.options, shrinking.is_stopped),
         };
         let minimize = |case: &Case| match programs.have_kernel {
-            true => threads::shrink(subject, &watch, case, shrinking, &shrink_rest),
+            true => threads::shrink(subject, case, shrinking, &shrink_rest),
             false => shrink_rest(subject, case, shrinking),
         };
         let shrunk = match sim.has_triggers() && case.redrawn_from().is_none() {

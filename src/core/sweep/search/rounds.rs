@@ -194,10 +194,9 @@ impl<'e> Rounds<'e> {
                 return Some(found(Way::Walk)(run));
             }
         }
-        // `Way` is released, and stalls are a perturbation, too.
         if let Some(run) = self.stalls.as_ref().and_then(|it| it.search(seeds.clone(), threads, goes_on, say))
         {
-            return Some(found(Way::Spread)(run));
+            return Some(found(Way::Stalls)(run));
         }
         if let Some(spread) = &self.spread
             && let Some(run) = spread.spend(seeds, self.events, self.left.end, threads, goes_on, say)
