@@ -128,7 +128,7 @@ impl Protocol {
         implied.properties.retain(|it| checks.properties.iter().all(|own| own.name != it.name));
         checks.properties.extend(implied.properties);
         checks.promises.extend(implied.promises);
-        checks.finders.extend(implied.finders);
+        checks.targets.extend(implied.targets);
         checks
     }
 }
@@ -166,7 +166,7 @@ impl AnyModel for Protocol {
     }
 
     fn targets(&self, scenario: Option<&Scenario>) -> Vec<(String, Finder)> {
-        self.checks(scenario).finders
+        self.checks(scenario).targets
     }
 
     fn needs_evidence(&self) -> bool {

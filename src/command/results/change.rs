@@ -14,9 +14,7 @@ use netsplit_scenario::Models;
 use netsplit_scenario::internal::file::overrides::Setting;
 use netsplit_scenario::internal::file::{Content, Matrix, Scenario};
 use netsplit_scenario::internal::models::AnyModel;
-use netsplit_scenario::internal::page::{
-    add_task_details, changed_tasks, page as page_of, run, rust_test, whole,
-};
+use netsplit_scenario::internal::page::{changed_tasks, page as page_of, run, rust_test, whole};
 use netsplit_scenario::internal::runner::{Finished, Observe, Runner};
 use netsplit_scenario::internal::short_forms::with_short_keys;
 use serde::Deserialize;
@@ -85,7 +83,7 @@ impl Change {
         }
     }
 
-    fn describe(&self, runner: &Runner, mut finished: Finished, case: &Case) -> Result<Run> {
+    fn describe(&self, runner: &Runner, finished: Finished, case: &Case) -> Result<Run> {
         // A run without a violation becomes a test that the first check with a verdict holds.
         let holds = |check: &Checked| Failure {
             property: check.name.clone(),
@@ -97,7 +95,6 @@ impl Change {
         let test = failure.and_then(|failure| rust_test::test(runner, case, &failure));
         let trial = if self.case.is_some() { Trial::case(case) } else { Trial::of(case.seed) };
         let tasks = changed_tasks(runner, &finished, &self.settings, &trial)?;
-        add_task_details(&runner.scenario, &mut finished.recording);
         let mut run = Run { test: test.unwrap_or_default(), tasks, ..run("", case, &finished) };
         finished.violated().inspect(|check| runner.explain(&trial, &check.name, false, &mut run.recording));
         if self.sketch {

@@ -8,8 +8,8 @@ use crate::base::sorted::Map;
 use crate::base::time::Time;
 use crate::faults::fault::{Fault, FaultPlan};
 use crate::faults::nemesis::{AllowedFaults, Drawn, Nemesis, Tolerance, table};
+use crate::simulation::Engine;
 use crate::simulation::programs::Programs;
-use crate::simulation::{Engine, Target};
 use crate::world::World;
 use std::sync::{Arc, OnceLock};
 
@@ -22,8 +22,6 @@ pub struct FaultSchedule {
     pub aimed: Vec<Aimed>,
     /// Draws more faults from the seed.
     pub nemesis: Option<Nemesis>,
-    /// The targets that the nemesis names.
-    pub targets: Vec<(String, Target)>,
     /// The faults that the protocol tolerates, if it declares them.
     pub tolerance: Option<Tolerance>,
     /// The tolerated faults, if the search injects them because the seeds have none.
@@ -204,7 +202,7 @@ impl FaultSchedule {
             let lasting = until.map(|until| until - at);
             sim.schedule_aimed(at - Time::ZERO, lasting, move |world| find(world));
         }
-        sim.schedule_at_targets(&drawn.aimed, &self.targets);
+        sim.schedule_at_targets(&drawn.aimed);
         sim.arm_cues(from);
         (plan, drawn)
     }

@@ -2,13 +2,12 @@
 
 use super::Engine;
 use super::parts::Finder;
-use super::pending::{AimedFaults, Pending, Resolve, Target, Trigger};
+use super::pending::{AimedFaults, Pending, Resolve, Trigger};
 use crate::base::time::Time;
 use crate::faults::fault::{Fault, FaultPlan};
 use crate::faults::nemesis::{AimedFault, describe_target};
 use crate::world::World;
 use std::panic::Location;
-use std::sync::Arc;
 use std::time::Duration;
 
 impl Engine {
@@ -127,14 +126,10 @@ impl Engine {
         self.checking.finders.iter().map(|(name, _)| name.as_str())
     }
 
-    /// Returns the target with this name, from `targets` or from those that were [added](Self::add_target).
-    pub(crate) fn target(&self, name: &str, targets: &[(String, Target)]) -> Option<Finder> {
-        match targets.iter().find(|(other, _)| other == name) {
-            Some(&(_, find)) => Some(Arc::new(find)),
-            None => {
-                self.checking.finders.iter().find(|(other, _)| other == name).map(|(_, find)| find.clone())
-            }
-        }
+    /// Returns the first target that was [added](Self::add_target) under this name.
+    pub(crate) fn target(&self, name: &str) -> Option<Finder> {
+        let (_, find) = self.checking.finders.iter().find(|(other, _)| other == name)?;
+        Some(find.clone())
     }
 
     /// Schedules the aimed faults that a nemesis has drawn, before the first step.
@@ -142,9 +137,9 @@ impl Engine {
     /// # Panics
     /// Panics if a fault is aimed at an unknown target.
     #[track_caller]
-    pub(crate) fn schedule_at_targets(&mut self, aimed: &[AimedFault], targets: &[(String, Target)]) {
+    pub(crate) fn schedule_at_targets(&mut self, aimed: &[AimedFault]) {
         for fault in aimed.iter().cloned() {
-            let Some(find) = self.target(&fault.target, targets) else {
+            let Some(find) = self.target(&fault.target) else {
                 panic!("the nemesis is aimed at `{}`: no target has this name", fault.target);
             };
             let (after, lasting) = (fault.at - self.now, fault.until - fault.at);

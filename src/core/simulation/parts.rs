@@ -1,6 +1,6 @@
 //! Simulations that are made of parts with message types of their own, and async clients of tests.
 
-use super::{Engine, Simulation, Target};
+use super::{Engine, Simulation};
 use crate::base::node::{NodeId, Nodes};
 use crate::base::outlined::Outlined;
 use crate::nodes::mail::Mail;
@@ -14,7 +14,7 @@ use std::fmt;
 use std::marker::PhantomData;
 use std::sync::{Arc, Mutex, PoisonError};
 
-/// A [`Target`] that can capture.
+/// A [`Target`](super::Target) that can capture.
 pub(crate) type Finder = Arc<dyn Fn(&World) -> Option<NodeId> + Send + Sync>;
 
 /// The checks that a part brings into a simulation. See [`Engine::declare_part`].
@@ -25,11 +25,9 @@ pub struct Checks {
     pub properties: Vec<Property<'static>>,
     /// The guarantees for the history of calls to it.
     pub promises: Vec<Promise<'static>>,
-    /// Replaced by [`add_target`](Self::add_target).
+    /// See [`add_target`](Self::add_target).
     #[doc(hidden)]
-    pub targets: Vec<(String, Target)>,
-    #[doc(hidden)]
-    pub finders: Vec<(String, Finder)>,
+    pub targets: Vec<(String, Finder)>,
 }
 
 impl fmt::Debug for Checks {
@@ -48,7 +46,7 @@ impl Checks {
         name: &str,
         find: impl Fn(&World) -> Option<NodeId> + Send + Sync + 'static,
     ) {
-        self.finders.push((name.to_string(), Arc::new(find)));
+        self.targets.push((name.to_string(), Arc::new(find)));
     }
 
     fn has(&self, name: &str) -> bool {
@@ -132,7 +130,7 @@ impl Engine {
 
         let mut all = Checks::default();
         for CheckedPart { name, checks, .. } in &self.checking.parts {
-            let Checks { mut properties, mut promises, targets, finders } = checks();
+            let Checks { mut properties, mut promises, targets } = checks();
             let labels = properties.iter_mut().map(|it| (&mut it.name, &mut it.part));
             for (check, part) in labels.chain(promises.iter_mut().map(|it| (&mut it.name, &mut it.part))) {
                 *part = Some(name.clone());
@@ -144,7 +142,6 @@ impl Engine {
             all.properties.extend(properties);
             all.promises.extend(promises);
             all.targets.extend(targets.into_iter().map(|(target, find)| (format!("{name}-{target}"), find)));
-            all.finders.extend(finders.into_iter().map(|(target, find)| (format!("{name}-{target}"), find)));
         }
         all
     }

@@ -120,12 +120,11 @@ impl<'a> Sweep<'a> {
             Sweep::of_experiment(experiment, Policy::default(), Box::new(Targets), Budgets::OF_CODE);
 
         // If the scenario panics, its runs report that.
-        let Checks { properties, promises, targets, finders } =
+        let Checks { properties, promises, targets } =
             caught(|| (sweep.experiment.scenario)(0).checks_with_defaults()).unwrap_or_default();
         sweep.experiment.properties = properties;
         sweep.experiment.promises = promises;
-        sweep.experiment.faults.targets = targets;
-        finders
+        targets
             .into_iter()
             .fold(sweep.ending(), |sweep, (name, find)| sweep.target(&name, move |world| find(world)))
     }

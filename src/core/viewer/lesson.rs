@@ -74,20 +74,14 @@ pub struct Task {
     pub reached: bool,
     /// What the task depends on, as it is in this run: `stale reads: 0`.
     pub now: String,
-}
-
-/// Further fields of a [`Task`], which cannot grow without breaking its users.
-#[derive(Clone, Debug, Default)]
-#[non_exhaustive]
-pub struct TaskDetails {
-    /// `None` allows all controls.
+    /// The changes that may solve it. `None` allows all controls.
     pub controls: Option<TaskControls>,
     /// Why its solutions work. An empty text is not shown.
     pub explanation: String,
 }
 
 /// The changes that may solve a task.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TaskControls {
     /// The controls, named as in the scenario.
     pub names: Vec<String>,
@@ -139,19 +133,18 @@ pub(super) fn write_moments(json: &mut Json, moments: &[(NodeId, Time)]) {
 }
 
 impl Task {
-    pub(super) fn write(json: &mut Json, task: &Task, details: &TaskDetails) {
-        let TaskDetails { controls, explanation } = details;
-        let faultable = controls.as_ref().map_or(&[][..], |controls| &controls.faultable);
+    pub(super) fn write(json: &mut Json, task: &Task) {
+        let faultable = task.controls.as_ref().map_or(&[][..], |controls| &controls.faultable);
         json.object(&[
             ("text", &|json| json.text(&task.text)),
-            ("controls", &|json| match controls {
+            ("controls", &|json| match &task.controls {
                 Some(controls) => json.list(&controls.names, |json, name| json.text(name)),
                 None => json.plain("null"),
             }),
             ("faultable", &|json| json.list(faultable, Json::plain)),
             ("hints", &|json| json.list(&task.hints, |json, hint| json.text(hint))),
             ("solution", &|json| json.list(&task.solution, |json, change| json.text(change))),
-            ("explanation", &|json| json.text(explanation)),
+            ("explanation", &|json| json.text(&task.explanation)),
             ("most", &|json| match task.most_changes {
                 Some(most) => json.plain(most),
                 None => json.plain("null"),

@@ -25,7 +25,7 @@ pub use export::Format;
 #[cfg(feature = "plot")]
 pub(crate) use export::sequence;
 use json::Json;
-pub use lesson::{Caption, Moment, Point, Price, Task, TaskControls, TaskDetails};
+pub use lesson::{Caption, Moment, Point, Price, Task, TaskControls};
 pub use recording::Recording;
 pub use slider::{Reading, Stop};
 #[cfg(feature = "plot")]
@@ -153,12 +153,7 @@ impl Run {
             ("hidesIds", &|json| json.plain(self.recording.hides_ids)),
             ("moments", &|json| json.list(&self.moments, Moment::write)),
             ("prices", &|json| json.list(&self.prices, Price::write)),
-            ("tasks", &|json| {
-                json.list(self.tasks.iter().enumerate(), |json, (index, task)| {
-                    let details = self.recording.task_details.get(index);
-                    Task::write(json, task, details.unwrap_or(&TaskDetails::default()));
-                });
-            }),
+            ("tasks", &|json| json.list(&self.tasks, Task::write)),
             ("recording", &|json| self.recording.write(json)),
         ]);
     }

@@ -1,7 +1,7 @@
 //! The trace of a run, with all else that its page shows.
 
 use super::account::Entry;
-use super::lesson::{Caption, TaskDetails};
+use super::lesson::Caption;
 use super::slider::Stop;
 use super::station::Schedule;
 use crate::base::node::NodeId;
@@ -37,7 +37,6 @@ pub struct Recording {
     /// The start of an excerpt.
     pub(super) since: Option<Time>,
     pub(super) schedule: Arc<Schedule>,
-    pub(super) task_details: Vec<TaskDetails>,
     pub(super) account: Vec<Entry>,
     pub(crate) cause: Option<Cause>,
     pub(super) outcome: Vec<String>,
@@ -104,12 +103,6 @@ impl Recording {
     pub fn set_outcome(&mut self, at: Time, outcome: Vec<String>) {
         self.outcome_at = at;
         self.outcome = outcome;
-    }
-
-    /// Sets the details of each task of the run.
-    #[doc(hidden)]
-    pub fn set_task_details(&mut self, details: Vec<TaskDetails>) {
-        self.task_details = details;
     }
 
     /// Sets for each check why the run has not exercised it.

@@ -1,15 +1,14 @@
 //! The controls of a page, and whether a reader has used only those that a task allows.
 
+use super::lesson::faults_of;
 use crate::did_you_mean::unknown;
-use crate::file::Scenario;
 use crate::runner::{Finished, Observe, Runner};
 use anyhow::Result;
 use netsplit::check::shrink::{Case, Spell};
 use netsplit::fault::Fault;
 use netsplit::internal::experiment::Trial;
-use netsplit::internal::viewer::{Task, TaskControls, TaskDetails};
-use netsplit::simulation::page::Recording;
-use netsplit::simulation::{NodeId, role_of};
+use netsplit::internal::viewer::Task;
+use netsplit::simulation::NodeId;
 use std::cmp::Ordering;
 use std::collections::BTreeSet;
 
@@ -33,23 +32,6 @@ pub(super) fn check(runner: &Runner, finished: &Finished) -> Result<()> {
         }
     }
     Ok(())
-}
-
-/// Adds the controls of each task to a recording, so that its page can mark the others, and the explanation of the task.
-pub fn add_task_details(scenario: &Scenario, recording: &mut Recording) {
-    let nodes = recording.names();
-    let details = scenario.content.tasks.iter().map(|task| {
-        let mut details = TaskDetails::default();
-        details.explanation = task.explanation.trim().replace('\n', " ");
-        details.controls = task.controls.as_ref().map(|controls| {
-            let names = Vec::from_iter(controls.iter().map(|name| name.get_ref().clone()));
-            let faultable =
-                (0..nodes.len()).filter(|node| names.contains(&faults_of(nodes[*node]))).collect();
-            TaskControls { names, faultable }
-        });
-        details
-    });
-    recording.set_task_details(details.collect());
 }
 
 /// Returns the tasks of a run that a reader has changed with `settings` and with the seed or the case of `trial`.
@@ -144,10 +126,4 @@ fn of_fault(fault: &Fault, names: &[&str], is_allowed: &dyn Fn(&str) -> bool) ->
         Ordering::Equal if are_allowed(&to) => to,
         Ordering::Equal => [from, to].concat(),
     }
-}
-
-/// Returns the control that adds a fault to a node: `faults of replicas`, or `faults of broker` for a node without a number.
-fn faults_of(node: &str) -> String {
-    let role = role_of(node);
-    format!("faults of {role}{}", if role == node { "" } else { "s" })
 }

@@ -5,7 +5,7 @@ use crate::file::Scenario;
 use crate::file::tasks::{Condition, TaskEntry};
 use crate::runner::{Finished, reason};
 use anyhow::Result;
-use netsplit::internal::viewer::{Point, Price, Task};
+use netsplit::internal::viewer::{Point, Price, Task, TaskControls};
 use netsplit::observe::metrics::{Gauge, Metrics, percentile};
 use netsplit::simulation::time::{Time, format_span};
 use netsplit::simulation::{NodeId, role_of};
@@ -204,9 +204,24 @@ pub fn tasks(scenario: &Scenario, finished: &Finished) -> Result<Vec<Task>> {
             most_changes: entry.max_changes,
             reached,
             now: now.join(", "),
+            controls: controls_of(entry, &finished.recording.names()),
+            explanation: entry.explanation.trim().replace('\n', " "),
         })
     };
     scenario.content.tasks.iter().map(task).collect()
+}
+
+/// Returns the controls that a task allows, so that its page can mark the others.
+fn controls_of(entry: &TaskEntry, nodes: &[&str]) -> Option<TaskControls> {
+    let names = Vec::from_iter(entry.controls.as_ref()?.iter().map(|name| name.get_ref().clone()));
+    let faultable = (0..nodes.len()).filter(|node| names.contains(&faults_of(nodes[*node]))).collect();
+    Some(TaskControls { names, faultable })
+}
+
+/// Returns the control that adds a fault to a node: `faults of replicas`, or `faults of broker` for a node without a number.
+pub(super) fn faults_of(node: &str) -> String {
+    let role = role_of(node);
+    format!("faults of {role}{}", if role == node { "" } else { "s" })
 }
 
 /// Describes the value of a measure: `median latency: 20.3 ms`.

@@ -6,7 +6,7 @@ mod lesson;
 pub mod rust_test;
 
 pub use captions::captions;
-pub use controls::{add_task_details, changed_tasks};
+pub use controls::changed_tasks;
 pub use lesson::tasks;
 
 use crate::file::Scenario;
@@ -29,7 +29,6 @@ pub fn of_case(runner: &Runner, case: &Case, failure: &Failure) -> Result<Run> {
     let trial = Trial { stop: Stop::At(&failure.property), ..Trial::case(case) };
     let mut finished = runner.run(&trial, &Observe::PAGE)?;
     runner.explain(&trial, &failure.property, true, &mut finished.recording);
-    add_task_details(&runner.scenario, &mut finished.recording);
     let test = rust_test::test(runner, case, failure).unwrap_or_default();
     Ok(Run { test, ..run("Shrunk", case, &finished) })
 }
@@ -58,7 +57,6 @@ pub fn whole(
     });
     warn_if_cut("the page", &finished.recording, warn);
     let mut run = run("The whole run", &finished.case(seed), finished);
-    add_task_details(scenario, &mut run.recording);
     if let Some(check) = finished.violated() {
         let trial = Trial { faults: Faults::Plan(&finished.plan), ..Trial::of(seed) };
         runner.explain(&trial, &check.name, false, &mut run.recording);

@@ -34,7 +34,7 @@ pub fn checks() -> Checks {
     let mut checks = Checks::default();
     checks.properties = safety::<StateMachine>(|_| true);
     checks.promises.push(Promise::linearizable(Store).with_server_calls().allow_empty_history());
-    checks.targets.push(("leader".to_string(), latest_leader));
+    checks.add_target("leader", latest_leader);
     checks
 }
 

@@ -34,7 +34,7 @@ pub fn add(sim: &mut Engine, name: &str, parameters: &Parameters) -> Group {
 pub fn checks() -> Checks {
     let mut checks = Checks::default();
     checks.properties.push(fairness(|_| true));
-    checks.targets.push(("leader".to_string(), leader_of::<Locks>));
+    checks.add_target("leader", leader_of::<Locks>);
     checks
 }
 

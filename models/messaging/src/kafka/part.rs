@@ -46,7 +46,7 @@ pub(super) fn add_wrapped<B: Process>(
 /// Returns the property that no acknowledged record is lost, and the target `leader`: that of the first partition.
 pub fn checks() -> Checks {
     let mut checks = Cluster::ONLY.checks();
-    checks.targets.push(("leader".to_string(), first_leader));
+    checks.add_target("leader", first_leader);
     checks
 }
 

@@ -79,12 +79,10 @@ impl Experiment<'_> {
     #[must_use]
     pub fn with_script(mut self, steps: Steps, goes_on: bool) -> Self {
         let set_up = self.scenario;
-        let targets = self.faults.targets.clone();
         let steps = Arc::new(steps);
         let staged = move |seed| {
             let mut sim = set_up(seed);
             assert!(!sim.stepped, "the set-up runs the simulation; move these steps into the script");
-            targets.iter().for_each(|(name, find)| sim.add_target(name, Arc::new(*find)));
             sim.set_script(steps.clone());
             sim.number_writes_in_order();
             sim

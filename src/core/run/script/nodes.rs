@@ -55,7 +55,7 @@ impl Script<'_> {
     /// Waits until some node is a target such as `@leader`, and returns its name, which stays when the target moves on.
     #[track_caller]
     pub fn find(&mut self, target: &str) -> String {
-        if let Some(find) = target.strip_prefix('@').and_then(|name| self.sim().target(name, &[])) {
+        if let Some(find) = target.strip_prefix('@').and_then(|name| self.sim().target(name)) {
             self.begin_step(format!("find({target:?})"), false);
             let is_found = self.try_wait(&mut |sim| find(sim.world()).is_some());
             assert!(is_found, "{}, no node is {target},", self.within());
@@ -94,7 +94,7 @@ impl Script<'_> {
 
     fn target(&self, name: &str) -> Result<NodeId, String> {
         let sim = self.stepper.engine();
-        let Some(find) = sim.target(name, &[]) else {
+        let Some(find) = sim.target(name) else {
             return self.party(name);
         };
         find(sim.world()).ok_or_else(|| {

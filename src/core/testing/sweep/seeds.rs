@@ -8,7 +8,6 @@ use crate::properties::judge::Checked;
 use crate::replay::finding::{Finding, Signature};
 use crate::replay::report::{ProgressLog, terminal};
 use crate::run::experiment::{Run, Stop, Trial};
-use crate::run::faults::FaultSchedule;
 use crate::run::twice;
 use crate::simulation::Engine;
 use crate::sweep::driver::{Counted, Driver, Ending, Event, FailFast, Job, Outcome, Remark};
@@ -87,8 +86,7 @@ impl Sweep<'_> {
     #[track_caller]
     pub(super) fn assert_valid(&self) {
         assert!(!self.seeds.is_empty(), "check: the range of seeds {:?} is empty", self.seeds);
-        let FaultSchedule { nemesis, targets, .. } = &self.experiment.faults;
-        let aimed = Vec::from_iter(nemesis.iter().flat_map(Nemesis::targets));
+        let aimed = Vec::from_iter(self.experiment.faults.nemesis.iter().flat_map(Nemesis::targets));
         if aimed.is_empty() {
             return;
         }
@@ -97,7 +95,7 @@ impl Sweep<'_> {
         let Ok(sim) = caught(|| (self.experiment.scenario)(0)) else { return };
         for target in aimed {
             assert!(
-                sim.target(target, targets).is_some(),
+                sim.target(target).is_some(),
                 "check: the nemesis is aimed at `{target}`: no target has this name; \
                  add one with `.target(\"{target}\", find)`"
             );

@@ -199,8 +199,7 @@ impl Walk<'_> {
             }
 
             let step = self.sim.observer_mut(self.steps).take();
-            let targets = &self.walks.experiment.faults.targets;
-            reactive.react(now, step, &|name| self.sim.target(name, targets)?(self.sim.world()));
+            reactive.react(now, step, &|name| self.sim.target(name)?(self.sim.world()));
         }
     }
 
