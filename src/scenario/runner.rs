@@ -271,7 +271,6 @@ impl Runner {
         search::fit_nemesis(&mut experiment);
         let content = &scenario.content;
         let mut metrics = Metrics::default()
-            .with_late_outcomes()
             .with_warm_up(content.warm_up)
             .with_overload(content.overload)
             .with_prices(model.prices())

@@ -104,6 +104,7 @@ fn a_condition_of_a_scenario_that_never_matches_fails_with_its_place() {
         triggered(0),
         &["the condition of `schedule_when` at tests", "vacuous.rs:", "never matches"],
     );
+    assert_fails(triggered(0).seeds(0..1).allow_inconclusive(), &["never matches"]);
     triggered(1).run();
 }
 

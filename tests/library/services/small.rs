@@ -71,7 +71,7 @@ fn shrunk(sweep: &Sweep<'_>) -> Small {
     (0..100).find_map(|seed| sweep.shrink(seed)).expect("a seed fails")
 }
 
-/// Returns the sweep of a printed test.
+/// Returns a sweep that runs only this case.
 fn pasted<'a>(scenario: impl Fn(u64) -> Simulation + Sync + 'a, case: &'a Case) -> Sweep<'a> {
     let sweep = netsplit::check(move |seed| {
         let mut sim = scenario(seed);
@@ -83,6 +83,7 @@ fn pasted<'a>(scenario: impl Fn(u64) -> Simulation + Sync + 'a, case: &'a Case) 
         .shrink_runs(0)
         .search_states(0)
         .allow_inconclusive()
+        .allow_inert_faults()
         .allow_unanswered()
 }
 

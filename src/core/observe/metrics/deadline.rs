@@ -60,19 +60,12 @@ fn or_unlimited(limit: Duration) -> Duration {
 impl Metrics {
     /// Sets the deadline of all operations, before or after the run. With `None`, they have none.
     ///
-    /// By default, [measures](Self::measures) give an operation one second, or its client's
+    /// By default, an operation gets one second, or its client's
     /// [timeout](crate::process::Context::report_timeout) for one attempt if that is longer.
     #[must_use]
     pub fn with_deadline(mut self, deadline: impl Into<Option<Duration>>) -> Self {
         self.deadline = Some(deadline.into().map_or(Duration::MAX, or_unlimited));
         self
-    }
-
-    /// Lets the default deadline also apply to [`Outcomes`](super::Outcomes), which were released without one.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn with_late_outcomes(self) -> Self {
-        Metrics { has_late_outcomes: true, ..self }
     }
 
     /// Returns the deadline that was [set](Self::with_deadline). See also [`deadlines`](Self::deadlines).

@@ -102,8 +102,7 @@ pub struct Outcomes {
     pub from: Time,
     /// Operations that succeeded in time.
     pub ok: u64,
-    /// Operations that succeeded after their deadline, or are open and past it. Zero unless a deadline is
-    /// [set](Metrics::with_deadline).
+    /// Operations that succeeded after their [deadline](Metrics::with_deadline), or are open and past it.
     pub late: u64,
     /// Operations that failed.
     pub failed: u64,
@@ -136,7 +135,6 @@ impl Outcomes {
 pub struct Metrics {
     /// The deadline that was set, where `Duration::MAX` is none.
     deadline: Option<Duration>,
-    has_late_outcomes: bool,
     /// The longest finite timeout that a client has reported.
     longest_timeout: Duration,
     /// The limits that clients have reported.
@@ -383,11 +381,7 @@ impl Metrics {
         mut outcomes: Outcomes,
         operations: impl Iterator<Item = (Operation, Details)>,
     ) -> Outcomes {
-        for (operation, mut details) in operations {
-            if !self.has_late_outcomes {
-                // This leaves only a deadline that was set.
-                details.timeout = Duration::MAX;
-            }
+        for (operation, details) in operations {
             *match operation.responded.map(|(_, outcome)| outcome) {
                 Some(Outcome::Failed) => &mut outcomes.failed,
                 Some(Outcome::Unknown) => &mut outcomes.unknown,

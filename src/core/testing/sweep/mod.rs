@@ -218,13 +218,12 @@ impl Sweep<'_> {
         let mut verdicts = tally.verdicts(&policy, extent);
 
         if has_few_seeds {
-            // Random faults may miss so few seeds, which gets a warning. Scripted ones must happen, unless the sweep is one of many,
-            // or a test that earlier releases have printed, which allows inconclusive checks.
+            // Random faults may miss so few seeds, which gets a warning. Scripted ones must happen, unless
+            // the sweep is one of many, or a single given run.
             let nemesis = self.experiment.faults.nemesis.as_ref();
             let may_miss = nemesis.is_some_and(|nemesis| nemesis.targets().next().is_some())
                 || replay::is_generated()
-                || self.is_one_given_run()
-                || policy.allowed.contains(&Allowed::Inconclusive);
+                || self.is_one_given_run();
             verdicts.gaps.retain(|gap| match gap {
                 Gap::InertFaults { .. } => false,
                 Gap::UnmatchedTarget { .. } => !may_miss,
