@@ -7,7 +7,6 @@
 //! 1, 2, 3", SC 2011) under the key of the domain. SplitMix64 expands the seed into a ChaCha8 key, and ChaCha8
 //! generates the keys of the domains.
 
-use crate::base::time::Time;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use std::collections::BTreeMap;
@@ -40,33 +39,16 @@ pub struct Random {
     seed: u64,
     /// The round keys of each domain.
     keys: [[u64; ROUNDS]; DOMAINS],
-    /// The schedule of each client that has one. See [`Random::write_down`].
-    schedules: BTreeMap<u64, Schedule>,
-    /// Whether no client has an operation left, with or without a schedule.
-    pub(crate) are_clients_stopped: bool,
     /// Generators with other seeds, by the domain, place and count of the numbers that they draw. See
     /// [`Random::redraw`].
     redrawn: BTreeMap<(Domain, u64, u64), Random>,
 }
 
-/// The operations that a client invokes.
-#[derive(Clone, Debug, Default)]
-struct Schedule {
-    /// The times, by the numbers of the operations.
-    times: BTreeMap<u64, Time>,
-    /// Whether operations do not wait for the outcome of earlier ones.
-    is_open: bool,
-}
-
-/// The slot that returns 1 if the client has a schedule without waiting, and else 0.
-pub(crate) const OPEN_WRITTEN: u64 = 125;
-/// The slot of an operation that returns the first scheduled operation from this one on: 0 if the client has no
-/// schedule, and `u64::MAX` if none is left.
-pub(crate) const NEXT_WRITTEN: u64 = 126;
-/// The slot of a scheduled operation that returns its time.
-pub(crate) const TIME_WRITTEN: u64 = 127;
 /// The number of low bits in a client's address that hold attempt and slot. The bits above hold the operation.
 const SLOT_BITS: u64 = 24;
+/// These slots always yield zero. Only a wait that spans over 60 bursts of arrivals reaches them, but sampling
+/// them would change such runs, and so needs a new [`ENGINE`](crate::ENGINE).
+const ZERO_SLOTS: std::ops::Range<u64> = 125..128;
 
 impl Random {
     /// Creates the generator for `seed`.
@@ -78,44 +60,17 @@ impl Random {
         }
         let mut chacha = ChaCha8Rng::from_seed(expanded);
         let keys = std::array::from_fn(|_| round_keys(chacha.next_u64()));
-        Random {
-            seed,
-            keys,
-            schedules: BTreeMap::new(),
-            are_clients_stopped: false,
-            redrawn: BTreeMap::new(),
-        }
+        Random { seed, keys, redrawn: BTreeMap::new() }
     }
 
-    /// Sets the operations that the client at `place` invokes, with their times.
-    ///
-    /// The schedule is kept here because clients already ask for their random numbers by operation.
-    pub(crate) fn write_down(&mut self, place: u64, operations: BTreeMap<u64, Time>) {
-        self.schedules.entry(place).or_default().times = operations;
-    }
-
-    /// Lets the client at `place` invoke scheduled operations without waiting for the outcome of earlier ones.
-    pub(crate) fn open(&mut self, place: u64) {
-        self.schedules.entry(place).or_default().is_open = true;
-    }
-
-    /// Returns the random number at `address` of the client at `place`, or an entry of its schedule if the address
-    /// has one of the slots [`OPEN_WRITTEN`], [`NEXT_WRITTEN`] and [`TIME_WRITTEN`].
+    /// Returns the random number at `address` of the client at `place`.
     #[inline]
     pub(crate) fn of_client(&self, place: u64, address: u64) -> u64 {
-        let operation = address >> SLOT_BITS;
-        let schedule = || self.schedules.get(&place);
-        match address & ((1 << SLOT_BITS) - 1) {
-            OPEN_WRITTEN => schedule().map_or(0, |schedule| u64::from(schedule.is_open)),
-            NEXT_WRITTEN if self.are_clients_stopped => u64::MAX,
-            NEXT_WRITTEN => schedule().map_or(0, |schedule| {
-                schedule.times.range(operation..).next().map_or(u64::MAX, |(&next, _)| next)
-            }),
-            TIME_WRITTEN => schedule()
-                .and_then(|schedule| schedule.times.get(&operation))
-                .map_or(0, |time| time.as_nanoseconds()),
-            _ => self.source(Domain::Client, place, operation).at(Domain::Client, place, address)[0],
+        if ZERO_SLOTS.contains(&(address & ((1 << SLOT_BITS) - 1))) {
+            return 0;
         }
+        let operation = address >> SLOT_BITS;
+        self.source(Domain::Client, place, operation).at(Domain::Client, place, address)[0]
     }
 
     /// Returns random number `count` of the process at `place`.

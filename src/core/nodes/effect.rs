@@ -4,6 +4,7 @@ use super::disk::{Disk, DiskEvent};
 use super::forecast::Forecast;
 use super::mail::Letter;
 use super::request::RequestId;
+use super::schedule::Scheduled;
 use super::storage::{Storage, Write};
 use super::timing::Timing;
 use super::value::{AnyValue, Held};
@@ -230,6 +231,14 @@ pub(crate) trait Environment {
     fn sample(&mut self, distribution: &Distribution) -> Duration;
     /// Returns the random number at an address of this node as a client, or `None` under exhaustive search.
     fn client_number(&mut self, address: u64) -> Option<u64>;
+    /// Returns this node's first scheduled operation whose number is at least the given one.
+    fn next_operation(&self, _: u64) -> Scheduled {
+        Scheduled::Unrestricted
+    }
+    /// Returns whether this node has a schedule whose operations do not wait for earlier ones.
+    fn replays_requests(&self) -> bool {
+        false
+    }
     /// Returns the seed and the true time, or `None` outside a timed simulation.
     fn position(&self) -> Option<(u64, Time)> {
         None

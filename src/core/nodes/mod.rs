@@ -13,6 +13,7 @@ pub mod foreign;
 pub(crate) mod mail;
 pub mod process;
 mod request;
+pub(crate) mod schedule;
 pub mod service;
 pub mod station;
 pub mod storage;

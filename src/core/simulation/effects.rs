@@ -24,7 +24,7 @@ impl Engine {
         if let Some(node) = event.node() {
             return self.transition_of(node, event);
         }
-        let mut nobody = NodeEnvironment::of_no_node(self.now, &self.random, &self.disks);
+        let mut nobody = NodeEnvironment::of_no_node(self.now, &self.random, &self.external);
         self.world.apply(event, &mut *self.mail, &mut nobody, &mut self.effects);
     }
 
@@ -32,8 +32,15 @@ impl Engine {
     #[inline(always)]
     pub(super) fn transition_of(&mut self, node: NodeId, event: Event) {
         let (observed, next_draw) = (!self.observers.is_empty(), self.backlogs.next_draw(node));
-        let mut environment =
-            NodeEnvironment::new(node, self.now, &self.world, &self.random, &self.disks, next_draw, observed);
+        let mut environment = NodeEnvironment::new(
+            node,
+            self.now,
+            &self.world,
+            &self.random,
+            &self.external,
+            next_draw,
+            observed,
+        );
         environment.compared = self.detail.is_compared;
         environment.traced = self.detail.wants_states;
         environment.host_faults = Some(&self.programs.faults);
@@ -172,8 +179,8 @@ impl Engine {
             self.sight(node, Moment::Sync);
         }
         // A sync that is ignored does not wait for a slow disk.
-        let is_ignored = event == DiskEvent::Sync && self.disks.ignores_syncs;
-        if !is_ignored && !self.disks.faults.is_empty() {
+        let is_ignored = event == DiskEvent::Sync && self.external.disks.ignores_syncs;
+        if !is_ignored && !self.external.disks.faults.is_empty() {
             self.observers.iter_mut().for_each(|observer| observer.observe_disk(node, event));
         }
     }
@@ -182,8 +189,8 @@ impl Engine {
         let syncs = &mut self.backlogs.of(node).syncs;
         *syncs += 1;
         let number = self.random.at(Domain::Sync, self.world.key(node).place(), *syncs)[0];
-        let latency = self.disks.of(node, number).sync_latency;
-        if !self.disks.faults.is_empty() {
+        let latency = self.external.disks.of(node, number).sync_latency;
+        if !self.external.disks.faults.is_empty() {
             self.disturb_until(self.now + latency);
         }
         latency

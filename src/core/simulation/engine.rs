@@ -4,8 +4,8 @@ use super::backlog::Backlogs;
 use super::bounds::Bounds;
 use super::checking::Checking;
 use super::cues::Cues;
-use super::disks::Disks;
 use super::edits::Edits;
+use super::environment::External;
 use super::faults::Faults;
 use super::observers::Detail;
 use super::pending::Pending;
@@ -41,7 +41,7 @@ pub struct Engine {
     pub(super) world: World,
     pub(super) network: Network,
     pub(super) transmission: Transmission,
-    pub(super) disks: Disks,
+    pub(super) external: External,
 
     // Time, and the events that wait for it or for their node.
     pub(super) now: Time,
@@ -99,7 +99,7 @@ impl Engine {
             world: World::new(),
             network: Network::default(),
             transmission: Transmission::default(),
-            disks: Disks::new(),
+            external: External::new(),
             now: Time::ZERO,
             scheduler: Scheduler::new(),
             backlogs: Backlogs::new(),
@@ -242,7 +242,7 @@ impl Engine {
 
     /// Sets how long a sync takes. One millisecond by default.
     pub fn set_sync_latency(&mut self, latency: impl Into<Distribution>) {
-        self.disks.sync_latency = latency.into();
+        self.external.disks.sync_latency = latency.into();
     }
 
     /// Makes every sync return at once without making anything durable, like a disk that acknowledges writes
@@ -251,7 +251,7 @@ impl Engine {
     /// Use it to find out whether a protocol that survives crashes does so because of its syncs.
     pub fn ignore_syncs(&mut self) {
         self.world.ignore_syncs();
-        self.disks.ignores_syncs = true;
+        self.external.disks.ignores_syncs = true;
     }
 
     /// Sets how long each message occupies its node before it is handled. Zero by default.

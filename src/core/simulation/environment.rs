@@ -1,4 +1,4 @@
-//! The environment that handlers see in simulation: clocks and random numbers.
+//! The environment that handlers see in simulation: clocks, random numbers, disks and schedules.
 
 use super::disks::Disks;
 use super::pauses::Pauses;
@@ -13,9 +13,24 @@ use crate::faults::fault::{Fault, ThreadFault};
 use crate::nodes::disk::Disk;
 use crate::nodes::effect::Environment;
 use crate::nodes::forecast::{Forecast, Numbers};
+use crate::nodes::schedule::{Scheduled, Schedules};
 use crate::world::World;
 use std::cell::Cell;
 use std::time::Duration;
+
+/// State outside of the nodes that their handlers can read. It is one struct because each event builds a
+/// [`NodeEnvironment`], and pays for each reference in it.
+#[derive(Clone)]
+pub(super) struct External {
+    pub(super) disks: Disks,
+    pub(super) schedules: Schedules,
+}
+
+impl External {
+    pub(super) fn new() -> External {
+        External { disks: Disks::new(), schedules: Schedules::default() }
+    }
+}
 
 pub(super) struct NodeEnvironment<'a> {
     node: NodeId,
@@ -28,7 +43,7 @@ pub(super) struct NodeEnvironment<'a> {
     /// Whether the process has read a wall clock that is wrong.
     pub(super) misled: Cell<bool>,
     random: &'a Random,
-    disks: &'a Disks,
+    external: &'a External,
     pub(super) host_faults: Option<&'a HostFaults>,
     pub(super) pauses: Option<&'a LargeMap<NodeId, Pauses>>,
     key: NodeKey,
@@ -59,7 +74,7 @@ impl<'a> NodeEnvironment<'a> {
         now: Time,
         world: &World,
         random: &'a Random,
-        disks: &'a Disks,
+        external: &'a External,
         next_draw: NextDraw,
         observed: bool,
     ) -> Self {
@@ -70,7 +85,7 @@ impl<'a> NodeEnvironment<'a> {
             node,
             now,
             wall_offset,
-            disks,
+            external,
             host_faults: None,
             pauses: None,
             monotonic_clock,
@@ -88,14 +103,14 @@ impl<'a> NodeEnvironment<'a> {
     }
 
     /// The environment of events that no node handles.
-    pub(super) fn of_no_node(now: Time, random: &'a Random, disks: &'a Disks) -> Self {
+    pub(super) fn of_no_node(now: Time, random: &'a Random, external: &'a External) -> Self {
         let (misled, key, next_draw) = (Cell::new(false), NodeKey::default(), NextDraw::default());
         NodeEnvironment {
             node: NodeId::new(0),
             now,
             wall_offset: Offset::default(),
             monotonic_clock: now,
-            disks,
+            external,
             host_faults: None,
             pauses: None,
             gain: Offset::default(),
@@ -149,7 +164,7 @@ impl Environment for NodeEnvironment<'_> {
     fn disk(&self) -> Disk {
         // `Context::sync` uses the first number of each pair.
         let [_, number] = self.random.at(Domain::Sync, self.key.place(), self.now.as_nanoseconds());
-        self.disks.of(self.node, number)
+        self.external.disks.of(self.node, number)
     }
     fn ip_faults(&self) -> &[Fault] {
         self.host_faults.map_or(&[], |faults| &faults.ip)
@@ -181,11 +196,17 @@ impl Environment for NodeEnvironment<'_> {
     fn client_number(&mut self, address: u64) -> Option<u64> {
         Some(self.random.of_client(self.key.place(), address))
     }
+    fn next_operation(&self, first: u64) -> Scheduled {
+        self.external.schedules.next(self.node, first)
+    }
+    fn replays_requests(&self) -> bool {
+        self.external.schedules.is_open_loop(self.node)
+    }
     fn position(&self) -> Option<(u64, Time)> {
         Some((self.random.seed(), self.now))
     }
     fn is_draining(&self) -> bool {
-        self.random.are_clients_stopped
+        self.external.schedules.is_draining
     }
     fn observed(&self) -> bool {
         self.observed

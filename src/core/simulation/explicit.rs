@@ -43,8 +43,8 @@ impl Engine {
     pub fn only_operations(&mut self, client: impl Into<NodeId>, operations: &[(u64, Duration)]) {
         let client = client.into();
         self.assert_exists(client);
-        let written = operations.iter().map(|&(number, at)| (number, Time::ZERO + at)).collect();
-        self.random.write_down(self.world.key(client).place(), written);
+        let times = operations.iter().map(|&(number, at)| (number, Time::ZERO + at)).collect();
+        self.external.schedules.restrict(client).times = times;
     }
 
     /// Lets clients invoke their operations at recorded times since the start, in turn: the first client at the first time,
@@ -63,7 +63,7 @@ impl Engine {
         for (index, &client) in clients.iter().enumerate() {
             let own = times.iter().skip(index).step_by(clients.len()).copied();
             self.only_operations(client, &(1..).zip(own).collect::<Vec<_>>());
-            self.random.open(self.world.key(client).place());
+            self.external.schedules.restrict(client).is_open_loop = true;
         }
     }
 

@@ -319,10 +319,10 @@ impl Engine {
             Fault::SetClock(node) if !self.world.wrong_clocks().any(|wrong| wrong == node) => return,
             Fault::SetClock(node) => Event::Clock { node, clock: None },
             Fault::Disk { node, fault } => {
-                self.disks.faults.push((node, fault));
+                self.external.disks.faults.push((node, fault));
                 Event::Impair(node, FaultKind::Disk)
             }
-            Fault::RepairDisk { node, fault } => match self.disks.repair(node, fault) {
+            Fault::RepairDisk { node, fault } => match self.external.disks.repair(node, fault) {
                 true => Event::Repair(node, FaultKind::Disk),
                 false => return,
             },
@@ -414,7 +414,7 @@ impl Engine {
         for node in self.world.faulty_clocks().collect::<Vec<_>>() {
             self.schedule(Duration::ZERO, Fault::SetClock(node));
         }
-        for (node, fault) in self.disks.faults.clone() {
+        for (node, fault) in self.external.disks.faults.clone() {
             self.schedule(Duration::ZERO, Fault::RepairDisk { node, fault });
         }
         for repair in Vec::from_iter(self.programs.faults.ip.iter().filter_map(Fault::repair)) {

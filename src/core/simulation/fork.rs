@@ -19,7 +19,7 @@ impl Engine {
             world: self.world.clone(),
             network: self.network.clone(),
             transmission: self.transmission.clone(),
-            disks: self.disks.clone(),
+            external: self.external.clone(),
             now: self.now,
             scheduler: self.scheduler.clone(),
             backlogs: self.backlogs.clone(),

@@ -48,11 +48,11 @@ impl Engine {
 
     /// See [`Context::is_draining`](crate::process::Context::is_draining).
     pub(crate) fn stop_clients(&mut self) {
-        self.random.are_clients_stopped = true;
+        self.external.schedules.is_draining = true;
     }
 
     pub(crate) fn are_clients_stopped(&self) -> bool {
-        self.random.are_clients_stopped
+        self.external.schedules.is_draining
     }
 
     /// Returns the time of the next event.

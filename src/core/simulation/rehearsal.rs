@@ -55,7 +55,7 @@ impl Engine {
             self.now,
             &self.world,
             &self.random,
-            &self.disks,
+            &self.external,
             Default::default(),
             false,
         );

@@ -61,7 +61,7 @@ impl Engine {
     #[track_caller]
     pub(crate) fn without_time(mut self) -> Engine {
         self.world.forget_time();
-        self.disks.faults.clear();
+        self.external.disks.faults.clear();
         if !self.stepped {
             return self;
         }

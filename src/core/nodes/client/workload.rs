@@ -3,10 +3,11 @@
 use super::{Arrivals, Burst, RequestId};
 use crate::base::caught::expect_time;
 use crate::base::distribution::{Decimal, Distribution, Zipf};
-use crate::base::random::{NEXT_WRITTEN, OPEN_WRITTEN, TIME_WRITTEN, scale};
+use crate::base::random::scale;
 use crate::base::time::Time;
 use crate::nodes::effect::Environment;
 use crate::nodes::process::{Context, Process, Value};
+use crate::nodes::schedule::Scheduled;
 use std::fmt;
 use std::time::Duration;
 
@@ -74,23 +75,17 @@ impl NextOperation {
     /// Returns what the process of `ctx` must invoke next, from number `operation` on.
     #[inline]
     pub fn from<P: Process>(operation: u64, ctx: &mut Context<P>) -> NextOperation {
-        let mut at = |operation, slot| Draws::new(&mut *ctx.core.environment, operation, 0, slot).number();
-        match at(operation, NEXT_WRITTEN) {
-            None | Some(0) => NextOperation::Unrestricted,
-            Some(u64::MAX) => NextOperation::Stop,
-            Some(next) => {
-                let time = Time::from_nanoseconds(at(next, TIME_WRITTEN).unwrap_or_default());
-                NextOperation::Invoke(next, time.since(ctx.now()))
-            }
+        match ctx.core.environment.next_operation(operation) {
+            Scheduled::Unrestricted => NextOperation::Unrestricted,
+            Scheduled::Finished => NextOperation::Stop,
+            Scheduled::Operation { number, at } => NextOperation::Invoke(number, at.since(ctx.now())),
         }
     }
-}
 
-impl NextOperation {
     /// Returns whether the process of `ctx` [replays requests](crate::simulation::Engine::replay_requests), and so must
     /// not wait for the outcome of an operation before it invokes the next one.
     pub fn is_replayed<P: Process>(ctx: &mut Context<P>) -> bool {
-        Draws::new(&mut *ctx.core.environment, 0, 0, OPEN_WRITTEN).number() == Some(1)
+        ctx.core.environment.replays_requests()
     }
 }
 
