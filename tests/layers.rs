@@ -8,18 +8,18 @@ use std::path::{Path, PathBuf};
 /// The directories of `src/core`. Each imports only those before it.
 const LAYERS: [&str; 20] = [
     "base",
-    "tables",
     "scheduler",
     "network",
+    "tables",
     "faults",
     "nodes",
     "observe",
     "consistency",
     "world",
     "properties",
-    "viewer",
     "simulation",
     "explorer",
+    "viewer",
     "run",
     "sweep",
     "replay",
@@ -136,7 +136,7 @@ fn imports_are_found_in_groups() {
 #[test]
 fn a_folder_imports_only_those_before_it() {
     let all = modules();
-    for (module, source) in all.iter().filter(|(module, _)| *module != "lib") {
+    for (module, source) in all.iter().filter(|(module, _)| !["lib", "internal"].contains(&module.as_str())) {
         let own = layer(module).unwrap_or_else(|| panic!("{module} is in no folder of the architecture"));
         for import in imports(module, source, &all) {
             let is_before = layer(&import).is_none_or(|imported| imported <= own);
@@ -198,6 +198,22 @@ fn the_world_draws_nothing_and_schedules_nothing() {
         for forbidden in ["random", "distribution"] {
             assert!(!source.contains(&format!("::{forbidden}::")), "{module} imports {forbidden}");
         }
+    }
+}
+
+#[test]
+fn the_network_reads_no_files() {
+    for (module, source) in modules().iter().filter(|(module, _)| module.starts_with("network")) {
+        assert!(!source.contains("fs::") && !source.contains("std::fs"), "{module} uses the file system");
+    }
+}
+
+/// That public path would hide an import of the viewer from the order of the directories.
+#[test]
+fn the_core_does_not_import_the_viewer_through_the_simulation() {
+    for (module, source) in modules() {
+        let mut code = source.lines().filter(|line| !line.trim_start().starts_with("//"));
+        assert!(!code.any(|line| line.contains("simulation::page")), "{module} imports simulation::page");
     }
 }
 

@@ -50,8 +50,9 @@ pub mod tables {
 
 /// Lessons, tasks and sliders of the trace viewer.
 pub mod viewer {
+    pub use crate::observe::account::{Entry, EntryKind};
     pub use crate::viewer::{Caption, Moment, Point, Price, Task, TaskControls};
-    pub use crate::viewer::{Entry, EntryKind, Excerpts, Explanation, Label, Reading, Stop, Symptom};
+    pub use crate::viewer::{Excerpts, Explanation, Label, Reading, Stop, Symptom};
     #[cfg(feature = "plot")]
     pub use crate::viewer::{base64, sweep_page};
 }

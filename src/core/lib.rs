@@ -99,10 +99,11 @@ mod properties;
 mod replay;
 mod run;
 mod scheduler;
-pub mod simulation;
 mod sweep;
 mod tables;
 mod testing;
+#[path = "simulation/mod.rs"]
+mod timed_simulation;
 mod viewer;
 mod world;
 
@@ -178,6 +179,42 @@ pub mod process {
     pub use crate::base::sorted;
     pub use crate::nodes::process::*;
     pub use crate::nodes::{driver, foreign, station, storage};
+}
+
+pub mod simulation {
+    //! Timed simulation: one seed, one run.
+    //!
+    //! [`Simulation`] knows the type of the messages: it adds nodes and sends messages. Everything else is in
+    //! [`Engine`], which is not generic and therefore compiled only once.
+    //!
+    //! [How a run works](crate::guide::how_a_run_works) has the rules for time, randomness, the network,
+    //! crashes, pauses and disks.
+
+    pub use crate::timed_simulation::*;
+
+    pub mod page {
+        //! The page of a run: one HTML file with everything that happened, to step through, filter and share.
+        //!
+        //! ```
+        //! use netsplit::prelude::*;
+        //! use netsplit::simulation::page::{Page, Recording, Run};
+        //!
+        //! let mut sim = Simulation::<()>::new(7);
+        //! let recording = sim.observe(Recording::default());
+        //! sim.add_mailbox("client");
+        //! sim.run();
+        //! let run = Run { seed: 7, recording: sim.observer(recording).clone(), ..Run::default() };
+        //! let page = Page { title: "My run".to_string(), runs: vec![run], ..Page::default() };
+        //! assert!(page.to_html().starts_with("<!doctype html>"));
+        //! ```
+        //!
+        //! The page holds the runs as JSON and needs no server. A program can also
+        //! [write a run](Run::to_json) for a page that is already open.
+        //!
+        #![doc = include_str!("viewer/format.md")]
+
+        pub use crate::viewer::{Engine, Format, Page, Parameter, Recording, Run};
+    }
 }
 
 /// The usual imports of a model or a test: `use netsplit::prelude::*;`.

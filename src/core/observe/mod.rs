@@ -3,6 +3,7 @@
 //! Attach an observer with [`observe`](crate::simulation::Engine::observe) before the run, and read it with
 //! [`observer`](crate::simulation::Engine::observer). [`Metrics`](metrics::Metrics) has latency and availability.
 
+pub(crate) mod account;
 pub(crate) mod cause;
 pub(crate) mod diagram;
 pub mod digest;

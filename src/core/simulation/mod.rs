@@ -1,11 +1,7 @@
-//! Timed simulation: one seed, one run.
+//! Timed simulation. `lib.rs` publishes this module as `simulation`, with the trace viewer.
 //!
-//! [`Simulation`] knows the type of the messages: it adds nodes and sends messages. Everything else is in
-//! [`Engine`], which is not generic and therefore compiled only once. A scenario calls `engine.rs` and
-//! `faults.rs`. `event_loop.rs` takes the events in order, `effects.rs` applies them, and `transmission.rs` is the path
-//! of a message from sending to delivery.
-//!
-//! [How a run works](crate::guide::how_a_run_works) has the rules for time, randomness, the network, crashes, pauses and disks.
+//! A scenario calls `engine.rs` and `faults.rs`. `event_loop.rs` takes the events in order, `effects.rs` applies
+//! them, and `transmission.rs` is the path of a message from sending to delivery.
 
 mod aims;
 mod backlog;
@@ -62,30 +58,6 @@ pub use pending::Target;
 pub use programs::caveats::Caveats;
 #[cfg(feature = "explorer")]
 pub(crate) use search_start::SearchStart;
-
-pub mod page {
-    //! The page of a run: one HTML file with everything that happened, to step through, filter and share.
-    //!
-    //! ```
-    //! use netsplit::prelude::*;
-    //! use netsplit::simulation::page::{Page, Recording, Run};
-    //!
-    //! let mut sim = Simulation::<()>::new(7);
-    //! let recording = sim.observe(Recording::default());
-    //! sim.add_mailbox("client");
-    //! sim.run();
-    //! let run = Run { seed: 7, recording: sim.observer(recording).clone(), ..Run::default() };
-    //! let page = Page { title: "My run".to_string(), runs: vec![run], ..Page::default() };
-    //! assert!(page.to_html().starts_with("<!doctype html>"));
-    //! ```
-    //!
-    //! The page holds the runs as JSON and needs no server. A program can also
-    //! [write a run](Run::to_json) for a page that is already open.
-    //!
-    #![doc = include_str!("../viewer/format.md")]
-
-    pub use crate::viewer::{Engine, Format, Page, Parameter, Recording, Run};
-}
 
 use crate::nodes::mail::Mail;
 use crate::nodes::process::{AnyMessage, Context, Process, Value};

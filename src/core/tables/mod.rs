@@ -19,6 +19,7 @@ mod reading;
 mod split;
 #[cfg(any(feature = "data", feature = "plot"))]
 pub mod times;
+mod topology;
 
 pub use keys::{Condition, Keys};
 pub use layout::Table;

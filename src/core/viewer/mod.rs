@@ -17,9 +17,9 @@ mod station;
 mod sweep;
 mod trace;
 
+use crate::observe::account::Entry;
 pub use crate::observe::trace::{Explanation, Label, Symptom};
 use crate::properties::judge::{CUT, Checked, without_reason};
-pub use account::{Entry, EntryKind};
 pub use excerpt::Excerpts;
 pub use export::Format;
 #[cfg(feature = "plot")]

@@ -1,6 +1,5 @@
 //! The trace of a run, with all else that its page shows.
 
-use super::account::Entry;
 use super::lesson::Caption;
 use super::slider::Stop;
 use super::station::Schedule;
@@ -11,6 +10,7 @@ use crate::faults::fault::describe;
 use crate::nodes::client::RequestId;
 use crate::nodes::process::{AnyValue, Mark};
 use crate::nodes::station::Snapshot;
+use crate::observe::account::Entry;
 use crate::observe::cause::Cause;
 use crate::observe::metrics::{Band, Metrics};
 use crate::observe::record::{Observer, Record, What};

@@ -1,13 +1,13 @@
 //! Renders a finding for the terminal and for JUnit.
 
 use super::{Finding, Nondeterminism, Trace};
+use crate::observe::account::Entry;
 use crate::properties::judge::without_reason;
 use crate::replay::report::Document;
 use crate::replay::shrink::{Shrunk, Size};
 use crate::run::case::{Base, Failure};
 use crate::run::twice;
 use crate::sweep::Way;
-use crate::viewer::Entry;
 
 /// The max number of lines of a case whose shrinking is unfinished. It can have one for each message of the run.
 const MAX_UNFINISHED: usize = 30;

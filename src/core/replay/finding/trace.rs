@@ -2,6 +2,7 @@
 
 use crate::base::caught::caught;
 use crate::base::names::Names;
+use crate::observe::account::Entry;
 use crate::observe::cause::Cause;
 use crate::observe::diagram::Diagram;
 use crate::observe::story::Story;
@@ -12,7 +13,7 @@ use crate::run::experiment::{Experiment, Stop, Trial};
 use crate::run::script::Listing;
 use crate::simulation::Engine;
 use crate::sweep::search::Watchdog;
-use crate::viewer::{Entry, Recording};
+use crate::viewer::Recording;
 
 /// The max bytes of states that are compared to trace a run that is not shrunk. With a backlog, they grow quadratically.
 pub(crate) const MAX_STATE_BYTES: usize = 50_000_000;

@@ -2,12 +2,12 @@
 
 use crate::base::caught::caught;
 use crate::base::node::NodeId;
+use crate::observe::account::Entry;
 use crate::properties::blame::record_blame;
 use crate::properties::involved::needed;
 use crate::properties::judge::{Checked, violation_of};
 use crate::run::experiment::{Experiment, Run, Stop, Trial};
 use crate::simulation::programs::Violated;
-use crate::viewer::Entry;
 use crate::world::World;
 
 /// Repeats a run of programs that violates `check`, and returns its account in the order of time. It is empty without programs,

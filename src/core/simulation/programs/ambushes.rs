@@ -9,7 +9,7 @@ use crate::simulation::pending::Pending;
 
 /// The ambushes of a run.
 #[derive(Clone, Default)]
-pub(in crate::simulation) struct Ambushes {
+pub(in crate::timed_simulation) struct Ambushes {
     waiting: Map<usize, Ambush>,
     seen: Seen,
     /// The faults of those that have struck, at their times in the run.
@@ -17,11 +17,11 @@ pub(in crate::simulation) struct Ambushes {
 }
 
 impl Ambushes {
-    pub(in crate::simulation) fn are_waiting(&self) -> bool {
+    pub(in crate::timed_simulation) fn are_waiting(&self) -> bool {
         !self.waiting.is_empty()
     }
 
-    pub(in crate::simulation) fn close(&mut self) {
+    pub(in crate::timed_simulation) fn close(&mut self) {
         self.waiting.clear();
     }
 }
@@ -35,7 +35,7 @@ impl Engine {
     }
 
     /// Schedules the end of each wait, if the start-up has ended.
-    pub(in crate::simulation) fn schedule_ambushes(&mut self) {
+    pub(in crate::timed_simulation) fn schedule_ambushes(&mut self) {
         let Some(ready) = self.world.ready else { return };
         for (number, ambush) in &self.programs.ambushes.waiting {
             self.scheduler.plan(ready + (ambush.latest - Time::ZERO), Pending::Ambush(*number));
@@ -49,7 +49,7 @@ impl Engine {
 
     /// Notes a moment of `node`. At most one ambush strikes at it.
     #[cold]
-    pub(in crate::simulation) fn sight(&mut self, node: NodeId, moment: Moment) {
+    pub(in crate::timed_simulation) fn sight(&mut self, node: NodeId, moment: Moment) {
         let Ambushes { waiting, seen, .. } = &mut self.programs.ambushes;
         let previous = seen.insert((node, moment), self.now);
         let Some(ready) = self.world.ready.filter(|ready| *ready <= self.now) else { return };
@@ -73,7 +73,7 @@ impl Engine {
 
     /// Ends the wait of an ambush, unless it has struck already.
     #[cold]
-    pub(in crate::simulation) fn end_ambush(&mut self, number: usize) {
+    pub(in crate::timed_simulation) fn end_ambush(&mut self, number: usize) {
         if let Some(ambush) = self.programs.ambushes.waiting.remove(&number).filter(|ambush| ambush.is_timed)
         {
             self.strike(&ambush, Duration::ZERO);

@@ -42,7 +42,7 @@ impl Caveats {
         }
     }
 
-    pub(in crate::simulation) fn add(&mut self, kind: Caveat, what: String, node: &str) {
+    pub(in crate::timed_simulation) fn add(&mut self, kind: Caveat, what: String, node: &str) {
         self.0.entry(kind).or_default().entry(what).or_default().insert(node.to_string());
     }
 }

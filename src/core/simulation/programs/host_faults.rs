@@ -9,15 +9,15 @@ use crate::world::Event;
 
 /// The faults that handlers can ask about. They share one reference, which each event copies.
 #[derive(Clone, Default)]
-pub(in crate::simulation) struct HostFaults {
+pub(in crate::timed_simulation) struct HostFaults {
     /// See [`Context::ip_faults`](crate::process::Context::ip_faults).
-    pub(in crate::simulation) ip: Vec<Fault>,
+    pub(in crate::timed_simulation) ip: Vec<Fault>,
     /// See [`Context::thread_faults`](crate::process::Context::thread_faults). A case can have thousands.
-    pub(in crate::simulation) threads: Vec<(NodeId, ThreadFault)>,
+    pub(in crate::timed_simulation) threads: Vec<(NodeId, ThreadFault)>,
 }
 
 impl Engine {
-    pub(in crate::simulation) fn apply_host_fault(&mut self, fault: &Fault) {
+    pub(in crate::timed_simulation) fn apply_host_fault(&mut self, fault: &Fault) {
         match *fault {
             Fault::Readdress(node) if !self.has_kernel(node) || self.is_finished_job(node) => {}
             Fault::Readdress(node) if self.world.is_up(node) => {
