@@ -97,8 +97,9 @@ pub mod testing {
 /// Lessons, tasks and sliders of the trace viewer.
 pub mod viewer {
     pub use crate::run::case::describe_case;
-    pub use crate::viewer::{Caption, Moment, Point, Price, Task, TaskControls, TaskDetails};
-    pub use crate::viewer::{Entry, EntryKind, Excerpts, Explanation, Label, Reading, Stop, Symptom};
+    pub use crate::observe::account::{Entry, EntryKind};
+    pub use crate::viewer::{Caption, Moment, Point, Price, Task, TaskControls};
+    pub use crate::viewer::{Excerpts, Explanation, Label, Reading, Stop, Symptom};
     #[cfg(feature = "plot")]
     pub use crate::viewer::{base64, sweep_page};
 }

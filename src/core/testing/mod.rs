@@ -120,12 +120,11 @@ impl<'a> Sweep<'a> {
         let mut sweep = of_experiment(experiment, Policy::default(), Box::new(Targets), Budgets::OF_CODE);
 
         // If the scenario panics, its runs report that.
-        let Checks { properties, promises, targets, finders } =
+        let Checks { properties, promises, targets } =
             caught(|| checks_with_defaults(&(sweep.experiment.scenario)(0))).unwrap_or_default();
         sweep.experiment.properties = properties;
         sweep.experiment.promises = promises;
-        sweep.experiment.faults.targets = targets;
-        finders
+        targets
             .into_iter()
             .fold(sweep.ending(), |sweep, (name, find)| sweep.target(&name, move |world| find(world)))
     }

@@ -26,7 +26,7 @@ use crate::properties::judge::Checked;
 use crate::properties::property::When;
 use crate::replay::report::Cause;
 use crate::replay::shrink::{Shrinking, Shrunk};
-use crate::run::case::{Case, Failure, Redraw};
+use crate::run::case::{Case, Failure};
 use crate::run::experiment::{Experiment, Stop, Trial};
 use crate::simulation::programs::Programs;
 use crate::simulation::{Caveats, Engine};
@@ -55,8 +55,6 @@ pub struct Finding {
     pub trace: Option<Trace>,
     /// Lets its further runs reuse the turns of programs.
     pub memo: Memo,
-    /// Without one, only threads are perturbed.
-    has_nemesis: bool,
     tolerance: Option<Tolerance>,
     has_lossy_network: bool,
     /// The number of events, the digest and the caveats of the run that was [repeated](Self::repeat) last.
@@ -94,7 +92,6 @@ impl Finding {
             digest: None,
             is_preceded: false,
             is_adopted: false,
-            has_nemesis: experiment.faults.searched().is_some(),
             tolerance: experiment.faults.tolerance.clone(),
             has_lossy_network: sim.as_ref().is_some_and(Engine::loses_messages),
             caveats: Caveats::default(),
@@ -182,7 +179,7 @@ impl Finding {
         }
 
         if let Some(Shrunk { case, .. }) = &self.shrunk
-            && case.redraws.contains(&Redraw::NO_TRIGGERS)
+            && case.cancels_triggers
         {
             let mut sim = (experiment.scenario)(case.seed);
             sim.cancel_triggers();
