@@ -96,10 +96,13 @@ pub mod testing {
 
 /// Lessons, tasks and sliders of the trace viewer.
 pub mod viewer {
-    pub use crate::run::case::describe_case;
     pub use crate::observe::account::{Entry, EntryKind};
+    #[cfg(feature = "plot")]
+    pub use crate::plot::spacetime::screen::{add_sketch, is_short};
+    pub use crate::run::case::describe_case;
+    pub use crate::viewer::{Annotations, Simulator, annotations, events, explain, has_station};
     pub use crate::viewer::{Caption, Moment, Point, Price, Task, TaskControls};
     pub use crate::viewer::{Excerpts, Explanation, Label, Reading, Stop, Symptom};
     #[cfg(feature = "plot")]
-    pub use crate::viewer::{base64, sweep_page};
+    pub use crate::viewer::{base64, packed_run, sweep_page};
 }

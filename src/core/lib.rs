@@ -213,7 +213,7 @@ pub mod simulation {
         //!
         #![doc = include_str!("viewer/format.md")]
 
-        pub use crate::viewer::{Engine, Format, Page, Parameter, Recording, Run};
+        pub use crate::viewer::{Format, Page, Parameter, Recording, Run};
     }
 }
 

@@ -26,6 +26,7 @@ use netsplit::internal::judge::{Checked, first_violated};
 use netsplit::internal::programs::NO_CRASH_LOOP;
 use netsplit::internal::shrink::{Heard, Listener};
 use netsplit::internal::tally::{Allowed, CheckTally, Counter, Extent, Policy, Tally, Verdict, Verdicts};
+use netsplit::internal::viewer::annotations;
 use netsplit::internal::{Budgets, assertions, engine, metrics, search, testing};
 use netsplit::observe::impact::Impact;
 use netsplit::observe::metrics::Metrics;
@@ -499,7 +500,8 @@ impl Runner {
             trial: Trial { faults, ..*trial },
         };
         let outcome = if observe.story && is_whole { self.model.outcome(&ended) } else { Vec::new() };
-        recording.set_outcome(end, outcome.clone());
+        annotations(&mut recording).outcome.clone_from(&outcome);
+        annotations(&mut recording).outcome_at = end;
 
         let entries = self.effects.entries(&sim);
         let unsynced = sim.world().ids().map(|node| sim.world().storage(node).unsynced()).sum();
@@ -558,7 +560,7 @@ impl Runner {
         if observe.recording.is_some() {
             finished.metrics.set_leaders(finished.recording.leaders());
             finished.recording.set_metrics(finished.metrics.clone());
-            finished.recording.set_inconclusive(finished.tally.reasons());
+            annotations(&mut finished.recording).inconclusive = finished.tally.reasons();
         }
         Some(())
     }

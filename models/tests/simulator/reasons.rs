@@ -2,6 +2,7 @@
 
 use netsplit::check::shrink::Case;
 use netsplit::internal::experiment::Trial;
+use netsplit::internal::viewer;
 use netsplit::internal::viewer::{Explanation, Symptom};
 use netsplit::observe::metrics::Operation;
 use netsplit::prelude::*;
@@ -45,7 +46,7 @@ fn answered(operation: &Operation) -> Option<Time> {
 fn explain(run: &Finished, operation: &Operation) -> Option<Explanation> {
     let symptom = if answered(operation).is_some() { Symptom::Slow } else { Symptom::Unanswered };
     let end = operation.responded.map_or(run.end, |(at, _)| at);
-    run.recording.explain(operation.client, operation.invoked..end, Some(symptom))
+    viewer::explain(&run.recording, operation.client, operation.invoked..end, Some(symptom))
 }
 
 fn reason(run: &Finished, operation: &Operation) -> Option<String> {

@@ -3,6 +3,7 @@
 use super::{run, runner, shipped, with_section};
 use netsplit::check::shrink::Case;
 use netsplit::internal::experiment::Trial;
+use netsplit::internal::viewer;
 use netsplit::process::Outcome;
 use netsplit::simulation::time::Time;
 use netsplit_scenario::internal::runner::{Finished, Observe};
@@ -27,7 +28,7 @@ fn offers(name: &str, case: &Case, node: usize, microseconds: u64) -> Json {
 }
 
 fn events(finished: &Finished) -> Vec<String> {
-    finished.recording.events().collect()
+    viewer::events(&finished.recording).collect()
 }
 
 /// Returns the lines of a case for all that a node offers.

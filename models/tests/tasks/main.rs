@@ -10,7 +10,7 @@ mod steps;
 #[path = "../support/mod.rs"]
 mod support;
 
-use netsplit::internal::viewer::Task;
+use netsplit::internal::viewer::{self, Annotations, Task};
 use netsplit::simulation::page::Run;
 use netsplit_command::internal::Portable;
 use netsplit_scenario::internal::file::overrides::Setting;
@@ -46,10 +46,10 @@ fn solved(scenario: &Portable, seed: u64, solution: &[String]) -> Json {
 /// Returns what is wrong with the tasks of a scenario.
 fn wrong(scenario: &Portable) -> Vec<String> {
     let name = &scenario.name;
-    let page = scenario.page(&netsplit_models::all()).unwrap_or_else(|error| panic!("{name}: {error:#}"));
-    let (seed, tasks) = (page.runs[0].seed, page.runs[0].tasks.clone());
-    assert_eq!(page.runs[0].point.is_some(), scenario.text.contains("\n[point]"), "the point of {name}");
-    drop(page);
+    let mut page = scenario.page(&netsplit_models::all()).unwrap_or_else(|error| panic!("{name}: {error:#}"));
+    let seed = page.runs[0].seed;
+    let Annotations { tasks, point, .. } = annotations_of(page.runs.remove(0));
+    assert_eq!(point.is_some(), scenario.text.contains("\n[point]"), "the point of {name}");
     let problem = |(place, task): (usize, &Task)| {
         let changed = &solved(scenario, seed, &task.solution)["tasks"][place];
         let is_short = task.most_changes.is_none_or(|most| task.solution.len() <= most);
@@ -99,6 +99,10 @@ fn runner(Portable { name, text, matrix }: &Portable, settings: &[String]) -> Re
     Scenario::parse(format!("{name}.toml"), name.clone(), text.clone(), &Setting::all(settings), matrix)
         .and_then(|scenario| Runner::new(&netsplit_models::all(), scenario))
         .map_err(|error| format!("{error:#}"))
+}
+
+fn annotations_of(mut run: Run) -> Annotations {
+    viewer::annotations(&mut run.recording).clone()
 }
 
 fn lesson(name: &str) -> Run {
@@ -182,15 +186,16 @@ fn clients_also_wait_for_operations_that_time_out_or_never_end() {
     let task = "[[tasks]]\ntext = \"Wait.\"\ngoal = [\"longest latency >= 200\"]\n";
     for (name, wait) in [("store_no_answer", 200), ("two_phase_commit_crash", 500)] {
         let scenario = Portable { text: shipped(name).text + task, ..shipped(name) };
-        let task = scenario.page(&netsplit_models::all()).expect("a valid scenario").runs[0].tasks[0].clone();
+        let mut page = scenario.page(&netsplit_models::all()).expect("a valid scenario");
+        let task = annotations_of(page.runs.remove(0)).tasks.remove(0);
         assert!(task.reached && task.now == format!("longest latency: {wait} ms"), "{task:?}");
     }
 }
 
 #[test]
 fn work_that_is_under_way_at_the_end_is_a_price_only_if_the_system_is_stuck() {
-    assert_eq!(lesson("two_phase_commit_blocking").prices, []);
-    assert_eq!(lesson("election_split_votes").prices.len(), 3);
+    assert_eq!(annotations_of(lesson("two_phase_commit_blocking")).prices, []);
+    assert_eq!(annotations_of(lesson("election_split_votes")).prices.len(), 3);
 }
 
 #[test]

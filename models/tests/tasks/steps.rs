@@ -2,6 +2,7 @@
 
 use super::{shipped, solved, with_section};
 use netsplit::internal::experiment::Trial;
+use netsplit::internal::viewer;
 use netsplit_command::internal::Portable;
 use netsplit_scenario::internal::page::captions;
 use netsplit_scenario::internal::runner::Observe;
@@ -11,7 +12,7 @@ fn captioned(scenario: &Portable, settings: &[String]) -> Result<(usize, usize),
     let runner = super::runner(scenario, settings).expect("a valid scenario");
     let finished = runner.run(&Trial::of(runner.scenario.content.seed), &Observe::PAGE).expect("a run");
     let captions = captions(&runner.scenario, &finished.recording).map_err(|error| error.to_string())?;
-    Ok((captions.last().map_or(0, |last| last.events), finished.recording.events().count()))
+    Ok((captions.last().map_or(0, |last| last.events), viewer::events(&finished.recording).count()))
 }
 
 #[test]

@@ -6,11 +6,13 @@ use crate::results::failure::{of_seed, shrink};
 use anyhow::{Context, Result, bail};
 use netsplit::check::shrink::Options as Search;
 use netsplit::internal::driver::Driver;
+use netsplit::internal::viewer::annotations;
 use netsplit::simulation::page::Page;
 use netsplit_scenario::internal::runner::Runner;
 use netsplit_scenario::{KnownBug, Models};
 use std::collections::BTreeMap;
 use std::fmt::Write;
+use std::mem::take;
 
 /// A scenario in the list of all.
 #[derive(Clone, Debug)]
@@ -124,10 +126,12 @@ pub fn exercise_page(models: &Models, number: usize) -> Result<Page> {
     let mut run =
         found.page_run(&runner)?.with_context(|| format!("bug {number}: its failure does not shrink"))?;
     let mut page = page(&runner, &runner_with)?;
-    run.tasks = page.runs.remove(0).tasks;
-    for task in &mut run.tasks {
+    let mut whole = page.runs.remove(0);
+    let mut tasks = take(&mut annotations(&mut whole.recording).tasks);
+    for task in &mut tasks {
         (task.reached, task.now) = (false, "violated checks: 1".to_string());
     }
+    annotations(&mut run.recording).tasks = tasks;
     page.runs.push(run);
     page.parameters.retain(|parameter| parameter.name != "mistake");
     Ok(page)

@@ -8,6 +8,7 @@ use anyhow::{Context, Result, anyhow, bail};
 use netsplit::check::shrink::{Case, Failure};
 use netsplit::internal::experiment::Trial;
 use netsplit::internal::judge::Checked;
+use netsplit::internal::viewer::{add_sketch, annotations};
 use netsplit::simulation::page::{Page, Parameter, Run};
 use netsplit::simulation::time::{Duration, Time, format_span};
 use netsplit_scenario::Models;
@@ -95,10 +96,11 @@ impl Change {
         let test = failure.and_then(|failure| rust_test::test(runner, case, &failure));
         let trial = if self.case.is_some() { Trial::case(case) } else { Trial::of(case.seed) };
         let tasks = changed_tasks(runner, &finished, &self.settings, &trial)?;
-        let mut run = Run { test: test.unwrap_or_default(), tasks, ..run("", case, &finished) };
+        let mut run = Run { test: test.unwrap_or_default(), ..run("", case, &finished) };
+        annotations(&mut run.recording).tasks = tasks;
         finished.violated().inspect(|check| runner.explain(&trial, &check.name, false, &mut run.recording));
         if self.sketch {
-            run.recording.add_sketch();
+            add_sketch(&mut run.recording);
         }
         Ok(run)
     }

@@ -7,6 +7,7 @@ use anyhow::Result;
 use netsplit::internal::experiment::Trial;
 use netsplit::internal::figures::Basis;
 use netsplit::internal::units::TimeUnit;
+use netsplit::internal::viewer;
 use netsplit::internal::viewer::{Excerpts, Reading, Stop};
 use netsplit::observe::metrics::Metrics;
 use netsplit::plot::{Measure, Runs};
@@ -15,7 +16,7 @@ use netsplit::simulation::time::{Time, parse_span};
 use netsplit_scenario::internal::did_you_mean::unknown;
 use netsplit_scenario::internal::file::Scenario;
 use netsplit_scenario::internal::file::slider::SliderEntry;
-use netsplit_scenario::internal::page::run;
+use netsplit_scenario::internal::page::{add_verdicts, run};
 use netsplit_scenario::internal::runner::{Finished, Observe, Runner};
 use std::ops::RangeInclusive;
 use std::time::Duration;
@@ -251,18 +252,23 @@ fn recorded(
         fraction.map_or(Time::MAX, |fraction| Time::ZERO + (finished.end - Time::ZERO).mul_f64(fraction));
     let observe = if fraction.is_some() { Observe::OVERVIEW } else { Observe::PAGE };
     let mut recording = runner.run(&Trial { limit, ..Trial::of(seed) }, &observe)?.recording;
-    let is_short = fraction.is_none() && recording.is_short();
-    if recording.has_station() && !is_short {
+    let is_short = fraction.is_none() && viewer::is_short(&recording);
+    if viewer::has_station(&recording) && !is_short {
         recording = after_warm_up(runner, finished, limit - Time::ZERO).unwrap_or(recording);
+    }
+
+    if is_short {
+        viewer::add_sketch(&mut recording);
     }
 
     // Beside the beginning of a run, its outcome would seem to contradict the picture.
     let is_told = fraction.is_none() || finished.violated().is_some();
-    recording.set_outcome(finished.end, if is_told { finished.outcome.clone() } else { Vec::new() });
-    recording.set_stop(stop);
-    if is_short {
-        recording.add_sketch();
-    }
+    let annotations = viewer::annotations(&mut recording);
+    annotations.outcome = if is_told { finished.outcome.clone() } else { Vec::new() };
+    annotations.outcome_at = finished.end;
+    annotations.stop = Some(stop);
+
+    add_verdicts(&mut recording, finished);
     Ok(Run { recording, ..run(value, &finished.case(seed), finished) })
 }
 

@@ -46,9 +46,6 @@ pub struct Random {
 
 /// The number of low bits in a client's address that hold attempt and slot. The bits above hold the operation.
 const SLOT_BITS: u64 = 24;
-/// These slots always yield zero. Only a wait that spans over 60 bursts of arrivals reaches them, but sampling
-/// them would change such runs, and so needs a new [`ENGINE`](crate::ENGINE).
-const ZERO_SLOTS: std::ops::Range<u64> = 125..128;
 
 impl Random {
     /// Creates the generator for `seed`.
@@ -66,9 +63,6 @@ impl Random {
     /// Returns the random number at `address` of the client at `place`.
     #[inline]
     pub(crate) fn of_client(&self, place: u64, address: u64) -> u64 {
-        if ZERO_SLOTS.contains(&(address & ((1 << SLOT_BITS) - 1))) {
-            return 0;
-        }
         let operation = address >> SLOT_BITS;
         self.source(Domain::Client, place, operation).at(Domain::Client, place, address)[0]
     }

@@ -117,7 +117,7 @@ impl Engine {
         }
     }
 
-    #[doc(hidden)]
+    /// Declares a target such as `@leader`, at which faults can aim. `find` returns its node at the time of a fault.
     pub fn add_target(&mut self, name: &str, find: Finder) {
         self.checking.finders.push((name.to_string(), find));
     }

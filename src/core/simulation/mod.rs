@@ -51,7 +51,7 @@ pub use crate::base::{clock, time};
 pub use crate::world::{Checkpoint, World};
 pub use engine::Engine;
 pub use observers::Observed;
-pub use parts::Checks;
+pub use parts::{Checks, Finder};
 pub use pending::Target;
 pub use programs::caveats::Caveats;
 #[cfg(feature = "explorer")]

@@ -15,7 +15,8 @@ use std::marker::PhantomData;
 use std::sync::{Arc, Mutex, PoisonError};
 
 /// A [`Target`](super::Target) that can capture.
-pub(crate) type Finder = Arc<dyn Fn(&World) -> Option<NodeId> + Send + Sync>;
+/// Finds the node of a [target](Engine::add_target), if it has one now.
+pub type Finder = Arc<dyn Fn(&World) -> Option<NodeId> + Send + Sync>;
 
 /// The checks that a part brings into a simulation. See [`Engine::declare_part`].
 #[derive(Default)]
@@ -25,8 +26,7 @@ pub struct Checks {
     pub properties: Vec<Property<'static>>,
     /// The guarantees for the history of calls to it.
     pub promises: Vec<Promise<'static>>,
-    /// See [`add_target`](Self::add_target).
-    #[doc(hidden)]
+    /// The targets at which faults can aim, by their names.
     pub targets: Vec<(String, Finder)>,
 }
 
@@ -101,7 +101,6 @@ impl Engine {
     ///
     /// # Panics
     /// Panics if another part has the same function `checks`: properties find nodes by their type, and would mix up the two parts.
-    #[doc(hidden)]
     #[track_caller]
     pub fn add_checks<F: Fn() -> Checks + 'static>(&mut self, name: &str, checks: F) {
         if let Some(other) = self.checking.parts.iter().find(|other| other.kind == TypeId::of::<F>()) {
@@ -123,7 +122,6 @@ impl Engine {
     }
 
     /// Returns the checks of all parts.
-    #[doc(hidden)]
     pub fn checks(&self) -> Checks {
         let unprefixed: Vec<Checks> = self.checking.parts.iter().map(|part| (part.checks)()).collect();
         let is_shared = |check: &str| unprefixed.iter().filter(|checks| checks.has(check)).count() > 1;

@@ -26,3 +26,4 @@ pub use layout::Table;
 pub use reading::{Flaw, Reading};
 pub(crate) use reading::{Range, Values};
 pub use split::{Row, rows};
+pub use topology::read_topology;

@@ -24,7 +24,7 @@ impl Topology {
     #[track_caller]
     pub fn from_csv(text: &str) -> Result<Topology, TopologyError> {
         let mut reading = Reading::new("the table");
-        let mut topology = Topology::from_table(text, None, &Keys::default(), &mut reading);
+        let mut topology = read_topology(text, None, &Keys::default(), &mut reading);
         if let Some(refusal) = reading.refusals.first() {
             topology = Err(refusal.clone());
         }
@@ -35,25 +35,24 @@ impl Topology {
         }
         Ok(topology)
     }
+}
 
-    /// Like [`from_csv`](Self::from_csv), with the keys of a scenario.
-    #[doc(hidden)]
-    pub fn from_table(
-        text: &str,
-        columns: Option<&[String; 3]>,
-        keys: &Keys,
-        reading: &mut Reading,
-    ) -> Result<Topology, Flaw> {
-        let Matrix { regions, times } = Matrix::parse(text, columns, keys, reading)?;
-        let one_way = |from: usize, to: usize| match times[from][to].or(times[to][from]) {
-            Some(delay) if keys.is_one_way == Some(true) => Some(delay),
-            Some(round_trip) => Some(round_trip / 2),
-            None => (from == to).then_some(Duration::ZERO),
-        };
-        let all = 0..regions.len();
-        let one_way = all.clone().map(|from| all.clone().map(|to| one_way(from, to)).collect()).collect();
-        Ok(Topology::without_jitter(regions, one_way))
-    }
+/// Like [`from_csv`](Topology::from_csv), with the keys of a scenario.
+pub fn read_topology(
+    text: &str,
+    columns: Option<&[String; 3]>,
+    keys: &Keys,
+    reading: &mut Reading,
+) -> Result<Topology, Flaw> {
+    let Matrix { regions, times } = Matrix::parse(text, columns, keys, reading)?;
+    let one_way = |from: usize, to: usize| match times[from][to].or(times[to][from]) {
+        Some(delay) if keys.is_one_way == Some(true) => Some(delay),
+        Some(round_trip) => Some(round_trip / 2),
+        None => (from == to).then_some(Duration::ZERO),
+    };
+    let all = 0..regions.len();
+    let one_way = all.clone().map(|from| all.clone().map(|to| one_way(from, to)).collect()).collect();
+    Ok(Topology::without_jitter(regions, one_way))
 }
 
 #[cfg(test)]

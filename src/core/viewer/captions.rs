@@ -1,24 +1,10 @@
 //! Captions for the first events of a run. The trace viewer steps from one to the next.
 
 use super::json::Json;
-use super::lesson::Caption;
 use super::recording::Recording;
 use crate::observe::trace::Kind;
 
 impl Recording {
-    /// Returns each arrival or loss of a message, each timer and each fault in the syntax of `steps.events`:
-    /// `broker receives Ping from client-0 at 10ms`.
-    #[doc(hidden)]
-    pub fn events(&self) -> impl Iterator<Item = String> {
-        self.listed().map(|row| format!("{} at {}", self.as_listed(row), self.trace.rows[row].time))
-    }
-
-    /// Gives the first events their captions.
-    #[doc(hidden)]
-    pub fn set_captions(&mut self, captions: Vec<Caption>) {
-        self.captions = captions;
-    }
-
     fn listed(&self) -> impl Iterator<Item = usize> {
         let events = self.trace.events.iter().copied();
         events.filter(|row| !matches!(self.trace.rows[*row].kind, Kind::Started | Kind::Synced))
@@ -35,7 +21,7 @@ impl Recording {
     }
 
     pub(super) fn write_captions(&self, json: &mut Json) {
-        json.list(&self.captions, |json, caption| {
+        json.list(&self.annotations.captions, |json, caption| {
             let rows = self.listed().nth(caption.events).unwrap_or(self.trace.rows.len());
             json.object(&[
                 ("rows", &|json| json.plain(rows)),
@@ -54,4 +40,12 @@ impl Recording {
             ]);
         });
     }
+}
+
+/// Returns each arrival or loss of a message, each timer and each fault in the syntax of `steps.events`:
+/// `broker receives Ping from client-0 at 10ms`.
+pub fn events(recording: &Recording) -> impl Iterator<Item = String> {
+    recording
+        .listed()
+        .map(|row| format!("{} at {}", recording.as_listed(row), recording.trace.rows[row].time))
 }

@@ -22,16 +22,17 @@ pub struct Point {
 }
 
 /// A caption for some consecutive events of a recording.
-#[doc(hidden)]
 #[derive(Clone, Debug)]
 pub struct Caption {
     /// The number of events that have happened when it is shown.
     pub events: usize,
+    /// The sentence that is shown.
     pub text: String,
     /// The states that have changed since the caption before, in words.
     pub states: Vec<(NodeId, String)>,
     /// A question that the next caption answers, or an empty text.
     pub question: String,
+    /// The answers to choose from.
     pub choices: Vec<String>,
     /// The right choice, or an empty text.
     pub answer: String,

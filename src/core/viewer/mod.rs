@@ -3,6 +3,7 @@
 //! The scripts and styles are in `web/`, and `format.md` describes the JSON that they read.
 
 mod account;
+mod annotations;
 mod captions;
 mod cause;
 mod excerpt;
@@ -20,16 +21,18 @@ mod trace;
 use crate::observe::account::Entry;
 pub use crate::observe::trace::{Explanation, Label, Symptom};
 use crate::properties::judge::{CUT, Checked, without_reason};
+pub use annotations::Annotations;
+pub use captions::events;
 pub use excerpt::Excerpts;
 pub use export::Format;
 #[cfg(feature = "plot")]
 pub(crate) use export::sequence;
 use json::Json;
 pub use lesson::{Caption, Moment, Point, Price, Task, TaskControls};
-pub use recording::Recording;
+pub use recording::{Recording, annotations, explain, has_station};
 pub use slider::{Reading, Stop};
 #[cfg(feature = "plot")]
-pub use sweep::{base64, sweep_page};
+pub use sweep::{base64, packed_run, sweep_page};
 
 /// A run and what is known about it.
 #[derive(Clone, Debug, Default)]
@@ -46,23 +49,8 @@ pub struct Run {
     pub command: String,
     /// The source of a test that repeats it.
     pub test: String,
-    /// The verdicts.
-    #[doc(hidden)]
-    pub checks: Vec<Checked>,
     /// Figures, by their names.
     pub figures: Vec<(String, String)>,
-    /// The point of the run, if it is that of a lesson.
-    #[doc(hidden)]
-    pub point: Option<Point>,
-    /// Questions to a class.
-    #[doc(hidden)]
-    pub moments: Vec<Moment>,
-    /// What was not promised, and happened.
-    #[doc(hidden)]
-    pub prices: Vec<Price>,
-    /// Tasks for the reader, who can change the run in `netsplit lab` and on the site.
-    #[doc(hidden)]
-    pub tasks: Vec<Task>,
     /// What happened.
     pub recording: Recording,
 }
@@ -85,13 +73,12 @@ pub struct Page {
     pub parameters: Vec<Parameter>,
     /// The simulator, if the page runs it in the browser.
     #[doc(hidden)]
-    pub engine: Option<Engine>,
+    pub engine: Option<Simulator>,
 }
 
 /// The simulator as WebAssembly.
 #[derive(Clone, Debug, Default)]
-#[doc(hidden)]
-pub struct Engine {
+pub struct Simulator {
     /// The address of the file, relative to the page.
     pub url: String,
     /// The fields that a page sends with each change: they name the scenario.
@@ -100,7 +87,6 @@ pub struct Engine {
 
 /// A parameter that the reader of a page can change.
 #[derive(Clone, Debug, Default)]
-#[doc(hidden)]
 pub struct Parameter {
     /// The name, as in `--set NAME=VALUE`.
     pub name: String,
@@ -121,6 +107,7 @@ impl Run {
     }
 
     fn write(&self, json: &mut Json) {
+        let annotations = &self.recording.annotations;
         json.object(&[
             ("name", &|json| json.text(&self.name)),
             ("seed", &|json| json.text(&self.seed.to_string())),
@@ -129,38 +116,39 @@ impl Run {
             ("digest", &|json| json.text(&self.digest)),
             ("command", &|json| json.text(&self.command)),
             ("test", &|json| json.text(&self.test)),
-            ("checks", &|json| json.list(&self.checks, |json, check| self.write_check(json, check))),
+            ("checks", &|json| json.list(&annotations.checks, |json, check| self.write_check(json, check))),
             ("figures", &|json| write_figures(json, &self.figures)),
-            ("point", &|json| match &self.point {
+            ("point", &|json| match &annotations.point {
                 Some(point) => Point::write(json, point),
                 None => json.plain("null"),
             }),
-            ("outcome", &|json| json.list(&self.recording.outcome, |json, line| json.text(line))),
-            ("outcomeAt", &|json| json.plain(self.recording.outcome_at.as_nanoseconds())),
+            ("outcome", &|json| json.list(&annotations.outcome, |json, line| json.text(line))),
+            ("outcomeAt", &|json| json.plain(annotations.outcome_at.as_nanoseconds())),
             ("captions", &|json| self.recording.write_captions(json)),
             ("sketch", &|json| json.plain(self.recording.sketch.as_deref().unwrap_or("null"))),
-            ("stop", &|json| slider::write_stop(json, self.recording.stop.as_ref())),
+            ("stop", &|json| slider::write_stop(json, annotations.stop.as_ref())),
             ("excerpt", &|json| match self.recording.since {
                 Some(since) => json.object(&[("since", &|json| json.plain(since.as_nanoseconds()))]),
                 None => json.plain("null"),
             }),
             ("station", &|json| {
-                let Recording { schedule, sketch, stop, .. } = &self.recording;
-                schedule.write(json, sketch.is_some() || stop.is_some());
+                let Recording { schedule, sketch, .. } = &self.recording;
+                schedule.write(json, sketch.is_some() || annotations.stop.is_some());
             }),
-            ("account", &|json| json.list(&self.recording.account, Entry::write)),
+            ("account", &|json| json.list(&annotations.account, Entry::write)),
             ("cause", &|json| self.recording.write_cause(json)),
             ("hidesIds", &|json| json.plain(self.recording.hides_ids)),
-            ("moments", &|json| json.list(&self.moments, Moment::write)),
-            ("prices", &|json| json.list(&self.prices, Price::write)),
-            ("tasks", &|json| json.list(&self.tasks, Task::write)),
+            ("moments", &|json| json.list(&annotations.moments, Moment::write)),
+            ("prices", &|json| json.list(&annotations.prices, Price::write)),
+            ("tasks", &|json| json.list(&annotations.tasks, Task::write)),
             ("recording", &|json| self.recording.write(json)),
         ]);
     }
 
     fn write_check(&self, json: &mut Json, check: &Checked) {
+        let annotations = &self.recording.annotations;
         let mut breach = check.breach.clone().unwrap_or_default();
-        let mut reasons = self.checks.iter().zip(&self.recording.inconclusive);
+        let mut reasons = annotations.checks.iter().zip(&annotations.inconclusive);
         let inconclusive =
             reasons.find(|(own, _)| std::ptr::eq(*own, check)).and_then(|(_, why)| why.as_ref());
         if let Some(why) = inconclusive {
@@ -198,7 +186,7 @@ fn write_parameter(json: &mut Json, parameter: &Parameter) {
     ]);
 }
 
-fn write_engine(json: &mut Json, engine: &Engine) {
+fn write_engine(json: &mut Json, engine: &Simulator) {
     json.object(&[
         ("url", &|json| json.text(&engine.url)),
         ("fields", &|json| json.texts(engine.fields.clone())),
@@ -315,7 +303,7 @@ impl Page {
     pub fn to_files(mut self, name: &str) -> Vec<(String, String)> {
         let mut files = Vec::new();
         let is_long = |run: &Run| run.to_json().len() > LONGEST;
-        let fails = |run: &Run| !run.checks.iter().all(Checked::holds);
+        let fails = |run: &Run| !run.recording.annotations.checks.iter().all(Checked::holds);
         let is_shared = self.runs.first().is_some_and(|run| fails(run) && !is_long(run));
         for place in (1..self.runs.len()).rev() {
             if is_shared && is_long(&self.runs[place]) {

@@ -1,7 +1,6 @@
 //! The trace of a run, with all else that its page shows.
 
-use super::lesson::Caption;
-use super::slider::Stop;
+use super::annotations::Annotations;
 use super::station::Schedule;
 use crate::base::node::NodeId;
 use crate::base::sorted::Map;
@@ -10,7 +9,6 @@ use crate::faults::fault::describe;
 use crate::nodes::client::RequestId;
 use crate::nodes::process::{AnyValue, Mark};
 use crate::nodes::station::Snapshot;
-use crate::observe::account::Entry;
 use crate::observe::cause::Cause;
 use crate::observe::metrics::{Band, Metrics};
 use crate::observe::record::{Observer, Record, What};
@@ -30,19 +28,13 @@ pub struct Recording {
     pub(super) with_ids: Map<usize, String>,
     /// The faults and edits of its case, each with its sentence.
     pub(crate) case: Map<String, String>,
-    pub(super) captions: Vec<Caption>,
+    pub(crate) annotations: Annotations,
     /// The JSON of the space-time diagram, which `plot/spacetime/screen.rs` writes.
     pub(crate) sketch: Option<String>,
-    pub(super) stop: Option<Stop>,
     /// The start of an excerpt.
     pub(super) since: Option<Time>,
     pub(super) schedule: Arc<Schedule>,
-    pub(super) account: Vec<Entry>,
     pub(crate) cause: Option<Cause>,
-    pub(super) outcome: Vec<String>,
-    /// The end of the duration, which can be long after the last record.
-    pub(super) outcome_at: Time,
-    pub(super) inconclusive: Vec<Option<String>>,
     pub(super) hides_ids: bool,
     pub(super) metrics: Metrics,
 }
@@ -67,48 +59,6 @@ impl Recording {
 
     pub(super) fn of(trace: Trace) -> Self {
         Recording { trace: Arc::new(trace), ..Recording::default() }
-    }
-
-    /// Makes the run a stop of the slider of its page.
-    #[doc(hidden)]
-    pub fn set_stop(&mut self, stop: Stop) {
-        self.stop = Some(stop);
-    }
-
-    /// Returns the messages of the operation that a client has waited for `during` some time, and the reason for its symptom.
-    #[doc(hidden)]
-    pub fn explain(
-        &self,
-        client: NodeId,
-        during: Range<Time>,
-        symptom: Option<Symptom>,
-    ) -> Option<Explanation> {
-        self.trace.explain(client, during, symptom)
-    }
-
-    /// Returns whether a station has shown its jobs.
-    #[doc(hidden)]
-    pub fn has_station(&self) -> bool {
-        self.schedule.has_jobs()
-    }
-
-    /// Sets the account with which the page of a failure begins.
-    #[doc(hidden)]
-    pub fn set_account(&mut self, account: Vec<Entry>) {
-        self.account = account;
-    }
-
-    /// Sets the outcome of the run in the words of its subject, most important line first.
-    #[doc(hidden)]
-    pub fn set_outcome(&mut self, at: Time, outcome: Vec<String>) {
-        self.outcome_at = at;
-        self.outcome = outcome;
-    }
-
-    /// Sets for each check why the run has not exercised it.
-    #[doc(hidden)]
-    pub fn set_inconclusive(&mut self, reasons: Vec<Option<String>>) {
-        self.inconclusive = reasons;
     }
 
     /// Makes the page state the measures of these metrics, which can have a deadline, a warm-up and a drain.
@@ -155,6 +105,26 @@ impl Recording {
         }
         leaders
     }
+}
+
+/// Returns the annotations of a run, to read or to change them.
+pub fn annotations(recording: &mut Recording) -> &mut Annotations {
+    &mut recording.annotations
+}
+
+/// Returns the messages of the operation that a client has waited for `during` some time, and the reason for its symptom.
+pub fn explain(
+    recording: &Recording,
+    client: NodeId,
+    during: Range<Time>,
+    symptom: Option<Symptom>,
+) -> Option<Explanation> {
+    recording.trace.explain(client, during, symptom)
+}
+
+/// Returns whether a station has shown its jobs.
+pub fn has_station(recording: &Recording) -> bool {
+    recording.schedule.has_jobs()
 }
 
 impl Observer for Recording {

@@ -26,12 +26,9 @@ pub fn sweep_page(data: &str) -> String {
         .replace("/* data */", &masked(data).replace('<', "\\u003c"))
 }
 
-impl Run {
-    /// Returns its JSON as the page of a sweep embeds it.
-    #[doc(hidden)]
-    pub fn packed(&self) -> String {
-        packed(&self.to_json())
-    }
+/// Returns the JSON of a run as the page of a sweep embeds it.
+pub fn packed_run(run: &Run) -> String {
+    packed(&run.to_json())
 }
 
 /// Returns a text compressed with zlib, in Base64.

@@ -58,8 +58,7 @@ use anyhow::{Context, Result, anyhow, bail};
 use content::{LinksEntry, NetworkEntry, StorageEntry};
 use errors::{lookalike, misplaced};
 use netsplit::client::ClientOptions;
-use netsplit::internal::tables::Reading;
-use netsplit::network::topology::Topology;
+use netsplit::internal::tables::{Reading, read_topology};
 use netsplit::network::{Link, Probability};
 use netsplit::simulation::{Engine, World};
 use overrides::{Setting, Text};
@@ -518,7 +517,7 @@ impl Scenario {
         let (Some(entry), Some(matrix)) = (&self.content.topology, &self.matrix) else { return Ok(setup) };
         let mut reading = Reading::new(&matrix.file);
         let text = composed(&matrix.text);
-        let parsed = Topology::from_table(&text, entry.columns.as_ref(), &entry.keys(), &mut reading);
+        let parsed = read_topology(&text, entry.columns.as_ref(), &entry.keys(), &mut reading);
         let mut topology = tables::located(parsed, &reading)?;
         // The wrong columns can be the cause of a missing region or time.
         let source = format!("{reading}; the key `columns` chooses those of a list");

@@ -3,6 +3,7 @@
 use crate::did_you_mean::unknown;
 use crate::file::Scenario;
 use anyhow::{Result, ensure};
+use netsplit::internal::viewer;
 use netsplit::internal::viewer::Caption;
 use netsplit::simulation::page::Recording;
 use netsplit::simulation::{NodeId, role_of};
@@ -17,7 +18,7 @@ pub fn captions(scenario: &Scenario, recording: &Recording) -> Result<Vec<Captio
         return Ok(Vec::new());
     }
 
-    let (events, names) = (Vec::from_iter(recording.events()), recording.names());
+    let (events, names) = (Vec::from_iter(viewer::events(recording)), recording.names());
     let (mut captions, mut mistakes, mut told) = (Vec::new(), Vec::new(), 0);
     for step in &scenario.content.steps {
         for expected in &step.events {

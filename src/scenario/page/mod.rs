@@ -15,7 +15,7 @@ use anyhow::Result;
 use lesson::{point, prices};
 use netsplit::check::shrink::{Case, Failure};
 use netsplit::internal::experiment::{Faults, Stop, Trial};
-use netsplit::internal::viewer::describe_case;
+use netsplit::internal::viewer::{add_sketch, annotations, describe_case, is_short};
 use netsplit::plot::Drawing;
 use netsplit::simulation::page::{Page, Recording, Run};
 use netsplit::simulation::time::format_span;
@@ -65,25 +65,25 @@ pub fn whole(
     // A failure opens with its cause, and a point or a moment with the timeline.
     let has_other_view =
         finished.violated().is_some() || content.point.is_some() || !content.moments.is_empty();
-    if !content.steps.is_empty() || !has_other_view && run.recording.is_short() {
-        run.recording.add_sketch();
+    if !content.steps.is_empty() || !has_other_view && is_short(&run.recording) {
+        add_sketch(&mut run.recording);
     }
     if is_own {
         controls::check(runner, finished)?;
         match captions(scenario, &finished.recording) {
-            Ok(captions) => run.recording.set_captions(captions),
+            Ok(captions) => annotations(&mut run.recording).captions = captions,
             Err(error) => warn(&format!("the page leaves out the steps: {error}")),
         }
     }
-    Ok(Run {
-        command,
-        // The command that writes the figures reports those that cannot be drawn.
-        figures: shown(scenario.figures(&finished.metrics).into_iter().flatten().collect()),
-        point,
-        moments: moments.iter().map(|moment| moment.get_ref().moment()).collect(),
-        tasks: tasks(scenario, finished)?,
-        ..run
-    })
+
+    let lesson = annotations(&mut run.recording);
+    lesson.point = point;
+    lesson.moments = moments.iter().map(|moment| moment.get_ref().moment()).collect();
+    lesson.tasks = tasks(scenario, finished)?;
+
+    // The command that writes the figures reports those that cannot be drawn.
+    let figures = shown(scenario.figures(&finished.metrics).into_iter().flatten().collect());
+    Ok(Run { command, figures, ..run })
 }
 
 /// Warns that a run was too long to record. `what` shows the recording.
@@ -99,16 +99,22 @@ pub fn warn_if_cut(what: &str, recording: &Recording, warn: &dyn Fn(&str)) {
 pub fn run(name: &str, case: &Case, finished: &Finished) -> Run {
     let mut recording = finished.recording.clone();
     describe_case(case, &mut recording);
+    add_verdicts(&mut recording, finished);
     Run {
         name: name.to_string(),
         seed: case.seed,
         case: case.to_string(),
         digest: finished.digest.clone(),
-        checks: finished.checks.clone(),
-        prices: prices(finished),
         recording,
         ..Run::default()
     }
+}
+
+/// Lets the page of a recording show the verdicts of a run, and what else went wrong in it.
+pub fn add_verdicts(recording: &mut Recording, finished: &Finished) {
+    let annotations = annotations(recording);
+    annotations.checks.clone_from(&finished.checks);
+    annotations.prices = prices(finished);
 }
 
 /// Returns the names and the SVG of the figures that are not empty.

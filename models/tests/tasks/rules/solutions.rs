@@ -31,7 +31,7 @@ impl Task {
             let grader = runner(&setup.scenario, &[duration]).expect("a valid scenario").without_checks();
             Task { setup, place, grader }
         };
-        (0..crate::lesson(name).tasks.len()).map(task).collect()
+        (0..crate::annotations_of(crate::lesson(name)).tasks.len()).map(task).collect()
     }
 
     fn entry(&self) -> &TaskEntry {

@@ -8,8 +8,7 @@ use crate::results::url;
 use crate::system::output::Directory;
 use crate::system::terminal::{progress_bar, say, warn};
 use anyhow::{Result, bail};
-use netsplit::internal::viewer::base64;
-use netsplit::simulation::page::Engine;
+use netsplit::internal::viewer::{Simulator, base64};
 use netsplit_scenario::internal::file::{Scenario, inputs};
 use std::path::Path;
 
@@ -69,9 +68,9 @@ pub(super) fn export(lab: &Lab<'_>, mut site: Site, out: &Path, wasm: Option<&Pa
 }
 
 /// Returns the simulator of the page at `path`, with the fields of a [`Portable`](crate::internal::Portable).
-fn engine(path: &str, scenario: &Scenario) -> Engine {
+fn engine(path: &str, scenario: &Scenario) -> Simulator {
     let mut fields =
         vec![("name", scenario.name.clone()), ("text", scenario.text_with_requests(str::to_string))];
     fields.extend(scenario.matrix.iter().map(|matrix| ("matrix", matrix.text.clone())));
-    Engine { url: url::relative(path, wasm::FILE), fields }
+    Simulator { url: url::relative(path, wasm::FILE), fields }
 }

@@ -9,7 +9,7 @@ mod lanes;
 mod layout;
 mod narration;
 mod paint;
-mod screen;
+pub(crate) mod screen;
 mod script;
 mod slide;
 mod words;

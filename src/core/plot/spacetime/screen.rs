@@ -20,41 +20,6 @@ const WIDTHS: [i32; 3] = [1860, 1220, 556];
 const MAX_SCROLLED: usize = 2 * MAX_MESSAGES;
 
 impl Recording {
-    /// Returns whether the whole run makes a small space-time diagram.
-    #[doc(hidden)]
-    pub fn is_short(&self) -> bool {
-        let whole = Time::ZERO..=Time::MAX;
-        (1..=MAX_INSTANTS).contains(&self.times(&whole).len()) && {
-            let sequence = self.sequence(&whole);
-            sequence.messages.len() <= MAX_MESSAGES && lanes::shown(&sequence).len() <= MAX_LANES
-        }
-    }
-
-    /// Lets the page of the run open with its space-time diagram. That of a long run ends early, and says so.
-    #[doc(hidden)]
-    pub fn add_sketch(&mut self) {
-        let end = self.end_of_sketch();
-        let mut sequence = self.sequence(&(Time::ZERO..=end.unwrap_or(Time::MAX)));
-        sequence.count_timers_down(&self.trace);
-
-        let sheets = WIDTHS.map(|width| {
-            let lanes = |_: &[_], _| Lanes::across(&sequence, width);
-            let sheet =
-                |layout: &Layout<'_>, labels: &[Label<'_>]| (sheet(layout, labels), paint::legend(layout));
-            fit(&sequence, &lanes, i32::MAX, sheet).expect("a screen has no limits")
-        });
-        let cut = if end.is_some() { " · the run goes on; Details has all of it" } else { "" };
-
-        let mut json = Json::default();
-        json.object(&[
-            ("narration", &|json| write_narration(json, &self.trace, &sequence)),
-            ("timers", &|json| json.list(sequence.countdowns.keys(), Json::plain)),
-            ("footnote", &|json| json.text(&format!("{}{cut}", sheets[0].1))),
-            ("sheets", &|json| json.list(&sheets, |json, (sheet, _)| json.plain(sheet))),
-        ]);
-        self.sketch = Some(json.0);
-    }
-
     /// Returns the last time that the diagram has room for, unless it has room for all.
     fn end_of_sketch(&self) -> Option<Time> {
         let by_instants = self.times(&(Time::ZERO..=Time::MAX)).get(MAX_SCROLLED).copied();
@@ -64,6 +29,39 @@ impl Recording {
             _ => by_instants,
         }
     }
+}
+
+/// Returns whether the whole run makes a small space-time diagram.
+pub fn is_short(recording: &Recording) -> bool {
+    let whole = Time::ZERO..=Time::MAX;
+    (1..=MAX_INSTANTS).contains(&recording.times(&whole).len()) && {
+        let sequence = recording.sequence(&whole);
+        sequence.messages.len() <= MAX_MESSAGES && lanes::shown(&sequence).len() <= MAX_LANES
+    }
+}
+
+/// Lets the page of the run open with its space-time diagram. That of a long run ends early, and says so.
+pub fn add_sketch(recording: &mut Recording) {
+    let end = recording.end_of_sketch();
+    let mut sequence = recording.sequence(&(Time::ZERO..=end.unwrap_or(Time::MAX)));
+    sequence.count_timers_down(&recording.trace);
+
+    let sheets = WIDTHS.map(|width| {
+        let lanes = |_: &[_], _| Lanes::across(&sequence, width);
+        let sheet =
+            |layout: &Layout<'_>, labels: &[Label<'_>]| (sheet(layout, labels), paint::legend(layout));
+        fit(&sequence, &lanes, i32::MAX, sheet).expect("a screen has no limits")
+    });
+    let cut = if end.is_some() { " · the run goes on; Details has all of it" } else { "" };
+
+    let mut json = Json::default();
+    json.object(&[
+        ("narration", &|json| write_narration(json, &recording.trace, &sequence)),
+        ("timers", &|json| json.list(sequence.countdowns.keys(), Json::plain)),
+        ("footnote", &|json| json.text(&format!("{}{cut}", sheets[0].1))),
+        ("sheets", &|json| json.list(&sheets, |json, (sheet, _)| json.plain(sheet))),
+    ]);
+    recording.sketch = Some(json.0);
 }
 
 fn write_narration(json: &mut Json, trace: &Trace, sequence: &Sequence<'_>) {

@@ -72,7 +72,7 @@ impl Example {
             }
             _ => return None,
         };
-        recording.explain(self.client?, self.during.clone(), symptom)
+        recording.trace.explain(self.client?, self.during.clone(), symptom)
     }
 
     /// Returns whether it is an operation that went wrong.

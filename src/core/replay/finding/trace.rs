@@ -45,7 +45,7 @@ impl Trace {
     pub fn add_to(&self, recording: &mut Recording) {
         match self {
             Trace::Cause(cause) => recording.cause = Some((**cause).clone()),
-            Trace::Account(entries) => recording.set_account(entries.clone()),
+            Trace::Account(entries) => recording.annotations.account.clone_from(entries),
         }
     }
 }

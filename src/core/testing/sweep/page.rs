@@ -41,12 +41,12 @@ pub(super) fn recorded(
     recording: Observed<Recording>,
 ) -> viewer::Run {
     let mut recording = run.sim.observer(recording).clone();
-    recording.set_inconclusive(tally.reasons());
+    recording.annotations.checks.clone_from(&run.checks);
+    recording.annotations.inconclusive = tally.reasons();
     viewer::Run {
         name: name.to_string(),
         seed: trial.seed,
         case: trial.as_case().map_or_else(|| Case::new(trial.seed, &run.plan, &[]), Case::clone).to_string(),
-        checks: run.checks.clone(),
         recording,
         ..viewer::Run::default()
     }

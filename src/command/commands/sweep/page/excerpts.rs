@@ -3,7 +3,7 @@
 use super::points::Point;
 use crate::commands::sweep::row::Row;
 use crate::system::interrupt;
-use netsplit::internal::viewer::{Excerpts, Explanation};
+use netsplit::internal::viewer::{Excerpts, Explanation, packed_run};
 use netsplit::simulation::page::{Recording, Run};
 use netsplit::simulation::time::Time;
 use netsplit_scenario::internal::runner::Runner;
@@ -111,7 +111,7 @@ pub(super) fn record(runner: &Runner, excerpts: &[&Excerpt], points: &[Point]) -
     let recorded = |(recording, excerpt): (Option<Recording>, &&Excerpt)| {
         let recording = recording?;
         let explanations = excerpt.points.iter().map(|it| points[*it].example.explain(&recording)).collect();
-        Some(Recorded { packed: Run { seed, recording, ..Run::default() }.packed(), explanations })
+        Some(Recorded { packed: packed_run(&Run { seed, recording, ..Run::default() }), explanations })
     };
     recordings.into_iter().zip(excerpts).map(recorded).collect()
 }

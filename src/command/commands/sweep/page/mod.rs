@@ -18,7 +18,7 @@ use excerpts::Excerpt;
 use netsplit::internal::figures::{Examples, Table};
 use netsplit::internal::seeds::in_parallel;
 use netsplit::internal::tally::Status;
-use netsplit::internal::viewer::sweep_page;
+use netsplit::internal::viewer::{packed_run, sweep_page};
 use netsplit::simulation::page::Page;
 use netsplit_scenario::internal::page::page;
 use points::{Point, Points};
@@ -177,7 +177,7 @@ fn failures(results: &SweepResults) -> (Vec<Value>, Vec<(String, String)>) {
             let longest = if embedded == 0 && runs.is_empty() { LONGEST_FIRST } else { LONGEST_FAILURE };
             if embedded < MAX_FAILURES && run.to_json().len() <= longest {
                 embedded += 1;
-                runs.push(json!({"name": name, "packed": run.packed()}));
+                runs.push(json!({"name": name, "packed": packed_run(run)}));
             } else {
                 let file = format!("index-{}.html", files.len() + 2);
                 let links = vec![("The sweep".to_string(), "index.html".to_string())];
