@@ -123,6 +123,9 @@ pub enum Message {
     Inquire(TransactionId),
     /// The answer to the client.
     Reply(TransactionId, Decision),
+    /// The sender has the decision on disk, and will never be in doubt about it again. Only the presumed
+    /// variants send this.
+    Ack(TransactionId),
 }
 
 /// An entry in a node's log.

@@ -81,13 +81,18 @@ pub enum Message {
     Heartbeat { ballot: Ballot, next: Slot },
     /// To the leader: asks for the commands from `first` on, chosen or proposed.
     CatchUp { first: Slot },
+    /// Phase 2a for a batch: asks for votes for `first` and the slots after it. One `Accepted` for `first`
+    /// answers it.
+    AcceptBatch { ballot: Ballot, first: Slot, commands: Vec<Command> },
 }
 
 impl Message {
     /// Returns the ballot of a message that an acceptor refuses if it has promised a higher one.
     fn refusable(&self) -> Option<Ballot> {
         match self {
-            Message::Prepare { ballot, .. } | Message::Heartbeat { ballot, .. } => Some(*ballot),
+            Message::Prepare { ballot, .. }
+            | Message::AcceptBatch { ballot, .. }
+            | Message::Heartbeat { ballot, .. } => Some(*ballot),
             Message::Accept { vote, .. } => Some(vote.ballot),
             _ => None,
         }

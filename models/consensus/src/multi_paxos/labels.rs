@@ -17,12 +17,12 @@ pub(super) fn label(message: &Message) -> String {
         Message::Accept { slot, vote } => {
             format!("Accept(ballot {:?}, #{slot} {})", vote.ballot, command(&vote.command))
         }
+        Message::AcceptBatch { ballot, first, commands } => {
+            format!("AcceptBatch(ballot {ballot:?}, {})", batch(*first, commands))
+        }
         Message::Accepted { ballot, slot } => format!("Accepted(ballot {ballot:?}, #{slot})"),
         Message::Rejected { ballot, promised } => format!("Rejected(ballot {ballot:?} < {promised:?})"),
-        Message::Chosen { first, commands } => {
-            let chosen = (*first..).zip(commands).map(|(slot, it)| format!("#{slot} {}", command(it)));
-            format!("Chosen({})", Vec::from_iter(chosen).join(", "))
-        }
+        Message::Chosen { first, commands } => format!("Chosen({})", batch(*first, commands)),
         Message::Heartbeat { ballot, next } => format!("Heartbeat(ballot {ballot:?}, next #{next})"),
         Message::CatchUp { first } => format!("CatchUp(from #{first})"),
     }
@@ -35,6 +35,11 @@ pub(super) fn shown(votes: &Map<Slot, Vote>, chosen: &Map<Slot, Command>) -> Str
         (Some(own), known) if known.is_none_or(|it| *it == own.command) => Some(vote(slot, own)),
         (_, known) => Some(format!("#{slot} {} (chosen)", command(known?))),
     }))
+}
+
+fn batch(first: Slot, commands: &[Command]) -> String {
+    let slots = (first..).zip(commands).map(|(slot, it)| format!("#{slot} {}", command(it)));
+    Vec::from_iter(slots).join(", ")
 }
 
 fn vote(slot: Slot, vote: &Vote) -> String {

@@ -12,7 +12,7 @@ use super::learner::Learner;
 use super::{Command, Message, Slot, Vote};
 use crate::paxos::{Ballot, Quorums};
 use ages::Ages;
-use batches::{AcceptBatch, Batches};
+use batches::Batches;
 use election::Candidacy;
 use netsplit::client::{KeyValueOperation, RequestId};
 use netsplit::prelude::*;
@@ -307,8 +307,11 @@ impl Replica {
             {
                 ctx.send(from, Message::Accept { slot, vote: Vote { ballot: *ballot, command: *command } });
                 ages.on_resent(slot);
-            } else if let Some(batch) = batches.awaiting(from, *ballot, slot) {
-                batch.send(from, ctx);
+            } else if let Some(commands) = batches.awaiting(from, slot) {
+                ctx.send(
+                    from,
+                    Message::AcceptBatch { ballot: *ballot, first: slot, commands: commands.to_vec() },
+                );
                 ages.on_resent(slot);
             }
         }
@@ -338,11 +341,11 @@ impl Process for Replica {
         }
         match message {
             Message::Prepare { ballot, first } => self.on_prepare(from, ballot, first, ctx),
-            Message::Promise { ballot, votes } if ballot.proposer == from => {
-                self.on_accept_batch(AcceptBatch { ballot, votes }, ctx);
-            }
             Message::Promise { ballot, votes } => self.on_promise(from, ballot, votes, ctx),
             Message::Accept { slot, vote } => self.on_accept(from, slot, vote, ctx),
+            Message::AcceptBatch { ballot, first, commands } => {
+                self.on_accept_batch(from, ballot, first, &commands, ctx)
+            }
             Message::Accepted { ballot, slot } => self.on_accepted(from, ballot, slot, ctx),
             Message::Rejected { ballot, promised } => self.on_rejected(ballot, promised, ctx),
             Message::Heartbeat { ballot, next } => self.on_heartbeat(from, ballot, next, ctx),

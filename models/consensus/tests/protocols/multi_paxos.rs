@@ -401,3 +401,11 @@ fn followers_that_lack_nothing_still_vote_on_an_overdue_proposal() {
         .seeds(448..449)
         .measure();
 }
+
+#[test]
+fn a_batch_is_labelled_as_phase_2() {
+    let ballot = Ballot { round: 1, proposer: NodeId::new(0) };
+    let batch = Message::AcceptBatch { ballot, first: 4, commands: vec![Command::Nothing; 2] };
+    let expected = format!("AcceptBatch(ballot {ballot:?}, #4 no-op, #5 no-op)");
+    assert_eq!(MultiPaxos::label(&batch), Some(expected));
+}

@@ -68,9 +68,8 @@ impl Coordinator {
             Message::Prepared(transaction) => return self.on_prepared(from, transaction, ctx),
             Message::Refused(transaction) => return self.on_refused(from, transaction),
             Message::Inquire(transaction) => return self.on_inquire(from, transaction, ctx),
-            // A participant acknowledges a decision by sending it back.
-            Message::Decided(transaction, _) => self.on_ack(from, transaction, ctx),
-            Message::Prepare(_) | Message::Reply(..) => {}
+            Message::Ack(transaction) => self.on_ack(from, transaction, ctx),
+            Message::Prepare(_) | Message::Decided(..) | Message::Reply(..) => {}
         }
         None
     }

@@ -3,7 +3,6 @@
 //! It handles a message in two steps. [`Participant::log`] writes what the message changes, and [`Participant::answer`] then says
 //! only what is in the log.
 
-use super::variant::Ack;
 use super::{Ledger, Variant};
 use crate::two_phase_commit::{Decision, LogEntry, Message, TransactionId};
 use netsplit::prelude::*;
@@ -97,7 +96,7 @@ impl Participant {
             Message::Prepare(transaction) => self.on_prepare(transaction, ctx),
             Message::Inquire(transaction) => self.on_inquire(from, transaction, ctx),
             Message::Decided(transaction, decision) => self.on_decided(from, transaction, decision, ctx),
-            Message::Prepared(_) | Message::Refused(_) | Message::Reply(..) => {}
+            Message::Prepared(_) | Message::Refused(_) | Message::Reply(..) | Message::Ack(_) => {}
         }
     }
 
@@ -142,7 +141,7 @@ impl Participant {
             ctx.send(transaction.client, Message::Reply(transaction, decision));
         }
         if from == self.coordinator && self.variant.acknowledges(decision) {
-            ctx.send_labelled(from, Message::Decided(transaction, decision), Ack(transaction));
+            ctx.send(from, Message::Ack(transaction));
         }
     }
 

@@ -1,6 +1,6 @@
 //! The variants of two-phase commit. They differ in which decisions are acknowledged, and which records are forced to disk.
 
-use crate::two_phase_commit::{Decision, TransactionId};
+use crate::two_phase_commit::Decision;
 use serde::{Deserialize, Serialize};
 
 /// A variant, named after the outcome that its coordinator presumes for a transaction that it no longer keeps track of.
@@ -46,9 +46,3 @@ impl Variant {
         }
     }
 }
-
-/// A participant has the decision on disk, and will never be in doubt about it again.
-///
-/// The released `Message` cannot get another variant. So this travels as `Decided`, which otherwise never goes to the coordinator.
-#[derive(Clone, Debug, Hash)]
-pub(super) struct Ack(pub TransactionId);

@@ -8,31 +8,6 @@ use crate::paxos::Ballot;
 use netsplit::prelude::*;
 use netsplit::process::sorted::{Map, Set};
 
-/// Phase 2a: asks for these votes. One `Accepted` for the first slot answers it.
-///
-/// The released `Message` cannot get another variant. So it travels as a `Promise`, which has these fields and otherwise never comes from
-/// the proposer of its ballot.
-#[derive(Clone, Debug, Hash)]
-pub(super) struct AcceptBatch {
-    pub ballot: Ballot,
-    pub votes: Map<Slot, Vote>,
-}
-
-impl AcceptBatch {
-    fn new(ballot: Ballot, first: Slot, commands: &[Command]) -> AcceptBatch {
-        let votes = (first..).zip(commands).map(|(slot, &command)| (slot, Vote { ballot, command }));
-        AcceptBatch { ballot, votes: votes.collect() }
-    }
-
-    pub fn send(&self, to: NodeId, ctx: &mut Context<Replica>) {
-        ctx.send_labelled(
-            to,
-            Message::Promise { ballot: self.ballot, votes: self.votes.clone() },
-            self.clone(),
-        );
-    }
-}
-
 /// The batches of a leader.
 #[derive(Clone, Debug, Default, Hash)]
 pub(super) struct Batches {
@@ -43,9 +18,9 @@ pub(super) struct Batches {
 
 impl Batches {
     /// Returns the batch that begins at `first`, if `replica` has not accepted it.
-    pub fn awaiting(&self, replica: NodeId, ballot: Ballot, first: Slot) -> Option<AcceptBatch> {
+    pub fn awaiting(&self, replica: NodeId, first: Slot) -> Option<&[Command]> {
         let (commands, accepted) = self.proposed.get(&first)?;
-        if accepted.contains(&replica) { None } else { Some(AcceptBatch::new(ballot, first, commands)) }
+        if accepted.contains(&replica) { None } else { Some(commands) }
     }
 }
 
@@ -71,33 +46,39 @@ impl Replica {
             return;
         }
 
+        let ballot = leadership.ballot;
         let first = leadership.next;
-        let batch = AcceptBatch::new(leadership.ballot, first, collected);
-        leadership.next += collected.len() as Slot;
-        proposed.insert(first, (std::mem::take(collected), Set::new()));
+        let commands = std::mem::take(collected);
+        leadership.next += commands.len() as Slot;
+        proposed.insert(first, (commands.clone(), Set::new()));
         leadership.ages.on_proposed(first);
 
-        others.into_iter().for_each(|other| batch.send(other, ctx));
-        batch.votes.into_iter().for_each(|(slot, vote)| self.acceptor.accept(slot, vote, ctx));
-        ctx.sync();
+        // The others vote while the leader syncs its own votes.
+        ctx.broadcast(others, Message::AcceptBatch { ballot, first, commands: commands.clone() });
+        self.accept_batch(ballot, first, &commands, ctx);
         self.on_batch_accepted(ctx.id(), first, ctx);
     }
 
     /// Phase 2b: enabled unless a higher ballot has been promised.
     pub(super) fn on_accept_batch(
         &mut self,
-        AcceptBatch { ballot, votes }: AcceptBatch,
+        from: NodeId,
+        ballot: Ballot,
+        first: Slot,
+        commands: &[Command],
         ctx: &mut Context<Self>,
     ) {
-        if let Some(promised) = self.acceptor.refuses(ballot) {
-            return ctx.send(ballot.proposer, Message::Rejected { ballot, promised });
-        }
-        let Some(&first) = votes.keys().next() else { return };
-
         self.follow(ballot, ctx);
-        votes.into_iter().for_each(|(slot, vote)| self.acceptor.accept(slot, vote, ctx));
+        self.accept_batch(ballot, first, commands, ctx);
+        ctx.send(from, Message::Accepted { ballot, slot: first });
+    }
+
+    /// Votes for each command, and makes all votes durable with one sync.
+    fn accept_batch(&mut self, ballot: Ballot, first: Slot, commands: &[Command], ctx: &mut Context<Self>) {
+        for (slot, &command) in (first..).zip(commands) {
+            self.acceptor.accept(slot, Vote { ballot, command }, ctx);
+        }
         ctx.sync();
-        ctx.send(ballot.proposer, Message::Accepted { ballot, slot: first });
     }
 
     /// Enabled for a leader, in its ballot. A quorum chooses the whole batch.
