@@ -7,7 +7,8 @@ pub use crate::timer::Timer;
 #[doc(no_inline)]
 pub use netsplit::nemesis::Tolerance;
 
-use crate::parameters::{Field, Parameters};
+use crate::file::Scenario;
+use crate::parameters::Parameters;
 use netsplit::check::{Promise, Property};
 use netsplit::client::ClientOptions;
 use netsplit::distribution::{Distribution, constant};
@@ -19,6 +20,7 @@ use netsplit::process::Value;
 use netsplit::simulation::time::milliseconds;
 use netsplit::simulation::{Engine, Simulation, Target, World};
 use std::collections::BTreeMap;
+use std::fmt;
 use std::time::Duration;
 
 pub(crate) const DEFAULT_LATENCY: &str = "request to response";
@@ -46,11 +48,15 @@ pub trait Model: Clone + Send + Sync + 'static {
     /// The named duration for which a fault can block nodes. With faults, `netsplit plot` also draws the longest one.
     const BLOCKING: Option<&'static str> = None;
 
-    #[doc(hidden)]
-    const CLIENT_TABLE: Option<ClientTable<Self>> = None;
-
-    #[doc(hidden)]
-    const MORE_PARAMETERS: Option<NewParameters<Self>> = None;
+    /// Completes the parameters whose defaults depend on others. It is called for the defaults, and again
+    /// after a scenario has changed them.
+    ///
+    /// # Errors
+    /// If two parameters contradict each other.
+    #[allow(unused_variables)]
+    fn resolve(&self, parameters: &mut Self::Parameters, source: &Source<'_>) -> Result<(), String> {
+        Ok(())
+    }
 
     /// Returns the simulation for `parameters`. It must be based on `setup.simulation(seed)`, which has the network of
     /// the scenario.
@@ -159,42 +165,30 @@ pub trait Model: Clone + Send + Sync + 'static {
     }
 }
 
-/// The table `client`, for a model whose released struct of parameters cannot get another field. It needs [`MoreParameters`].
-#[doc(hidden)]
-#[allow(missing_docs, missing_debug_implementations, reason = "internal")]
-pub struct ClientTable<M: Model> {
-    /// The keys of `client` that a parameter sets, too, each with that parameter.
-    pub synonyms: &'static [(&'static str, &'static str)],
-    /// Returns the options that the parameters describe.
-    pub defaults: fn(&M::Parameters) -> ClientOptions,
-}
+/// The scenario from which parameters were read, for [`Model::resolve`].
+pub struct Source<'s>(pub(crate) Option<&'s Scenario>);
 
-/// A second struct of parameters, for a model whose released one cannot get another field.
-#[doc(hidden)]
-pub trait MoreParameters<M: Model>: Fields + Send + Sync {
-    /// Replaces [`Model::simulation`]. `client` is the [`ClientTable`], if the model has one.
-    fn simulation(
+impl Source<'_> {
+    /// Returns `defaults`, with the values of `table` for the keys of `client` that the scenario sets.
+    ///
+    /// `synonyms` has the keys of `client` that another parameter sets, too, each with that parameter.
+    ///
+    /// # Errors
+    /// If the scenario gives a key and its synonym different values.
+    pub fn merge_client(
         &self,
-        parameters: &M::Parameters,
-        client: Option<&ClientOptions>,
-        setup: &Setup,
-        seed: u64,
-    ) -> Result<Simulation<M::Message>, String>;
+        table: ClientOptions,
+        defaults: ClientOptions,
+        synonyms: &[(&str, &str)],
+    ) -> Result<ClientOptions, String> {
+        let Some(scenario) = self.0 else { return Ok(defaults) };
+        scenario.merge_client(table, defaults, synonyms).map_err(|error| error.to_string())
+    }
 }
 
-/// Returns the defaults.
-#[doc(hidden)]
-pub type NewParameters<M> = fn() -> Box<dyn MoreParameters<M>>;
-
-/// [`Parameters::fields`] for trait objects.
-#[doc(hidden)]
-pub trait Fields {
-    fn all(&mut self) -> Vec<Field<'_>>;
-}
-
-impl<P: Parameters> Fields for P {
-    fn all(&mut self) -> Vec<Field<'_>> {
-        self.fields()
+impl fmt::Debug for Source<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Source").finish_non_exhaustive()
     }
 }
 

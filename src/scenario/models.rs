@@ -4,14 +4,11 @@ use crate::did_you_mean::{is_same, unknown};
 use crate::executables::{Ending, Executables};
 use crate::file::overrides::{Defaults, KnownModels, Setting};
 use crate::file::{Finder, Scenario};
-use crate::model::{
-    ClientTable, Count, DEFAULT_LATENCY, Ended, Model, MoreParameters, Setup, Timer, Tolerance,
-};
-use crate::parameters::{Field, Of, Parameters};
+use crate::model::{Count, DEFAULT_LATENCY, Ended, Model, Setup, Source, Timer, Tolerance};
+use crate::parameters::{Field, Parameters};
 use crate::trust::Resource;
-use anyhow::{Result, anyhow};
+use anyhow::{Error, Result, anyhow};
 use netsplit::check::{Promise, Property};
-use netsplit::client::ClientOptions;
 use netsplit::distribution::Distribution;
 use netsplit::explorer::Exploration;
 use netsplit::internal::viewer::Label;
@@ -312,40 +309,17 @@ impl Defaults for Arc<dyn AnyModel> {
     }
 }
 
-/// The values of `[parameters]`.
-struct Values<M: Model> {
-    parameters: M::Parameters,
-    /// Used only with a [`ClientTable`].
-    client: ClientOptions,
-    more: Option<Box<dyn MoreParameters<M>>>,
-}
+/// Returns the parameters of a scenario, or else the defaults.
+fn read<M: Model>(model: &M, scenario: Option<&Scenario>) -> Result<M::Parameters> {
+    // The hint for an unknown key lists the keys of the complete defaults.
+    let mut parameters = M::Parameters::default();
+    model.resolve(&mut parameters, &Source(None)).map_err(Error::msg)?;
 
-impl<M: Model> Values<M> {
-    fn read(scenario: Option<&Scenario>) -> Result<Self> {
-        let more = M::MORE_PARAMETERS.map(|defaults| defaults());
-        let mut values =
-            Self { parameters: M::Parameters::default(), client: ClientOptions::default(), more };
-        scenario.map_or(Ok(()), |scenario| scenario.read_parameters(values.fields()))?;
-        if let Some(ClientTable { synonyms, defaults }) = M::CLIENT_TABLE {
-            let defaults = defaults(&values.parameters);
-            values.client = match scenario {
-                Some(scenario) => scenario.merge_client(values.client, defaults, synonyms)?,
-                None => defaults,
-            };
-        }
-        Ok(values)
+    if let Some(scenario) = scenario {
+        scenario.read_parameters(parameters.fields())?;
+        model.resolve(&mut parameters, &Source(Some(scenario))).map_err(Error::msg)?;
     }
-
-    fn fields(&mut self) -> Vec<Field<'_>> {
-        let mut fields = self.parameters.fields();
-        if M::CLIENT_TABLE.is_some() {
-            fields.push(Of::<ClientOptions>::field("client", "options of each client", &mut self.client));
-        }
-        if let Some(more) = &mut self.more {
-            fields.extend(more.all());
-        }
-        fields
-    }
+    Ok(parameters)
 }
 
 impl<M: Model> AnyModel for M {
@@ -359,7 +333,7 @@ impl<M: Model> AnyModel for M {
         Some(std::any::type_name::<M>().to_string())
     }
     fn parameters(&self, scenario: Option<&Scenario>) -> Result<Vec<Parameter>> {
-        Ok(Values::<M>::read(scenario)?.fields().into_iter().map(Field::describe).collect())
+        Ok(read(self, scenario)?.fields().into_iter().map(Field::describe).collect())
     }
     fn targets(&self, _: Option<&Scenario>) -> Vec<(String, Finder)> {
         Model::targets(self).into_iter().map(|(name, find)| (name.to_string(), Arc::new(find) as _)).collect()
@@ -388,8 +362,8 @@ impl<M: Model> AnyModel for M {
     }
     fn latency(&self, scenario: &Scenario) -> &'static str {
         // `simulation` reports invalid parameters.
-        Values::<M>::read(Some(scenario))
-            .map_or(DEFAULT_LATENCY, |values| Model::latency(self, &values.parameters))
+        let Ok(parameters) = read(self, Some(scenario)) else { return DEFAULT_LATENCY };
+        Model::latency(self, &parameters)
     }
     fn setup(&self, scenario: Option<&Scenario>) -> Setup {
         let mut setup = scenario.map(|scenario| scenario.setup.clone()).unwrap_or_default();
@@ -399,25 +373,26 @@ impl<M: Model> AnyModel for M {
         setup
     }
     fn tolerance(&self, scenario: Option<&Scenario>) -> Option<Tolerance> {
-        Model::tolerance(self, &Values::<M>::read(scenario).ok()?.parameters)
+        Model::tolerance(self, &read(self, scenario).ok()?)
     }
     fn timers(&self, scenario: &Scenario) -> Result<Vec<Timer>> {
-        Ok(Model::timers(self, &Values::<M>::read(Some(scenario))?.parameters))
+        Ok(Model::timers(self, &read(self, Some(scenario))?))
     }
     fn warm_up(&self, scenario: &Scenario) -> Result<Option<Duration>> {
-        Ok(Model::warm_up(self, &Values::<M>::read(Some(scenario))?.parameters))
+        Ok(Model::warm_up(self, &read(self, Some(scenario))?))
     }
     fn blocking(&self) -> Option<&'static str> {
         M::BLOCKING
     }
     fn offered_load(&self, scenario: &Scenario) -> Option<f64> {
-        Model::offered_load(self, &Values::<M>::read(Some(scenario)).ok()?.parameters)
+        Model::offered_load(self, &read(self, Some(scenario)).ok()?)
     }
     fn theory(&self, scenario: &Scenario) -> Vec<Prediction> {
-        let values = Values::<M>::read(Some(scenario)).ok().filter(|_| scenario.is_undisturbed());
-        values
-            .map(|values| Model::theory(self, &values.parameters, &self.setup(Some(scenario))))
-            .unwrap_or_default()
+        if !scenario.is_undisturbed() {
+            return Vec::new();
+        }
+        let Ok(parameters) = read(self, Some(scenario)) else { return Vec::new() };
+        Model::theory(self, &parameters, &self.setup(Some(scenario)))
     }
     fn promises(&self, _: Option<&Scenario>) -> Vec<Promise<'static>> {
         Model::promises(self)
@@ -426,15 +401,10 @@ impl<M: Model> AnyModel for M {
         Model::symmetries(self, search)
     }
     fn simulation(&self, scenario: Option<&Scenario>) -> Result<MakeSimulation> {
-        let (model, Values { parameters, client, more }) = (self.clone(), Values::<M>::read(scenario)?);
+        let model = self.clone();
+        let parameters = read(self, scenario)?;
         let setup = self.setup(scenario);
-        let make: MakeSimulation = Box::new(move |seed| {
-            let sim = match &more {
-                Some(more) => more.simulation(&parameters, M::CLIENT_TABLE.map(|_| &client), &setup, seed),
-                None => model.simulation(&parameters, &setup, seed),
-            };
-            sim.map(Engine::from)
-        });
+        let make = Box::new(move |seed| model.simulation(&parameters, &setup, seed).map(Engine::from));
         match scenario {
             Some(scenario) => with_nearest_servers(scenario, make),
             None => Ok(make),

@@ -83,13 +83,6 @@ impl<'p> Field<'p> {
         Field { alias: Some(alias), ..self }
     }
 
-    /// Removes the fields that scenarios cannot set.
-    #[doc(hidden)]
-    pub fn with_keys(mut fields: Vec<Self>) -> Vec<Self> {
-        fields.retain(|field| !field.name.is_empty());
-        fields
-    }
-
     /// Describes the parameter with its current value.
     #[doc(hidden)]
     pub fn describe(self) -> Parameter {
@@ -137,7 +130,18 @@ macro_rules! usual_types {
     )+};
 }
 
-usual_types!(bool, u32, u64, usize, Decimal, Distribution, Arrivals, ClientOptions, KeyValueOptions);
+usual_types!(
+    bool,
+    u32,
+    u64,
+    usize,
+    Decimal,
+    Distribution,
+    Arrivals,
+    ClientOptions,
+    Option<ClientOptions>,
+    KeyValueOptions
+);
 
 /// Declares the parameters of a [`Model`](crate::model::Model) as a struct with defaults. The doc comments of the fields
 /// are shown by `netsplit list MODEL`.
@@ -164,7 +168,7 @@ macro_rules! parameters {
     (
         $(#[$attribute:meta])*
         $visibility:vis struct $name:ident {
-            $($(#[doc = $help:literal])+ $field:ident $(as $key:literal)?: $type:ident = $default:expr,)+
+            $($(#[doc = $help:literal])+ $field:ident: $type:ident = $default:expr,)+
         }
     ) => {
         $(#[$attribute])*
@@ -183,10 +187,7 @@ macro_rules! parameters {
             // Compiled where the model is registered, which need not be an optimized crate.
             #[inline]
             fn fields(&mut self) -> Vec<$crate::parameters::Field<'_>> {
-                // `as` gives a field another key in scenarios, or none, so that it can replace a released one.
-                $crate::parameters::Field::with_keys(vec![$($crate::parameters!(
-                    @$type [$($key,)? stringify!($field)][0], concat!($($help),+), &mut self.$field
-                ),)+])
+                vec![$($crate::parameters!(@$type stringify!($field), concat!($($help),+), &mut self.$field),)+]
             }
         }
     };

@@ -81,12 +81,12 @@ mod text;
 
 pub(crate) use checks::nobody_is_in_doubt;
 pub use checks::{Outcomes, agree, atomic, justified, ledger, some_transaction_ended, somebody_is_in_doubt};
-pub(crate) use locks::{Locks, Voter};
+pub(crate) use locks::{Locks, Voter, validate_locks};
 pub use measures::{IN_DOUBT, TIME_IN_DOUBT};
 pub use mistake::Mistake;
 pub use node::{Coordinator, Participant};
 pub use parameters::{Cluster, Parameters, StartAt, TwoPhaseCommit, add_cluster};
-pub use protocol::{InquiryDue, Ledger, VotesDue};
+pub use protocol::{InquiryDue, Ledger, Variant, VotesDue};
 pub use steps::CommitSteps;
 
 use netsplit::client::RequestId;

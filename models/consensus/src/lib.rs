@@ -92,7 +92,6 @@ fn validate_timeouts(heartbeat_interval: Duration, election_timeout: Duration) -
 }
 
 /// Checks the index of the replica that campaigns at the start.
-#[cfg(feature = "stories")]
 fn validate_leader(leader: usize, replicas: usize) -> Result<(), String> {
     if leader >= replicas {
         return Err(format!("leader is {leader}: expected a replica, 0 to {}", replicas.saturating_sub(1)));

@@ -40,7 +40,7 @@ pub use mistake::Mistake;
 pub use node::{Acceptor, Proposer};
 pub use parameters::{Parameters, Paxos};
 pub use protocol::{Backoff, Timer};
-pub(crate) use quorums::{QuorumParameters, Quorums};
+pub(crate) use quorums::Quorums;
 pub use steps::PaxosSteps;
 pub use votes::Votes;
 

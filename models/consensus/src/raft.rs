@@ -74,7 +74,7 @@ pub use checks::{
 pub use connections::Connections;
 pub use log::{Log, Snapshot};
 pub use membership::{Administrator, Change};
-pub use parameters::{Mistake, Parameters, Raft, Reads};
+pub use parameters::{FirstLeader, Mistake, Parameters, Raft, Reads};
 pub use server::{Server, Timer};
 pub use service::{ClientMessage, Effect, Request, Requests, Service};
 pub use store::{Store, StoreCall};

@@ -49,7 +49,7 @@ pub use stub::{Call, Ended, Stub};
 
 use netsplit::client::RequestId;
 use netsplit::prelude::*;
-use netsplit::process::station::{Order, Station};
+use netsplit::process::station::Station;
 use netsplit_models_common::transport::{self, Event, Frame};
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -118,19 +118,17 @@ pub struct Service {
 
 impl Service {
     /// Creates a service that calls `callees`, all at once, for each request. It sends them plain messages, which may be lost.
+    ///
+    /// # Panics
+    /// Panics if `order` and `batch_size` do not go together.
     pub fn new(options: Arc<Parameters>, callees: Vec<NodeId>) -> Self {
         let stub = Stub::new(options.clone(), &callees);
-        let backlog = Station::new(if options.threads == 0 { usize::MAX } else { options.threads });
+        let mut backlog = Station::new(if options.threads == 0 { usize::MAX } else { options.threads });
+        backlog.configure(options.order, options.batch_size).expect("the parameters are valid");
+
         let waiting = LargeMap::new();
         let threads = LargeMap::new();
         Service { options, callees, backlog, waiting, threads, stub }
-    }
-
-    /// Sets the order in which it and its callees serve requests, and the size of its batches.
-    fn in_order(mut self, order: Order, batch_size: usize) -> Self {
-        self.backlog.configure(order, batch_size).expect("the parameters are valid");
-        self.stub.marks_retries = order == Order::Priority;
-        self
     }
 
     /// Lets it call over TCP, which its callees must accept. A `Service` does.

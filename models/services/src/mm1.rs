@@ -30,7 +30,7 @@ mod protocol;
 mod theory;
 
 pub use jobs::Job;
-pub use load::{ArrivalRate, Rate, ThinkTime};
+pub use load::{ArrivalRate, ThinkTime};
 pub use node::{BUSY_SERVERS, QUEUE_LENGTH, Station, WAITING_TIME};
 pub use parameters::{Mm1, Parameters, System};
 pub use protocol::Timer;

@@ -359,7 +359,7 @@ impl Scenario {
         self.error(span, unknown_for("key", key, settable::meant(key, &keys), &keys))
     }
 
-    /// Returns `options` with those keys of `table` that `parameters.client` sets. See [`ClientTable`](crate::model::ClientTable).
+    /// Returns `options` with those keys of `table` that `parameters.client` sets.
     pub(crate) fn merge_client(
         &self,
         table: ClientOptions,

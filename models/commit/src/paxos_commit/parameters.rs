@@ -2,12 +2,14 @@
 
 use super::{Acceptor, Decision, Message, ResourceManager, TransactionId};
 use crate::two_phase_commit::clients::{ClientMessage, add_clients, default_options};
-use crate::two_phase_commit::{Ledger, Locks, Outcomes, TIME_IN_DOUBT, agree, nobody_is_in_doubt};
+use crate::two_phase_commit::{
+    Ledger, Locks, Outcomes, TIME_IN_DOUBT, agree, nobody_is_in_doubt, validate_locks,
+};
 use netsplit::check::{Phase, Property};
 use netsplit::client::ClientOptions;
 use netsplit::prelude::*;
 use netsplit::process::sorted::{LargeMap, Map, Set};
-use netsplit_scenario::model::{Model, MoreParameters, NewParameters, Setup, Timer, Tolerance};
+use netsplit_scenario::model::{Model, Setup, Timer, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -37,6 +39,23 @@ netsplit_scenario::parameters! {
         client: ClientOptions = default_options(),
         /// injected bug, for `netsplit zoo`
         mistake: Mistake = Mistake::None,
+        /// keys of each participant; a transaction locks a random one at each; 0: no locks
+        keys: u64 = 0,
+        /// a transaction waits for a lock for half to all of this time, and then aborts, which ends deadlocks; 0s: no wait
+        lock_timeout: Duration = Duration::ZERO,
+    }
+}
+
+impl Parameters {
+    fn validate(&self) -> Result<(), String> {
+        crate::validate_count("participants", self.participants, crate::MOST_MEMBERS)?;
+        crate::validate_count("clients", self.clients, crate::MOST_NODES)?;
+        self.client.validate().map_err(|error| format!("client.{error}"))?;
+        if self.tolerated_faults > 100 {
+            return Err(format!("tolerated_faults is {}: expected 0 to 100", self.tolerated_faults));
+        }
+        crate::validate_span("inquiry_interval", self.inquiry_interval)?;
+        validate_locks(self.keys, self.lock_timeout, ("inquiry_interval", self.inquiry_interval))
     }
 }
 
@@ -62,14 +81,6 @@ impl ResourceManager {
 
 /// Adds the acceptors n0, n1, ... and then the resource managers to an empty simulation. Returns the resource managers.
 pub fn add_nodes(sim: &mut Simulation<Message>, parameters: &Parameters) -> Vec<NodeId> {
-    add_nodes_with_locks(sim, parameters, &Locks::NONE)
-}
-
-fn add_nodes_with_locks(
-    sim: &mut Simulation<Message>,
-    parameters: &Parameters,
-    locks: &Locks<Message>,
-) -> Vec<NodeId> {
     let count = 2 * parameters.tolerated_faults + 1;
     let acceptors: Vec<NodeId> = (0..count).map(NodeId::new).collect();
     let resources: Vec<NodeId> = (count..count + parameters.participants).map(NodeId::new).collect();
@@ -86,7 +97,7 @@ fn add_nodes_with_locks(
     sim.add_group("participant", parameters.participants, |_, _| ResourceManager {
         acceptors: acceptors.clone(),
         inquiry_interval: parameters.inquiry_interval,
-        locks: locks.clone(),
+        locks: Locks::new(parameters.keys, parameters.lock_timeout),
         ledger: Ledger::default(),
         asked: Set::new(),
         inquiries: 0,
@@ -116,43 +127,6 @@ fn ended(world: &World) -> Vec<TransactionId> {
 #[derive(Clone, Copy, Debug)]
 pub struct PaxosCommit;
 
-netsplit_scenario::parameters! {
-    struct Locking {
-        /// keys of each participant; a transaction locks a random one at each; 0: no locks
-        keys: u64 = 0,
-        /// a transaction waits for a lock for half to all of this time, and then aborts, which ends deadlocks; 0s: no wait
-        lock_timeout: Duration = Duration::ZERO,
-    }
-}
-
-impl MoreParameters<PaxosCommit> for Locking {
-    fn simulation(
-        &self,
-        parameters: &Parameters,
-        _: Option<&ClientOptions>,
-        setup: &Setup,
-        seed: u64,
-    ) -> Result<Simulation<Message>, String> {
-        crate::validate_count("participants", parameters.participants, crate::MOST_MEMBERS)?;
-        crate::validate_count("clients", parameters.clients, crate::MOST_NODES)?;
-        parameters.client.validate().map_err(|error| format!("client.{error}"))?;
-        if parameters.tolerated_faults > 100 {
-            return Err(format!("tolerated_faults is {}: expected 0 to 100", parameters.tolerated_faults));
-        }
-        crate::validate_span("inquiry_interval", parameters.inquiry_interval)?;
-        let mut sim = setup.simulation(seed);
-        let resources = add_nodes_with_locks(
-            &mut sim,
-            parameters,
-            &Locks::new(self.keys, self.lock_timeout, ("inquiry_interval", parameters.inquiry_interval))?,
-        );
-        let acceptors = Vec::from_iter(sim.world().nodes_of::<Acceptor>());
-        sim.add_quorum(&acceptors, parameters.tolerated_faults + 1);
-        add_clients(&mut sim, resources, parameters.clients, &parameters.client);
-        Ok(sim)
-    }
-}
-
 impl Model for PaxosCommit {
     type Message = Message;
     type Parameters = Parameters;
@@ -160,7 +134,6 @@ impl Model for PaxosCommit {
     const TITLE: &'static str = "Paxos Commit";
     const ABOUT: &'static str = "Paxos Commit: without the coordinator, prepared participants do not block, but new transactions fail";
     const BLOCKING: Option<&'static str> = Some(TIME_IN_DOUBT);
-    const MORE_PARAMETERS: Option<NewParameters<Self>> = Some(|| Box::new(Locking::default()));
 
     fn simulation(
         &self,
@@ -168,7 +141,14 @@ impl Model for PaxosCommit {
         setup: &Setup,
         seed: u64,
     ) -> Result<Simulation<Message>, String> {
-        MoreParameters::<Self>::simulation(&Locking::default(), parameters, None, setup, seed)
+        parameters.validate()?;
+
+        let mut sim = setup.simulation(seed);
+        let resources = add_nodes(&mut sim, parameters);
+        let acceptors = Vec::from_iter(sim.world().nodes_of::<Acceptor>());
+        sim.add_quorum(&acceptors, parameters.tolerated_faults + 1);
+        add_clients(&mut sim, resources, parameters.clients, &parameters.client);
+        Ok(sim)
     }
 
     fn timers(&self, _: &Parameters) -> Vec<Timer> {

@@ -2,13 +2,13 @@
 
 use super::{Decision, Message, Site, State, TransactionId};
 use crate::two_phase_commit::clients::{ClientMessage, add_clients, default_options};
-use crate::two_phase_commit::{Ledger, Locks, Outcomes, StartAt, agree, nobody_is_in_doubt};
+use crate::two_phase_commit::{Ledger, Locks, Outcomes, StartAt, agree, nobody_is_in_doubt, validate_locks};
 use netsplit::check::Property;
 use netsplit::client::ClientOptions;
 use netsplit::nemesis;
 use netsplit::prelude::*;
 use netsplit::process::sorted::{LargeMap, Map, Set};
-use netsplit_scenario::model::{Model, MoreParameters, NewParameters, Setup, Timer, Tolerance};
+use netsplit_scenario::model::{Model, Setup, Timer, Tolerance};
 use std::time::Duration;
 
 netsplit_scenario::parameters! {
@@ -24,11 +24,6 @@ netsplit_scenario::parameters! {
         clients: usize = 2,
         /// options of each client; keys that a table omits are a closed loop of 10ms, a timeout of 200ms and 1 attempt
         client: ClientOptions = default_options(),
-    }
-}
-
-netsplit_scenario::parameters! {
-    struct Transactions {
         /// keys of each participant; a transaction locks a random one at each; 0: no locks
         keys: u64 = 0,
         /// a transaction waits for a lock for half to all of this time, and then aborts, which ends deadlocks; 0s: no wait
@@ -96,34 +91,6 @@ fn can_terminate(world: &World) -> Result<(), String> {
 #[derive(Clone, Copy, Debug)]
 pub struct ThreePhaseCommit;
 
-impl MoreParameters<ThreePhaseCommit> for Transactions {
-    fn simulation(
-        &self,
-        parameters: &Parameters,
-        _: Option<&ClientOptions>,
-        setup: &Setup,
-        seed: u64,
-    ) -> Result<Simulation<Message>, String> {
-        crate::validate_count("participants", parameters.participants, crate::MOST_MEMBERS)?;
-        crate::validate_count("clients", parameters.clients, crate::MOST_NODES)?;
-        parameters.client.validate().map_err(|error| format!("client.{error}"))?;
-        crate::validate_span("answer_timeout", parameters.answer_timeout)?;
-
-        let mut sim = setup.simulation(seed);
-        let sites: Vec<NodeId> = (0..=parameters.participants).map(NodeId::new).collect();
-        let locks = Locks::new(self.keys, self.lock_timeout, ("answer_timeout", parameters.answer_timeout))?;
-        sim.add("coordinator", Site::new(sites[0], &sites, parameters));
-        sim.add_group("participant", parameters.participants, |id, _| Site {
-            locks: locks.clone(),
-            ..Site::new(id, &sites, parameters)
-        });
-
-        let servers = if self.start_at == StartAt::Coordinator { &sites[..1] } else { &sites[1..] };
-        add_clients(&mut sim, servers.to_vec(), parameters.clients, &parameters.client);
-        Ok(sim)
-    }
-}
-
 impl Model for ThreePhaseCommit {
     type Message = Message;
     type Parameters = Parameters;
@@ -131,7 +98,6 @@ impl Model for ThreePhaseCommit {
     const TITLE: &'static str = "three-phase commit";
     const ABOUT: &'static str = "three-phase commit: no crash blocks it, and a partition breaks it";
     const BLOCKING: Option<&'static str> = Some(crate::two_phase_commit::TIME_IN_DOUBT);
-    const MORE_PARAMETERS: Option<NewParameters<Self>> = Some(|| Box::new(Transactions::default()));
 
     fn simulation(
         &self,
@@ -139,7 +105,27 @@ impl Model for ThreePhaseCommit {
         setup: &Setup,
         seed: u64,
     ) -> Result<Simulation<Message>, String> {
-        Transactions::default().simulation(parameters, None, setup, seed)
+        crate::validate_count("participants", parameters.participants, crate::MOST_MEMBERS)?;
+        crate::validate_count("clients", parameters.clients, crate::MOST_NODES)?;
+        parameters.client.validate().map_err(|error| format!("client.{error}"))?;
+        crate::validate_span("answer_timeout", parameters.answer_timeout)?;
+        validate_locks(
+            parameters.keys,
+            parameters.lock_timeout,
+            ("answer_timeout", parameters.answer_timeout),
+        )?;
+
+        let mut sim = setup.simulation(seed);
+        let sites: Vec<NodeId> = (0..=parameters.participants).map(NodeId::new).collect();
+        sim.add("coordinator", Site::new(sites[0], &sites, parameters));
+        sim.add_group("participant", parameters.participants, |id, _| Site {
+            locks: Locks::new(parameters.keys, parameters.lock_timeout),
+            ..Site::new(id, &sites, parameters)
+        });
+
+        let servers = if parameters.start_at == StartAt::Coordinator { &sites[..1] } else { &sites[1..] };
+        add_clients(&mut sim, servers.to_vec(), parameters.clients, &parameters.client);
+        Ok(sim)
     }
 
     fn timers(&self, parameters: &Parameters) -> Vec<Timer> {

@@ -26,21 +26,30 @@ pub(crate) struct Locks<M> {
     pub refuses_next: bool,
 }
 
+/// Checks `keys` and `lock_timeout`. `limit` is the parameter after which the protocol aborts a transaction
+/// whose vote is missing.
+pub(crate) fn validate_locks(
+    keys: u64,
+    timeout: Duration,
+    (name, limit): (&str, Duration),
+) -> Result<(), String> {
+    if keys == 0 && !timeout.is_zero() {
+        return Err("lock_timeout has no effect: expected keys of at least 1".to_string());
+    }
+    if timeout > limit {
+        return Err(format!(
+            "lock_timeout is {timeout:?}: expected at most {name}, {limit:?}, which also ends a wait"
+        ));
+    }
+    Ok(())
+}
+
 impl<M> Locks<M> {
     pub const NONE: Self =
         Locks { keys: 0, timeout: Duration::ZERO, waiting: Vec::new(), refuses_next: false };
 
-    /// `limit` is the parameter after which the protocol aborts a transaction whose vote is missing.
-    pub fn new(keys: u64, timeout: Duration, (name, limit): (&str, Duration)) -> Result<Self, String> {
-        if keys == 0 && !timeout.is_zero() {
-            return Err("lock_timeout has no effect: expected keys of at least 1".to_string());
-        }
-        if timeout > limit {
-            return Err(format!(
-                "lock_timeout is {timeout:?}: expected at most {name}, {limit:?}, which also ends a wait"
-            ));
-        }
-        Ok(Locks { keys, timeout, waiting: Vec::new(), refuses_next: false })
+    pub fn new(keys: u64, timeout: Duration) -> Self {
+        Locks { keys, timeout, waiting: Vec::new(), refuses_next: false }
     }
 
     /// Returns whether this transaction needs a key that another has locked at `node`. Locks follow from the log, and so outlast a crash.

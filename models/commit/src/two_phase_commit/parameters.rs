@@ -4,15 +4,13 @@ use super::clients::{ClientMessage, add_clients};
 use super::protocol::Variant;
 use super::{
     Coordinator, Decision, Locks, Message, Mistake, Outcomes, Participant, TransactionId, atomic,
-    nobody_is_in_doubt,
+    nobody_is_in_doubt, validate_locks,
 };
 use netsplit::check::Property;
 use netsplit::client::{Arrivals, ClientOptions};
 use netsplit::prelude::*;
 use netsplit::simulation::Handle;
-use netsplit_scenario::model::{
-    ClientTable, Ended, Model, MoreParameters, NewParameters, Setup, Timer, Tolerance,
-};
+use netsplit_scenario::model::{Ended, Model, Setup, Source, Timer, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -25,6 +23,17 @@ pub enum StartAt {
     /// The coordinator.
     Coordinator,
 }
+
+/// If set, these options replace `think_time`, `client_timeout`, `attempts` and `operations`.
+pub type ClientOverride = Option<ClientOptions>;
+
+/// The keys of the table `client` that another parameter sets, too, each with that parameter.
+const CLIENT_SYNONYMS: [(&str, &str); 4] = [
+    ("arrivals", "think_time"),
+    ("timeout", "client_timeout"),
+    ("attempts", "attempts"),
+    ("operations", "operations"),
+];
 
 netsplit_scenario::parameters! {
     /// The parameters of the model.
@@ -51,11 +60,20 @@ netsplit_scenario::parameters! {
         attempts: u32 = 2,
         /// injected bug, for `netsplit zoo`
         mistake: Mistake = Mistake::None,
+        /// options of each client
+        client: ClientOverride = None,
+        /// keys of each participant; a transaction locks a random one at each; 0: no locks
+        keys: u64 = 0,
+        /// a transaction waits for a lock for half to all of this time, and then aborts, which ends deadlocks; 0s: no wait
+        lock_timeout: Duration = Duration::ZERO,
+        /// basic has no acknowledgements; in the presumed variants, a participant passes a client's request to the coordinator
+        variant: Variant = Variant::Basic,
     }
 }
 
 impl Parameters {
-    fn client_options(&self) -> ClientOptions {
+    /// Returns the options that apply where `client` is not set.
+    fn client_defaults(&self) -> ClientOptions {
         ClientOptions {
             arrivals: Arrivals::Closed(self.think_time.into()),
             timeout: self.client_timeout,
@@ -76,10 +94,10 @@ impl Parameters {
         crate::validate_span("vote_timeout", self.vote_timeout)?;
         crate::validate_span("inquiry_interval", self.inquiry_interval)?;
         crate::validate_span("client_timeout", self.client_timeout)?;
-        match self.refusal_percent {
-            0..=100 => Ok(()),
-            percent => Err(format!("refusal_percent is {percent}: expected 0 to 100")),
+        if self.refusal_percent > 100 {
+            return Err(format!("refusal_percent is {}: expected 0 to 100", self.refusal_percent));
         }
+        validate_locks(self.keys, self.lock_timeout, ("vote_timeout", self.vote_timeout))
     }
 }
 
@@ -95,18 +113,9 @@ pub struct Cluster {
 /// Adds a coordinator and its participants to `sim`. In an empty simulation the coordinator is n0, and the
 /// participants are n1, n2, ...
 pub fn add_cluster(sim: &mut Simulation<Message>, parameters: &Parameters) -> Cluster {
-    add_nodes(sim, parameters, Variant::Basic, &Locks::NONE)
-}
-
-fn add_nodes(
-    sim: &mut Simulation<Message>,
-    parameters: &Parameters,
-    variant: Variant,
-    locks: &Locks<Message>,
-) -> Cluster {
     let first = sim.world().ids().count();
     let ids = (1..=parameters.participants).map(|index| NodeId::new(first + index)).collect();
-    let &Parameters { vote_timeout, inquiry_interval, refusal_percent, mistake, .. } = parameters;
+    let &Parameters { vote_timeout, inquiry_interval, refusal_percent, variant, mistake, .. } = parameters;
     let mut coordinator = Coordinator::new(ids, vote_timeout);
     coordinator.protocol.variant = variant;
     coordinator.mistake = mistake;
@@ -115,7 +124,7 @@ fn add_nodes(
         let others = all.iter().copied().filter(|&other| other != id).collect();
         let mut participant = Participant::new(coordinator.id(), others, inquiry_interval, refusal_percent);
         participant.protocol.variant = variant;
-        participant.locks = locks.clone();
+        participant.locks = Locks::new(parameters.keys, parameters.lock_timeout);
         participant.mistake = mistake;
         participant
     });
@@ -139,55 +148,6 @@ impl ClientMessage for Message {
 #[derive(Clone, Copy, Debug)]
 pub struct TwoPhaseCommit;
 
-impl TwoPhaseCommit {
-    /// Like [`Model::simulation`], but `client` replaces the parameters `think_time`, `client_timeout`, `attempts` and `operations`.
-    ///
-    /// # Errors
-    /// If a parameter or an option is out of range.
-    pub fn simulation_with_clients(
-        parameters: &Parameters,
-        client: &ClientOptions,
-        setup: &Setup,
-        seed: u64,
-    ) -> Result<Simulation<Message>, String> {
-        MoreParameters::<Self>::simulation(&Tuning::default(), parameters, Some(client), setup, seed)
-    }
-}
-
-netsplit_scenario::parameters! {
-    struct Tuning {
-        /// keys of each participant; a transaction locks a random one at each; 0: no locks
-        keys: u64 = 0,
-        /// a transaction waits for a lock for half to all of this time, and then aborts, which ends deadlocks; 0s: no wait
-        lock_timeout: Duration = Duration::ZERO,
-        /// basic has no acknowledgements; in the presumed variants, a participant passes a client's request to the coordinator
-        variant: Variant = Variant::Basic,
-    }
-}
-
-impl MoreParameters<TwoPhaseCommit> for Tuning {
-    fn simulation(
-        &self,
-        parameters: &Parameters,
-        client: Option<&ClientOptions>,
-        setup: &Setup,
-        seed: u64,
-    ) -> Result<Simulation<Message>, String> {
-        let client = &client.cloned().unwrap_or_else(|| parameters.client_options());
-        parameters.validate()?;
-        client.validate().map_err(|error| format!("client.{error}"))?;
-        let mut sim = setup.simulation(seed);
-        let locks = Locks::new(self.keys, self.lock_timeout, ("vote_timeout", parameters.vote_timeout))?;
-        let cluster = add_nodes(&mut sim, parameters, self.variant, &locks);
-        let servers = match parameters.start_at {
-            StartAt::Participant => cluster.participants.iter().map(|participant| participant.id()).collect(),
-            StartAt::Coordinator => vec![cluster.coordinator.id()],
-        };
-        add_clients(&mut sim, servers, parameters.clients, client);
-        Ok(sim)
-    }
-}
-
 impl Model for TwoPhaseCommit {
     type Message = Message;
     type Parameters = Parameters;
@@ -195,16 +155,13 @@ impl Model for TwoPhaseCommit {
     const TITLE: &'static str = "two-phase commit";
     const ABOUT: &'static str = "two-phase commit with logs, timeouts, recovery and cooperative termination";
     const BLOCKING: Option<&'static str> = Some(super::TIME_IN_DOUBT);
-    const MORE_PARAMETERS: Option<NewParameters<Self>> = Some(|| Box::new(Tuning::default()));
-    const CLIENT_TABLE: Option<ClientTable<Self>> = Some(ClientTable {
-        synonyms: &[
-            ("arrivals", "think_time"),
-            ("timeout", "client_timeout"),
-            ("attempts", "attempts"),
-            ("operations", "operations"),
-        ],
-        defaults: Parameters::client_options,
-    });
+
+    fn resolve(&self, parameters: &mut Parameters, source: &Source<'_>) -> Result<(), String> {
+        let table = parameters.client.take().unwrap_or_default();
+        let client = source.merge_client(table, parameters.client_defaults(), &CLIENT_SYNONYMS)?;
+        parameters.client = Some(client);
+        Ok(())
+    }
 
     fn simulation(
         &self,
@@ -212,7 +169,18 @@ impl Model for TwoPhaseCommit {
         setup: &Setup,
         seed: u64,
     ) -> Result<Simulation<Message>, String> {
-        Self::simulation_with_clients(parameters, &parameters.client_options(), setup, seed)
+        parameters.validate()?;
+        let client = parameters.client.clone().unwrap_or_else(|| parameters.client_defaults());
+        client.validate().map_err(|error| format!("client.{error}"))?;
+
+        let mut sim = setup.simulation(seed);
+        let cluster = add_cluster(&mut sim, parameters);
+        let servers = match parameters.start_at {
+            StartAt::Participant => cluster.participants.iter().map(|participant| participant.id()).collect(),
+            StartAt::Coordinator => vec![cluster.coordinator.id()],
+        };
+        add_clients(&mut sim, servers, parameters.clients, &client);
+        Ok(sim)
     }
 
     fn timers(&self, parameters: &Parameters) -> Vec<Timer> {

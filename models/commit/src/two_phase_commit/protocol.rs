@@ -15,4 +15,4 @@ pub(super) use coordinator::{Coordinator, Node, VoteResult};
 pub use ledger::Ledger;
 pub use participant::InquiryDue;
 pub(super) use participant::Participant;
-pub(super) use variant::Variant;
+pub use variant::Variant;

@@ -3,14 +3,14 @@
 use super::checks::{connected_leader, has_settled};
 use super::{Learned, Message, Options, Replica, Requests, agree, latest_leader};
 use crate::key_value;
-use crate::paxos::QuorumParameters;
+use crate::paxos::Quorums;
 use crate::preconditions::{clients_reach, has_no_partial_partition};
 use netsplit::check::{Promise, Property};
 use netsplit::checker::specifications::Store;
 use netsplit::client::{ClientOptions, KeyValueOptions};
 use netsplit::prelude::*;
 use netsplit::simulation::Target;
-use netsplit_scenario::model::{Ended, Model, MoreParameters, NewParameters, Setup, Timer, Tolerance};
+use netsplit_scenario::model::{Ended, Model, Setup, Timer, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -50,21 +50,6 @@ netsplit_scenario::parameters! {
         election_timeout: Duration = milliseconds(200),
         /// injected bug, for `netsplit zoo`
         mistake: Mistake = Mistake::None,
-    }
-}
-
-impl Parameters {
-    fn validate(&self) -> Result<(), String> {
-        let &Parameters { replicas, leader, heartbeat_interval, election_timeout, .. } = self;
-        crate::validate_count("replicas", replicas, crate::MOST_MEMBERS)?;
-        crate::validate_leader(leader, replicas)?;
-        crate::validate_timeouts(heartbeat_interval, election_timeout)?;
-        key_value::validate(self.clients, &self.client, &self.workload)
-    }
-}
-
-netsplit_scenario::parameters! {
-    struct Tuning {
         /// number of promises that phase 1 needs; 0: a majority, or the fewest that intersect phase_2_quorum
         phase_1_quorum: usize = 0,
         /// number of votes that choose a command; 0: a majority, or the fewest that intersect phase_1_quorum
@@ -74,20 +59,35 @@ netsplit_scenario::parameters! {
     }
 }
 
-impl MoreParameters<MultiPaxos> for Tuning {
+impl Parameters {
+    fn validate(&self) -> Result<(), String> {
+        let &Parameters { replicas, leader, heartbeat_interval, election_timeout, .. } = self;
+        crate::validate_count("replicas", replicas, crate::MOST_MEMBERS)?;
+        crate::validate_leader(leader, replicas)?;
+        crate::validate_timeouts(heartbeat_interval, election_timeout)?;
+        if self.batch_size == 0 {
+            return Err("batch_size is 0: expected at least 1".to_string());
+        }
+        key_value::validate(self.clients, &self.client, &self.workload)
+    }
+}
+
+impl Model for MultiPaxos {
+    type Message = Message;
+    type Parameters = Parameters;
+    const NAME: &'static str = "multi-paxos";
+    const TITLE: &'static str = "Multi-Paxos";
+    const ABOUT: &'static str = "Multi-Paxos: a replicated log under a stable leader";
+
     fn simulation(
         &self,
         parameters: &Parameters,
-        _: Option<&ClientOptions>,
         setup: &Setup,
         seed: u64,
     ) -> Result<Simulation<Message>, String> {
         parameters.validate()?;
-        let &Tuning { phase_1_quorum, phase_2_quorum, batch_size } = self;
-        let quorums = QuorumParameters { phase_1_quorum, phase_2_quorum }.among(parameters.replicas)?;
-        if batch_size == 0 {
-            return Err("batch_size is 0: expected at least 1".to_string());
-        }
+        let quorums =
+            Quorums::new(parameters.replicas, parameters.phase_1_quorum, parameters.phase_2_quorum)?;
 
         let mut sim = setup.simulation(seed);
         let first = NodeId::new(parameters.leader);
@@ -99,7 +99,7 @@ impl MoreParameters<MultiPaxos> for Tuning {
                 reads_locally: parameters.mistake == Mistake::ServesReadsAlone,
                 applies_retries: parameters.mistake == Mistake::AppliesRetries,
             };
-            Replica::new(all.to_vec(), options).tuned(quorums, batch_size)
+            Replica::new(all.to_vec(), options).tuned(quorums, parameters.batch_size)
         });
         let replicas: Vec<NodeId> = replicas.into_iter().map(NodeId::from).collect();
         sim.add_quorum(&replicas, quorums.larger());
@@ -107,24 +107,6 @@ impl MoreParameters<MultiPaxos> for Tuning {
         let Parameters { clients, client, workload, .. } = parameters;
         key_value::add_clients(&mut sim, &Requests, &replicas, *clients, client, workload);
         Ok(sim)
-    }
-}
-
-impl Model for MultiPaxos {
-    type Message = Message;
-    type Parameters = Parameters;
-    const NAME: &'static str = "multi-paxos";
-    const TITLE: &'static str = "Multi-Paxos";
-    const ABOUT: &'static str = "Multi-Paxos: a replicated log under a stable leader";
-    const MORE_PARAMETERS: Option<NewParameters<Self>> = Some(|| Box::new(Tuning::default()));
-
-    fn simulation(
-        &self,
-        parameters: &Parameters,
-        setup: &Setup,
-        seed: u64,
-    ) -> Result<Simulation<Message>, String> {
-        Tuning::default().simulation(parameters, None, setup, seed)
     }
 
     fn promises(&self) -> Vec<Promise<'static>> {

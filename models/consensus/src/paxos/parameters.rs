@@ -1,13 +1,12 @@
 //! The Paxos model: its parameters, its nodes and its properties.
 
 use super::text::shown;
-use super::{Acceptor, Backoff, Consensus, Message, Mistake, Proposer, QuorumParameters, Value, Votes};
+use super::{Acceptor, Backoff, Consensus, Message, Mistake, Proposer, Quorums, Value, Votes};
 use netsplit::check::{Promise, Property};
-use netsplit::client::ClientOptions;
 use netsplit::prelude::*;
 use netsplit::process::sorted::{Map, Set};
 use netsplit::simulation::Checkpoint;
-use netsplit_scenario::model::{Ended, Model, MoreParameters, NewParameters, Setup, Timer, Tolerance};
+use netsplit_scenario::model::{Ended, Model, Setup, Timer, Tolerance};
 use std::time::Duration;
 
 /// Single-decree Paxos; see the [module](super).
@@ -31,19 +30,29 @@ netsplit_scenario::parameters! {
         stagger: Duration = milliseconds(10),
         /// injected bug, for `netsplit zoo`
         mistake: Mistake = Mistake::None,
+        /// number of promises that phase 1 needs; 0: a majority, or the fewest that intersect phase_2_quorum
+        phase_1_quorum: usize = 0,
+        /// number of votes that choose a value; 0: a majority, or the fewest that intersect phase_1_quorum
+        phase_2_quorum: usize = 0,
     }
 }
 
-impl MoreParameters<Paxos> for QuorumParameters {
+impl Model for Paxos {
+    type Message = Message;
+    type Parameters = Parameters;
+    const NAME: &'static str = "paxos";
+    const TITLE: &'static str = "Paxos";
+    const ABOUT: &'static str = "single-decree Paxos: proposers and acceptors choose one value";
+
     fn simulation(
         &self,
         parameters: &Parameters,
-        _: Option<&ClientOptions>,
         setup: &Setup,
         seed: u64,
     ) -> Result<Simulation<Message>, String> {
-        let &Parameters { acceptors, proposers, backoff_low, backoff_high, timeout, stagger, mistake } =
-            parameters;
+        let &Parameters {
+            acceptors, proposers, backoff_low, backoff_high, timeout, stagger, mistake, ..
+        } = parameters;
         crate::validate_count("acceptors", acceptors, crate::MOST_MEMBERS)?;
         crate::validate_count("proposers", proposers, crate::MOST_MEMBERS)?;
         if backoff_low > backoff_high {
@@ -56,7 +65,7 @@ impl MoreParameters<Paxos> for QuorumParameters {
             true => Backoff::Equal(backoff_low),
             false => Backoff::Random(backoff_low, backoff_high),
         };
-        let quorums = self.among(acceptors)?;
+        let quorums = Quorums::new(acceptors, parameters.phase_1_quorum, parameters.phase_2_quorum)?;
 
         let mut sim = setup.simulation(seed);
         let acceptors =
@@ -73,24 +82,6 @@ impl MoreParameters<Paxos> for QuorumParameters {
         sim.add_quorum(&proposers, 1);
         sim.start_after_script(&proposers);
         Ok(sim)
-    }
-}
-
-impl Model for Paxos {
-    type Message = Message;
-    type Parameters = Parameters;
-    const NAME: &'static str = "paxos";
-    const TITLE: &'static str = "Paxos";
-    const ABOUT: &'static str = "single-decree Paxos: proposers and acceptors choose one value";
-    const MORE_PARAMETERS: Option<NewParameters<Self>> = Some(|| Box::new(QuorumParameters::default()));
-
-    fn simulation(
-        &self,
-        parameters: &Parameters,
-        setup: &Setup,
-        seed: u64,
-    ) -> Result<Simulation<Message>, String> {
-        MoreParameters::<Self>::simulation(&QuorumParameters::default(), parameters, None, setup, seed)
     }
 
     fn promises(&self) -> Vec<Promise<'static>> {

@@ -5,20 +5,20 @@
 
 use crate::majority;
 
-netsplit_scenario::parameters! {
-    /// The parameters that set the [`Quorums`].
-    pub(crate) struct QuorumParameters {
-        /// number of promises that phase 1 needs; 0: a majority, or the fewest that intersect phase_2_quorum
-        phase_1_quorum: usize = 0,
-        /// number of votes that choose a value; 0: a majority, or the fewest that intersect phase_1_quorum
-        phase_2_quorum: usize = 0,
-    }
+/// The number of acceptors that each phase needs.
+#[derive(Clone, Copy, Debug, Hash)]
+pub(crate) struct Quorums {
+    pub phase_1: usize,
+    pub phase_2: usize,
 }
 
-impl QuorumParameters {
-    /// Returns the quorums among so many acceptors.
-    pub(crate) fn among(&self, acceptors: usize) -> Result<Quorums, String> {
-        let &QuorumParameters { phase_1_quorum, phase_2_quorum } = self;
+impl Quorums {
+    /// Returns the quorums among so many acceptors. A size of 0 is derived from the other one.
+    pub(crate) fn new(
+        acceptors: usize,
+        phase_1_quorum: usize,
+        phase_2_quorum: usize,
+    ) -> Result<Quorums, String> {
         for (name, size) in [("phase_1_quorum", phase_1_quorum), ("phase_2_quorum", phase_2_quorum)] {
             if size > acceptors {
                 return Err(format!("{name} is {size}: expected at most {acceptors}, the size of the group"));
@@ -32,16 +32,7 @@ impl QuorumParameters {
             (phase_1, phase_2) => Quorums { phase_1, phase_2 },
         })
     }
-}
 
-/// The number of acceptors that each phase needs.
-#[derive(Clone, Copy, Debug, Hash)]
-pub(crate) struct Quorums {
-    pub phase_1: usize,
-    pub phase_2: usize,
-}
-
-impl Quorums {
     pub(crate) fn majorities(acceptors: usize) -> Quorums {
         Quorums { phase_1: majority(acceptors), phase_2: majority(acceptors) }
     }

@@ -5,101 +5,16 @@ use super::checks::{
     office, one_leader_per_term,
 };
 use super::{
-    Administrator, Committed, Leaders, Message, Operator, Parameters, Raft, Reads, Requests, Server,
-    latest_leader,
+    Administrator, Committed, Leaders, Message, Operator, Parameters, Raft, Requests, Server, latest_leader,
 };
 use crate::key_value;
 use crate::preconditions::clients_reach;
 use netsplit::check::{Phase, Promise, Property};
 use netsplit::checker::specifications::Store;
-use netsplit::client::ClientOptions;
 use netsplit::prelude::*;
 use netsplit::simulation::Target;
-use netsplit_scenario::model::{Ended, Model, MoreParameters, NewParameters, Setup, Timer, Tolerance};
-use serde::{Deserialize, Serialize};
+use netsplit_scenario::model::{Ended, Model, Setup, Timer, Tolerance};
 use std::time::Duration;
-
-/// The server that starts the first election.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case", expecting = "expected the index of a replica, or \"random\"")]
-enum FirstLeader {
-    Random,
-    #[serde(untagged)]
-    Index(usize),
-}
-
-netsplit_scenario::parameters! {
-    struct Tuning {
-        /// whether a leader without a majority steps down, if pre_vote is true
-        check_quorum: bool = true,
-        /// most new entries that share a round of replication; 0: all that arrive while the leader is busy
-        batch_size: usize = 0,
-        /// index of the replica that campaigns at the start, or random: the first whose election timeout expires
-        leader: FirstLeader = FirstLeader::Random,
-        /// whether a new leader appends an empty entry; if not, older entries wait for the next request, as in Figure 8 of the paper
-        no_op: bool = true,
-    }
-}
-
-impl MoreParameters<Raft> for Tuning {
-    fn simulation(
-        &self,
-        parameters: &Parameters,
-        _: Option<&ClientOptions>,
-        setup: &Setup,
-        seed: u64,
-    ) -> Result<Simulation<Message>, String> {
-        if !self.check_quorum && !parameters.pre_vote {
-            return Err("check_quorum has no effect: expected pre_vote=true".into());
-        }
-        if !self.no_op && (parameters.reads != Reads::Log || parameters.spares > 0) {
-            return Err(
-                "no_op is false: expected reads=log and no spares, which need an entry of the leader's term"
-                    .into(),
-            );
-        }
-        if let FirstLeader::Index(leader) = self.leader {
-            crate::validate_leader(leader, parameters.replicas)?;
-        }
-        simulation(parameters, self, setup, seed)
-    }
-}
-
-fn simulation(
-    parameters: &Parameters,
-    tuning: &Tuning,
-    setup: &Setup,
-    seed: u64,
-) -> Result<Simulation<Message>, String> {
-    parameters.validate()?;
-    let mut sim = setup.simulation(seed);
-    let &Parameters { replicas, spares, clients, administrators, change_interval: interval, .. } = parameters;
-    let transfer_interval = parameters.transfer_interval;
-
-    let servers = sim.add_group("replica", replicas + spares, |id, all| Server {
-        campaigns_at_start: tuning.leader == FirstLeader::Index(id.index()),
-        check_quorum: tuning.check_quorum && parameters.pre_vote,
-        begins_with_entry: tuning.no_op,
-        batch_size: tuning.batch_size,
-        ..Server::new(&all[..replicas], parameters)
-    });
-    let servers: Vec<NodeId> = servers.into_iter().map(NodeId::from).collect();
-    if spares == 0 {
-        sim.add_quorum(&servers, crate::majority(replicas));
-    }
-
-    key_value::add_clients(&mut sim, &Requests, &servers, clients, &parameters.client, &parameters.workload);
-    if spares > 0 {
-        sim.add_clients("administrator", administrators, |own, all| {
-            let first = own.index() - all[0].index();
-            Administrator::new(&servers, replicas, interval).beginning_at(first)
-        });
-    }
-    if !transfer_interval.is_zero() {
-        sim.add_clients("operator", 1, |_, _| Operator::new(&servers, transfer_interval));
-    }
-    Ok(sim)
-}
 
 /// Returns the first running member that follows the [latest leader](latest_leader).
 fn follower(world: &World) -> Option<NodeId> {
@@ -116,7 +31,6 @@ impl Model for Raft {
     const NAME: &'static str = "raft";
     const TITLE: &'static str = "Raft";
     const ABOUT: &'static str = "Raft: a replicated log under an elected leader";
-    const MORE_PARAMETERS: Option<NewParameters<Self>> = Some(|| Box::new(Tuning::default()));
 
     fn simulation(
         &self,
@@ -124,7 +38,39 @@ impl Model for Raft {
         setup: &Setup,
         seed: u64,
     ) -> Result<Simulation<Message>, String> {
-        simulation(parameters, &Tuning::default(), setup, seed)
+        parameters.validate()?;
+        let mut sim = setup.simulation(seed);
+        let &Parameters { replicas, spares, clients, administrators, change_interval: interval, .. } =
+            parameters;
+        let transfer_interval = parameters.transfer_interval;
+
+        let servers = sim.add_group("replica", replicas + spares, |id, all| Server {
+            campaigns_at_start: parameters.leader.is(id, all),
+            ..Server::new(&all[..replicas], parameters)
+        });
+        let servers: Vec<NodeId> = servers.into_iter().map(NodeId::from).collect();
+        if spares == 0 {
+            sim.add_quorum(&servers, crate::majority(replicas));
+        }
+
+        key_value::add_clients(
+            &mut sim,
+            &Requests,
+            &servers,
+            clients,
+            &parameters.client,
+            &parameters.workload,
+        );
+        if spares > 0 {
+            sim.add_clients("administrator", administrators, |own, all| {
+                let first = own.index() - all[0].index();
+                Administrator::new(&servers, replicas, interval).beginning_at(first)
+            });
+        }
+        if !transfer_interval.is_zero() {
+            sim.add_clients("operator", 1, |_, _| Operator::new(&servers, transfer_interval));
+        }
+        Ok(sim)
     }
 
     fn promises(&self) -> Vec<Promise<'static>> {

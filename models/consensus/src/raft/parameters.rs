@@ -43,6 +43,24 @@ pub enum Reads {
     Lease,
 }
 
+/// The server that starts the first election.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case", expecting = "expected the index of a replica, or \"random\"")]
+pub enum FirstLeader {
+    /// The first whose election timeout expires.
+    Random,
+    /// The server with this index campaigns at once.
+    #[serde(untagged)]
+    Index(usize),
+}
+
+impl FirstLeader {
+    /// Returns whether it is the server `id` among `servers`.
+    pub(super) fn is(self, id: NodeId, servers: &[NodeId]) -> bool {
+        matches!(self, FirstLeader::Index(index) if servers.get(index) == Some(&id))
+    }
+}
+
 /// Raft; see the [module](super).
 #[derive(Clone, Copy, Debug)]
 pub struct Raft;
@@ -83,6 +101,14 @@ netsplit_models_common::parameters! {
         transfer_interval: Duration = Duration::ZERO,
         /// injected bug, for `netsplit zoo`
         mistake: Mistake = Mistake::None,
+        /// whether a leader without a majority steps down, if pre_vote is true
+        check_quorum: bool = true,
+        /// most new entries that share a round of replication; 0: all that arrive while the leader is busy
+        batch_size: usize = 0,
+        /// index of the replica that campaigns at the start, or random: the first whose election timeout expires
+        leader: FirstLeader = FirstLeader::Random,
+        /// whether a new leader appends an empty entry; if not, older entries wait for the next request, as in Figure 8 of the paper
+        no_op: bool = true,
     }
 }
 
@@ -110,6 +136,18 @@ impl Parameters {
             return Err(
                 "reads is lease: expected pre_vote=true, so that nobody is elected during a lease".into()
             );
+        }
+        if !self.check_quorum && !self.pre_vote {
+            return Err("check_quorum has no effect: expected pre_vote=true".into());
+        }
+        if !self.no_op && (self.reads != Reads::Log || self.spares > 0) {
+            return Err(
+                "no_op is false: expected reads=log and no spares, which need an entry of the leader's term"
+                    .into(),
+            );
+        }
+        if let FirstLeader::Index(leader) = self.leader {
+            crate::validate_leader(leader, self.replicas)?;
         }
         key_value::validate(self.clients, &self.client, &self.workload)
     }

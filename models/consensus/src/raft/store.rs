@@ -54,7 +54,10 @@ impl<K: Data + Ord, V: Data + Eq> Store<K, V> {
     #[track_caller]
     pub fn add(sim: &mut Engine, name: &str, parameters: &Parameters) -> Self {
         part::expect_valid(name, parameters.validate());
-        let replica = |_, all: &[NodeId]| Replica::<K, V>::of(Table::new(), all, parameters);
+        let replica = |id, all: &[NodeId]| Server {
+            campaigns_at_start: parameters.leader.is(id, all),
+            ..Replica::<K, V>::of(Table::new(), all, parameters)
+        };
         let replicas = Group::new(sim.add_part(|sim| sim.add_group(name, parameters.replicas, replica)));
 
         let store = Store { replicas, types: PhantomData };

@@ -7,7 +7,7 @@ use netsplit::distribution::{Decimal, Distribution, constant, exponential};
 use netsplit::prelude::*;
 use netsplit::process::station::{Order, Station};
 use netsplit::simulation::Handle;
-use netsplit_scenario::model::{Model, MoreParameters, NewParameters, Setup, Timer, Tolerance};
+use netsplit_scenario::model::{Model, Setup, Timer, Tolerance};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -55,11 +55,6 @@ netsplit_scenario::parameters! {
         breaker_pause: Duration = seconds(1),
         /// tell a service when nobody waits for its response any more
         cancels: bool = true,
-    }
-}
-
-netsplit_scenario::parameters! {
-    struct Discipline {
         /// order of the backlog: first_come, last_come, processor_sharing, shortest_first, shortest_remaining, or priority for first attempts
         order: Order = Order::FirstCome,
         /// waiting requests that a thread takes at once; they share one time of work
@@ -89,6 +84,11 @@ impl Parameters {
                 return Err(format!("{name} is {share}: expected 0 to 1"));
             }
         }
+        Station::<RequestId>::new(1).configure(self.order, self.batch_size)?;
+        if self.threads == 0 && (self.order != Order::FirstCome || self.batch_size != 1) {
+            return Err("threads is 0: expected a limit, without which order and batch_size have no effect"
+                .to_string());
+        }
         Ok(())
     }
 }
@@ -104,10 +104,6 @@ pub struct Cluster {
 
 /// Adds the services and the frontend to `sim`. In an empty simulation the services are n0, n1, ...
 pub fn add_cluster(sim: &mut Simulation<Message>, parameters: &Parameters) -> Cluster {
-    add_services(sim, parameters, &Discipline::default())
-}
-
-fn add_services(sim: &mut Simulation<Message>, parameters: &Parameters, discipline: &Discipline) -> Cluster {
     let &Parameters { chain, fan_out, .. } = parameters;
     let options = Arc::new(parameters.clone());
     let mut next_step = 0;
@@ -116,17 +112,18 @@ fn add_services(sim: &mut Simulation<Message>, parameters: &Parameters, discipli
             next_step += fan_out;
         }
         let callees = all[next_step..].iter().copied().take(fan_out).collect();
-        Service::new(options.clone(), callees).over_tcp().in_order(discipline.order, discipline.batch_size)
+        Service::new(options.clone(), callees).over_tcp()
     });
     let unlimited = Parameters {
         threads: 0,
         backlog: 0,
+        batch_size: 1,
         work: constant(Duration::ZERO),
         error_rate: Decimal::default(),
         ..parameters.clone()
     };
     let first = services[..fan_out].iter().map(|service| service.id()).collect();
-    let frontend = Service::new(Arc::new(unlimited), first).over_tcp().in_order(discipline.order, 1);
+    let frontend = Service::new(Arc::new(unlimited), first).over_tcp();
     Cluster { services, frontend: sim.add("frontend", frontend) }
 }
 
@@ -174,33 +171,6 @@ fn backlogs_empty() -> Property<'static> {
         .during(Phase::Load)
 }
 
-impl MoreParameters<Calls> for Discipline {
-    fn simulation(
-        &self,
-        parameters: &Parameters,
-        _: Option<&ClientOptions>,
-        setup: &Setup,
-        seed: u64,
-    ) -> Result<Simulation<Message>, String> {
-        parameters.validate()?;
-        Station::<RequestId>::new(1).configure(self.order, self.batch_size)?;
-        if parameters.threads == 0 && *self != Discipline::default() {
-            return Err("threads is 0: expected a limit, without which order and batch_size have no effect"
-                .to_string());
-        }
-
-        let mut sim = setup.simulation(seed);
-        let Cluster { frontend, .. } = add_services(&mut sim, parameters, self);
-        let options = ClientOptions {
-            arrivals: Arrivals::Open(parameters.arrivals.clone()),
-            timeout: 2 * parameters.deadline,
-            ..ClientOptions::default()
-        };
-        sim.add_clients("client", parameters.clients, |_, _| Client::new(Rpc, frontend, options.clone()));
-        Ok(sim)
-    }
-}
-
 impl Model for Calls {
     type Message = Message;
     type Parameters = Parameters;
@@ -208,7 +178,6 @@ impl Model for Calls {
     const TITLE: &'static str = "service calls";
     const ABOUT: &'static str =
         "services that call one another: timeouts, retries, hedging, circuit breakers";
-    const MORE_PARAMETERS: Option<NewParameters<Self>> = Some(|| Box::new(Discipline::default()));
 
     fn simulation(
         &self,
@@ -216,7 +185,17 @@ impl Model for Calls {
         setup: &Setup,
         seed: u64,
     ) -> Result<Simulation<Message>, String> {
-        Discipline::default().simulation(parameters, None, setup, seed)
+        parameters.validate()?;
+
+        let mut sim = setup.simulation(seed);
+        let Cluster { frontend, .. } = add_cluster(&mut sim, parameters);
+        let options = ClientOptions {
+            arrivals: Arrivals::Open(parameters.arrivals.clone()),
+            timeout: 2 * parameters.deadline,
+            ..ClientOptions::default()
+        };
+        sim.add_clients("client", parameters.clients, |_, _| Client::new(Rpc, frontend, options.clone()));
+        Ok(sim)
     }
 
     fn prices(&self) -> Vec<&'static str> {

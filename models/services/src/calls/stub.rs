@@ -5,6 +5,7 @@ use netsplit::client::RequestId;
 use netsplit::distribution::Decimal;
 use netsplit::prelude::*;
 use netsplit::process::sorted::{LargeMap, Map};
+use netsplit::process::station::Order;
 use netsplit_models_common::transport::Sockets;
 use std::sync::Arc;
 
@@ -53,7 +54,7 @@ pub struct Stub {
     /// Whether it calls over TCP.
     pub(super) connects: bool,
     /// Whether the numbers of its requests tell [retries](is_retry) from first attempts.
-    pub(super) marks_retries: bool,
+    marks_retries: bool,
 }
 
 /// Returns whether a request is a retry, if its sender marks them.
@@ -68,7 +69,8 @@ impl Stub {
         let peer = Peer { tokens, failures: 0, is_half_open: false };
         let peers = services.iter().map(|&service| (service, peer.clone())).collect();
         let (calls, open, sockets) = Default::default();
-        Stub { options, last: 0, calls, open, peers, sockets, connects: false, marks_retries: false }
+        let marks_retries = options.order == Order::Priority;
+        Stub { options, last: 0, calls, open, peers, sockets, connects: false, marks_retries }
     }
 
     fn send(&mut self, service: NodeId, message: Message, ctx: &mut Context<Service>) {

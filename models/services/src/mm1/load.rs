@@ -1,6 +1,5 @@
 //! The parameters that can set the load in place of the utilization. Zero is a value of each, so they are `"none"` unless they are set.
 
-use netsplit::distribution::Decimal;
 use netsplit::simulation::time::{format_span, parse_span};
 use serde::{Deserialize, Serialize};
 use std::str::FromStr;
@@ -82,29 +81,9 @@ impl From<ArrivalRate> for Written {
     }
 }
 
-/// The jobs per second of all clients. [`ArrivalRate`] also holds slow rates exactly.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(try_from = "Written", into = "Written")]
-pub struct Rate(pub Option<Decimal>);
-
 #[derive(Serialize, Deserialize)]
 #[serde(untagged, expecting = "expected jobs per unit of time, such as 50/s or 12/h")]
 enum Written {
     Number(f64),
     Text(String),
-}
-
-impl TryFrom<Written> for Rate {
-    type Error = String;
-
-    fn try_from(written: Written) -> Result<Rate, String> {
-        let Some(number) = ArrivalRate::try_from(written)?.per_second() else { return Ok(Rate(None)) };
-        Decimal::try_from(number).map(|rate| Rate(Some(rate))).map_err(|error| error.to_string())
-    }
-}
-
-impl From<Rate> for Written {
-    fn from(Rate(rate): Rate) -> Written {
-        rate.map_or(Written::Text(NONE.to_string()), |rate| Written::Number(rate.into()))
-    }
 }

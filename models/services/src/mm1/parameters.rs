@@ -1,7 +1,7 @@
 //! The model of the queue: its parameters, its nodes and its properties.
 
 use super::jobs::{Jobs, Requests};
-use super::{ArrivalRate, Message, QUEUE_LENGTH, Rate, Station, ThinkTime, protocol, theory};
+use super::{ArrivalRate, Message, QUEUE_LENGTH, Station, ThinkTime, protocol, theory};
 use netsplit::check::Property;
 use netsplit::client::{Arrivals, Client, ClientOptions};
 use netsplit::distribution::{Decimal, Distribution, constant, exponential, mixture};
@@ -44,9 +44,7 @@ netsplit_scenario::parameters! {
         /// offered load of a server: arrival rate x mean service time / servers; a closed system stays below it
         utilization: Decimal = UTILIZATION,
         /// jobs of all clients, such as 50/s or 12/h, in place of utilization
-        arrival_rate as "rate": ArrivalRate = ArrivalRate::default(),
-        /// the same in jobs per second, with six decimals
-        rate as "": Rate = Rate(None),
+        rate: ArrivalRate = ArrivalRate::default(),
         /// mean time between the jobs of one client, in place of utilization
         think_time: ThinkTime = ThinkTime(None),
         /// like variability, for the time between the jobs of a client; 1 makes Poisson arrivals; with 0, all clients keep in step
@@ -96,16 +94,12 @@ impl Parameters {
         }
     }
 
-    fn jobs_per_second(&self) -> Option<f64> {
-        self.arrival_rate.per_second().or(self.rate.0.map(f64::from))
-    }
-
     /// Returns the mean seconds between the jobs of one client.
     pub(super) fn interval(&self) -> f64 {
         let clients = self.clients as f64;
         if let ThinkTime(Some(time)) = self.think_time {
             time.as_secs_f64().max(*INTERVALS.start())
-        } else if let Some(rate) = self.jobs_per_second() {
+        } else if let Some(rate) = self.rate.per_second() {
             clients / rate
         } else {
             clients * self.service_time.mean().as_secs_f64()
@@ -169,7 +163,7 @@ impl Parameters {
 
         let keys = [
             ("utilization", self.utilization != UTILIZATION),
-            ("rate", self.jobs_per_second().is_some()),
+            ("rate", self.rate.per_second().is_some()),
             ("think_time", self.think_time.0.is_some()),
         ];
         match Vec::from_iter(keys.into_iter().filter(|(_, is_set)| *is_set).map(|(name, _)| name))[..] {

@@ -8,7 +8,7 @@ use netsplit::checker::convergence::Convergence;
 use netsplit::checker::specifications::Store;
 use netsplit::client::{ClientOptions, KeyValueOptions, KeyValueWorkload};
 use netsplit::prelude::*;
-use netsplit_scenario::model::{Ended, Model, MoreParameters, NewParameters, Setup, Timer, Tolerance};
+use netsplit_scenario::model::{Ended, Model, Setup, Timer, Tolerance};
 use std::time::Duration;
 
 /// When replicas that have missed a write have it. Only reads repair them, and a lost message undoes one repair.
@@ -45,6 +45,8 @@ netsplit_scenario::parameters! {
         resend_interval: Duration = milliseconds(50),
         /// injected bug, for `netsplit zoo`
         mistake: Mistake = Mistake::None,
+        /// whether a client's next operation after a write is a read of that key
+        reads_back: bool = false,
     }
 }
 
@@ -79,18 +81,16 @@ impl DynamoParameters {
     }
 }
 
-netsplit_scenario::parameters! {
-    struct Probing {
-        /// whether a client's next operation after a write is a read of that key
-        reads_back: bool = false,
-    }
-}
+impl Model for Dynamo {
+    type Message = Message;
+    type Parameters = DynamoParameters;
+    const NAME: &'static str = "dynamo";
+    const TITLE: &'static str = "Dynamo";
+    const ABOUT: &'static str = "an available store: N/R/W quorums, the last writer wins, read repair";
 
-impl MoreParameters<Dynamo> for Probing {
     fn simulation(
         &self,
         parameters: &DynamoParameters,
-        _: Option<&ClientOptions>,
         setup: &Setup,
         seed: u64,
     ) -> Result<Simulation<Message>, String> {
@@ -109,27 +109,9 @@ impl MoreParameters<Dynamo> for Probing {
             .collect();
         let servers = if coordinators.is_empty() { replicas } else { coordinators };
         let workload = KeyValueWorkload::new(workload);
-        let workload = if self.reads_back { workload.reading_back() } else { workload };
+        let workload = if parameters.reads_back { workload.reading_back() } else { workload };
         key_value::add_clients_with(&mut sim, &Requests, &servers, *clients, client, &workload);
         Ok(sim)
-    }
-}
-
-impl Model for Dynamo {
-    type Message = Message;
-    type Parameters = DynamoParameters;
-    const NAME: &'static str = "dynamo";
-    const TITLE: &'static str = "Dynamo";
-    const ABOUT: &'static str = "an available store: N/R/W quorums, the last writer wins, read repair";
-    const MORE_PARAMETERS: Option<NewParameters<Self>> = Some(|| Box::new(Probing::default()));
-
-    fn simulation(
-        &self,
-        parameters: &DynamoParameters,
-        setup: &Setup,
-        seed: u64,
-    ) -> Result<Simulation<Message>, String> {
-        Probing::default().simulation(parameters, None, setup, seed)
     }
 
     /// No more than that: a client may read older values than it has written or read before.

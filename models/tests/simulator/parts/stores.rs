@@ -2,7 +2,7 @@
 
 use super::{Order, patiently};
 use netsplit::{check::Violation, nemesis, prelude::*, service::*};
-use netsplit_models::raft::{Mistake, Parameters, Store};
+use netsplit_models::raft::{FirstLeader, Mistake, Parameters, Store};
 
 /// Isolates leaders of the store `b`. Each store has two clients that read one key, and one of them writes before each read.
 fn violation(stores: &[(&str, Mistake)], seeds: u64) -> Option<Violation> {
@@ -106,4 +106,16 @@ fn the_store_is_searched_exhaustively_with_its_checks() {
     };
     let reads = |world: &World| world.each::<Async<bool>>().any(|has_read| **has_read);
     netsplit::explore(scenario).timers(4).reachable("it reads its write", reads).run().assert_holds();
+}
+
+#[test]
+fn a_store_begins_with_the_leader_of_its_parameters() {
+    let mut sim: Simulation = Simulation::new(1);
+    Store::<u64, u64>::add(&mut sim, "other", &Parameters::default());
+    let parameters = Parameters { leader: FirstLeader::Index(2), ..Parameters::default() };
+    let store = Store::<u64, u64>::add(&mut sim, "store", &parameters);
+
+    // No election timeout has expired yet.
+    sim.run_for(milliseconds(100));
+    assert_eq!(store.leader(sim.world()), sim.world().role("store").nth(2));
 }

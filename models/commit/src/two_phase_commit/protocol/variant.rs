@@ -11,13 +11,15 @@ pub enum Variant {
     Basic,
     /// Participants acknowledge both decisions. It still answers "abort" for a transaction that it does not know.
     PresumedNothing,
+    /// Participants acknowledge only commits.
     PresumedAbort,
+    /// Participants acknowledge only aborts.
     PresumedCommit,
 }
 
 impl Variant {
     /// Returns whether participants force this decision to disk, and then acknowledge it.
-    pub fn acknowledges(self, decision: Decision) -> bool {
+    pub(super) fn acknowledges(self, decision: Decision) -> bool {
         match self {
             Variant::Basic => false,
             Variant::PresumedNothing => true,
@@ -27,7 +29,7 @@ impl Variant {
     }
 
     /// Returns whether the coordinator forces this decision to disk.
-    pub fn forces(self, decision: Decision, was_refused: bool) -> bool {
+    pub(super) fn forces(self, decision: Decision, was_refused: bool) -> bool {
         match (self, decision) {
             // A client's retry can begin a forgotten transaction again. Only a stable refusal keeps it from committing then.
             (Variant::PresumedAbort, Decision::Abort) => !was_refused,
@@ -38,7 +40,7 @@ impl Variant {
     }
 
     /// Returns the outcome of the transactions that await no acknowledgement, as far as a participant in doubt is concerned.
-    pub fn presumption(self) -> Option<Decision> {
+    pub(super) fn presumption(self) -> Option<Decision> {
         match self {
             Variant::Basic => None,
             Variant::PresumedNothing | Variant::PresumedAbort => Some(Decision::Abort),
