@@ -13,7 +13,7 @@ use netsplit_host::{Host, KERNEL, Packet};
 use netsplit_scenario::internal::did_you_mean::unknown;
 use netsplit_scenario::internal::executables::{Ending, Executables};
 use netsplit_scenario::internal::file::Scenario;
-use netsplit_scenario::internal::models::{AnyModel, MakeSimulation};
+use netsplit_scenario::internal::models::{AnyModel, MakeSimulation, describe};
 use netsplit_scenario::internal::trust::{Boundary, Resource};
 use netsplit_scenario::parameters::Field;
 use serde::{Deserialize, Serialize};
@@ -168,7 +168,7 @@ impl AnyModel for Maelstrom {
         "programs that speak Maelstrom's protocol; see `netsplit guide course`"
     }
     fn parameters(&self, scenario: Option<&Scenario>) -> Result<Vec<Parameter>> {
-        Ok(Parameters::read(scenario)?.fields().into_iter().map(Field::describe).collect())
+        Ok(describe(Parameters::read(scenario)?.fields()))
     }
     fn properties(&self, _: Option<&Scenario>) -> Vec<Property<'static>> {
         Test::default().properties()

@@ -2,7 +2,7 @@
 
 use crate::file::{Finder, Scenario};
 use crate::model::Setup;
-use crate::models::{AnyModel, MakeSimulation, with_nearest_servers};
+use crate::models::{AnyModel, MakeSimulation, describe, with_nearest_servers};
 use crate::parameters::Field;
 use anyhow::Result;
 use netsplit::check::{Promise, Property};
@@ -143,7 +143,7 @@ impl AnyModel for Protocol {
     }
 
     fn parameters(&self, scenario: Option<&Scenario>) -> Result<Vec<Parameter>> {
-        Ok(fields(&mut self.values(scenario)?).into_iter().map(Field::describe).collect())
+        Ok(describe(fields(&mut self.values(scenario)?)))
     }
 
     fn simulation(&self, scenario: Option<&Scenario>) -> Result<MakeSimulation> {

@@ -5,7 +5,7 @@ use crate::executables::{Ending, Executables};
 use crate::file::overrides::{Defaults, KnownModels, Setting};
 use crate::file::{Finder, Scenario};
 use crate::model::{Count, DEFAULT_LATENCY, Ended, Model, Setup, Source, Timer, Tolerance};
-use crate::parameters::{Field, Parameters};
+use crate::parameters::{Field, Parameters, Zero};
 use crate::trust::Resource;
 use anyhow::{Error, Result, anyhow};
 use netsplit::check::{Promise, Property};
@@ -79,6 +79,10 @@ pub trait AnyModel: Send + Sync {
     fn simulation(&self, scenario: Option<&Scenario>) -> Result<MakeSimulation>;
     fn properties(&self, scenario: Option<&Scenario>) -> Vec<Property<'static>>;
     fn promises(&self, scenario: Option<&Scenario>) -> Vec<Promise<'static>>;
+    /// Returns what zero means for a key of `[parameters]`, such as `capacity` or `client.operations`.
+    fn zero_of(&self, _key: &str) -> Option<Zero> {
+        None
+    }
     /// Returns the path of its type for generated Rust code, or `None` if it has no type.
     fn path(&self) -> Option<String> {
         None
@@ -309,6 +313,11 @@ impl Defaults for Arc<dyn AnyModel> {
     }
 }
 
+/// Describes parameters with their current values.
+pub fn describe(fields: Vec<Field<'_>>) -> Vec<Parameter> {
+    fields.into_iter().map(Field::describe).collect()
+}
+
 /// Returns the parameters of a scenario, or else the defaults.
 fn read<M: Model>(model: &M, scenario: Option<&Scenario>) -> Result<M::Parameters> {
     // The hint for an unknown key lists the keys of the complete defaults.
@@ -333,7 +342,10 @@ impl<M: Model> AnyModel for M {
         Some(std::any::type_name::<M>().to_string())
     }
     fn parameters(&self, scenario: Option<&Scenario>) -> Result<Vec<Parameter>> {
-        Ok(read(self, scenario)?.fields().into_iter().map(Field::describe).collect())
+        Ok(describe(read(self, scenario)?.fields()))
+    }
+    fn zero_of(&self, key: &str) -> Option<Zero> {
+        M::Parameters::default().fields().iter().find_map(|field| field.zero_of(key))
     }
     fn targets(&self, _: Option<&Scenario>) -> Vec<(String, Finder)> {
         Model::targets(self).into_iter().map(|(name, find)| (name.to_string(), Arc::new(find) as _)).collect()

@@ -16,12 +16,27 @@ pub trait Parameters: Clone + Default + Send + Sync + 'static {
     fn fields(&mut self) -> Vec<Field<'_>>;
 }
 
+/// The meaning of zero, for a parameter where it is no ordinary number. The words end its help.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Zero {
+    /// Zero stands for infinity: `no limit`, `never`. Figures draw it last, with these words as its label.
+    Unlimited(&'static str),
+    /// Zero selects another behaviour: `a majority`. Figures draw it as a number.
+    Special(&'static str),
+}
+
 /// One parameter.
 pub struct Field<'p> {
     pub(crate) name: &'static str,
     /// An earlier name, which scenarios can still use.
     pub(crate) alias: Option<&'static str>,
     help: &'static str,
+    zero: Option<Zero>,
+    /// Zero in the syntax of its type.
+    zero_text: &'static str,
+    /// The meanings of zero for the keys inside a table.
+    inner_zeros: &'static [(&'static str, Zero)],
     pub(crate) value: Box<dyn Value + 'p>,
 }
 
@@ -63,30 +78,57 @@ impl Value for Span<'_> {
 }
 
 impl<'p> Field<'p> {
-    #[doc(hidden)]
+    /// Creates a parameter that scenarios read into `value`.
     pub fn new<T: Serialize + DeserializeOwned>(
         name: &'static str,
         help: &'static str,
         value: &'p mut T,
     ) -> Self {
-        Field { name, alias: None, help: help.trim(), value: Box::new(Plain(value)) }
+        Field::erased(name, help, Box::new(Plain(value)))
     }
 
-    #[doc(hidden)]
+    /// Creates a parameter whose value is written with a unit of time, as in `"500ms"`.
     pub fn span(name: &'static str, help: &'static str, value: &'p mut Duration) -> Self {
-        Field { name, alias: None, help: help.trim(), value: Box::new(Span(value)) }
+        Field { zero_text: "0s", ..Field::erased(name, help, Box::new(Span(value))) }
     }
 
-    #[doc(hidden)]
+    fn erased(name: &'static str, help: &'static str, value: Box<dyn Value + 'p>) -> Self {
+        Field { name, alias: None, help: help.trim(), zero: None, zero_text: "0", inner_zeros: &[], value }
+    }
+
+    /// Adds an earlier name, which scenarios can still use.
     #[must_use]
     pub fn alias(self, alias: &'static str) -> Self {
         Field { alias: Some(alias), ..self }
     }
 
+    /// Declares what zero means.
+    #[must_use]
+    pub fn zero(self, zero: Zero) -> Self {
+        Field { zero: Some(zero), ..self }
+    }
+
+    /// Returns what zero means for `key`, if that is this parameter or a key inside it.
+    pub(crate) fn zero_of(&self, key: &str) -> Option<Zero> {
+        if key == self.name {
+            return self.zero;
+        }
+
+        let inner = key.strip_prefix(self.name)?.strip_prefix('.')?;
+        let (_, zero) = self.inner_zeros.iter().find(|(name, _)| *name == inner)?;
+        Some(*zero)
+    }
+
     /// Describes the parameter with its current value.
-    #[doc(hidden)]
-    pub fn describe(self) -> Parameter {
-        let (name, value, help) = (self.name.to_string(), self.value.show(), self.help.to_string());
+    pub(crate) fn describe(self) -> Parameter {
+        let name = self.name.to_string();
+        let value = self.value.show();
+        let help = match self.zero {
+            Some(Zero::Unlimited(words) | Zero::Special(words)) => {
+                format!("{}; {}: {words}", self.help, self.zero_text)
+            }
+            None => self.help.to_string(),
+        };
         Parameter { name, value, help, choices: self.choices() }
     }
 
@@ -120,28 +162,24 @@ pub trait OtherType<T: Serialize + DeserializeOwned> {
 impl<T: Serialize + DeserializeOwned> OtherType<T> for Of<T> {}
 
 macro_rules! usual_types {
-    ($($type:ty),+) => {$(
+    ($($type:ty $({ $key:ident: $setting:expr })?),+) => {$(
         impl Of<$type> {
             #[inline(never)]
             pub fn field<'p>(name: &'static str, help: &'static str, value: &'p mut $type) -> Field<'p> {
-                Field::new(name, help, value)
+                Field { $($key: $setting,)? ..Field::new(name, help, value) }
             }
         }
     )+};
 }
 
-usual_types!(
-    bool,
-    u32,
-    u64,
-    usize,
-    Decimal,
-    Distribution,
-    Arrivals,
-    ClientOptions,
-    Option<ClientOptions>,
-    KeyValueOptions
-);
+const CLIENT_ZEROS: &[(&str, Zero)] = &[("operations", Zero::Unlimited("no limit"))];
+
+usual_types! {
+    bool, u32, u64, usize, Decimal, Arrivals, KeyValueOptions,
+    Distribution { zero_text: "0s" },
+    ClientOptions { inner_zeros: CLIENT_ZEROS },
+    Option<ClientOptions> { inner_zeros: CLIENT_ZEROS }
+}
 
 /// Declares the parameters of a [`Model`](crate::model::Model) as a struct with defaults. The doc comments of the fields
 /// are shown by `netsplit list MODEL`.
@@ -156,6 +194,7 @@ usual_types!(
 ///         /// number of workers that request the lock
 ///         workers: usize = 2,
 ///         /// duration of a lease
+///         #[zero = Unlimited("no limit")]
 ///         lease: Duration = milliseconds(500),
 ///     }
 /// }
@@ -163,18 +202,23 @@ usual_types!(
 /// ```
 ///
 /// In scenarios, a `Duration` has a unit (`"500ms"`). Other types must implement `Serialize` and `Deserialize`.
+/// The optional attribute `zero` has a variant of [`Zero`].
 #[macro_export]
 macro_rules! parameters {
     (
         $(#[$attribute:meta])*
         $visibility:vis struct $name:ident {
-            $($(#[doc = $help:literal])+ $field:ident: $type:ident = $default:expr,)+
+            $(
+                $(#[doc = $help:literal])+
+                $(#[zero = $zero:ident($words:literal)])?
+                $field:ident: $type:ident = $default:expr,
+            )+
         }
     ) => {
         $(#[$attribute])*
         #[derive(Clone, Debug, PartialEq, Eq)]
         $visibility struct $name {
-            $($(#[doc = $help])+ pub $field: $type,)+
+            $($(#[doc = $help])+ $(#[doc = concat!("(0: ", $words, ")")])? pub $field: $type,)+
         }
 
         impl Default for $name {
@@ -187,7 +231,10 @@ macro_rules! parameters {
             // Compiled where the model is registered, which need not be an optimized crate.
             #[inline]
             fn fields(&mut self) -> Vec<$crate::parameters::Field<'_>> {
-                vec![$($crate::parameters!(@$type stringify!($field), concat!($($help),+), &mut self.$field),)+]
+                vec![$(
+                    $crate::parameters!(@$type stringify!($field), concat!($($help),+), &mut self.$field)
+                        $(.zero($crate::parameters::Zero::$zero($words)))?,
+                )+]
             }
         }
     };

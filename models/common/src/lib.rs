@@ -22,11 +22,20 @@ pub use netsplit_scenario::parameters;
 #[doc(hidden)]
 #[macro_export]
 macro_rules! parameters {
-    ($(#[$attribute:meta])* pub struct $name:ident { $($(#[$help:meta])+ $field:ident: $type:ty = $default:expr,)+ }) => {
+    (
+        $(#[$attribute:meta])*
+        pub struct $name:ident {
+            $(
+                $(#[doc = $help:literal])+
+                $(#[zero = $zero:ident($words:literal)])?
+                $field:ident: $type:ty = $default:expr,
+            )+
+        }
+    ) => {
         $(#[$attribute])*
         #[derive(Clone, Debug, PartialEq, Eq)]
         pub struct $name {
-            $($(#[$help])+ pub $field: $type,)+
+            $($(#[doc = $help])+ $(#[doc = concat!("(0: ", $words, ")")])? pub $field: $type,)+
         }
 
         impl Default for $name {

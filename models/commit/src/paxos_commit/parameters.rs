@@ -39,9 +39,11 @@ netsplit_scenario::parameters! {
         client: ClientOptions = default_options(),
         /// injected bug, for `netsplit zoo`
         mistake: Mistake = Mistake::None,
-        /// keys of each participant; a transaction locks a random one at each; 0: no locks
+        /// keys of each participant; a transaction locks a random one at each
+        #[zero = Unlimited("no locks")]
         keys: u64 = 0,
-        /// a transaction waits for a lock for half to all of this time, and then aborts, which ends deadlocks; 0s: no wait
+        /// a transaction waits for a lock for half to all of this time, and then aborts, which ends deadlocks
+        #[zero = Special("no wait")]
         lock_timeout: Duration = Duration::ZERO,
     }
 }

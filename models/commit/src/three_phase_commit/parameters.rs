@@ -24,9 +24,11 @@ netsplit_scenario::parameters! {
         clients: usize = 2,
         /// options of each client; keys that a table omits are a closed loop of 10ms, a timeout of 200ms and 1 attempt
         client: ClientOptions = default_options(),
-        /// keys of each participant; a transaction locks a random one at each; 0: no locks
+        /// keys of each participant; a transaction locks a random one at each
+        #[zero = Unlimited("no locks")]
         keys: u64 = 0,
-        /// a transaction waits for a lock for half to all of this time, and then aborts, which ends deadlocks; 0s: no wait
+        /// a transaction waits for a lock for half to all of this time, and then aborts, which ends deadlocks
+        #[zero = Special("no wait")]
         lock_timeout: Duration = Duration::ZERO,
         /// node that a client asks: participant or coordinator
         start_at: StartAt = StartAt::Participant,

@@ -50,7 +50,8 @@ netsplit_scenario::parameters! {
         clients: usize = 2,
         /// node that a client asks: participant or coordinator
         start_at: StartAt = StartAt::Participant,
-        /// transactions per client; 0: no limit
+        /// transactions per client
+        #[zero = Unlimited("no limit")]
         operations: u64 = 0,
         /// pause of a client between an answer and its next transaction
         think_time: Duration = milliseconds(50),
@@ -62,9 +63,11 @@ netsplit_scenario::parameters! {
         mistake: Mistake = Mistake::None,
         /// options of each client
         client: ClientOverride = None,
-        /// keys of each participant; a transaction locks a random one at each; 0: no locks
+        /// keys of each participant; a transaction locks a random one at each
+        #[zero = Unlimited("no locks")]
         keys: u64 = 0,
-        /// a transaction waits for a lock for half to all of this time, and then aborts, which ends deadlocks; 0s: no wait
+        /// a transaction waits for a lock for half to all of this time, and then aborts, which ends deadlocks
+        #[zero = Special("no wait")]
         lock_timeout: Duration = Duration::ZERO,
         /// basic has no acknowledgements; in the presumed variants, a participant passes a client's request to the coordinator
         variant: Variant = Variant::Basic,

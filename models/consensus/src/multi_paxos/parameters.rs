@@ -50,9 +50,11 @@ netsplit_scenario::parameters! {
         election_timeout: Duration = milliseconds(200),
         /// injected bug, for `netsplit zoo`
         mistake: Mistake = Mistake::None,
-        /// number of promises that phase 1 needs; 0: a majority, or the fewest that intersect phase_2_quorum
+        /// number of promises that phase 1 needs
+        #[zero = Special("a majority, or the fewest that intersect phase_2_quorum")]
         phase_1_quorum: usize = 0,
-        /// number of votes that choose a command; 0: a majority, or the fewest that intersect phase_1_quorum
+        /// number of votes that choose a command
+        #[zero = Special("a majority, or the fewest that intersect phase_1_quorum")]
         phase_2_quorum: usize = 0,
         /// most commands that share a round of phase 2; the leader collects them while another round is under way
         batch_size: usize = 1,

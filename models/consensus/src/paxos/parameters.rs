@@ -30,9 +30,11 @@ netsplit_scenario::parameters! {
         stagger: Duration = milliseconds(10),
         /// injected bug, for `netsplit zoo`
         mistake: Mistake = Mistake::None,
-        /// number of promises that phase 1 needs; 0: a majority, or the fewest that intersect phase_2_quorum
+        /// number of promises that phase 1 needs
+        #[zero = Special("a majority, or the fewest that intersect phase_2_quorum")]
         phase_1_quorum: usize = 0,
-        /// number of votes that choose a value; 0: a majority, or the fewest that intersect phase_1_quorum
+        /// number of votes that choose a value
+        #[zero = Special("a majority, or the fewest that intersect phase_1_quorum")]
         phase_2_quorum: usize = 0,
     }
 }

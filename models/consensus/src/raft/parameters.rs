@@ -87,7 +87,8 @@ netsplit_models_common::parameters! {
         /// whether servers ask for pre-votes, and ignore candidates while they hear from a leader; false also turns off
         /// check_quorum
         pre_vote: bool = true,
-        /// number of log entries after which a server takes a snapshot; 0: never
+        /// number of log entries after which a server takes a snapshot
+        #[zero = Unlimited("never")]
         snapshot_interval: usize = 1000,
         /// interval between two changes of the members, if there are spares
         change_interval: Duration = seconds(1),
@@ -97,13 +98,15 @@ netsplit_models_common::parameters! {
         reads: Reads = Reads::Log,
         /// max ratio between the rates of two clocks; leases are shorter than the election timeout by this factor
         clock_drift_bound: Decimal = Decimal::from_millionths(1_100_000),
-        /// interval at which an operator moves the leadership to the next server; 0s: never
+        /// interval at which an operator moves the leadership to the next server
+        #[zero = Unlimited("never")]
         transfer_interval: Duration = Duration::ZERO,
         /// injected bug, for `netsplit zoo`
         mistake: Mistake = Mistake::None,
         /// whether a leader without a majority steps down, if pre_vote is true
         check_quorum: bool = true,
-        /// most new entries that share a round of replication; 0: all that arrive while the leader is busy
+        /// most new entries that share a round of replication
+        #[zero = Special("all that arrive while the leader is busy")]
         batch_size: usize = 0,
         /// index of the replica that campaigns at the start, or random: the first whose election timeout expires
         leader: FirstLeader = FirstLeader::Random,

@@ -40,7 +40,8 @@ netsplit_models_common::parameters! {
         eligible_leader_replicas: bool = true,
         /// whether a replica that is not in sync may lead if no other is alive
         unclean_leader_election: bool = false,
-        /// interval at which partitions get another leader although all is well, as in a rolling upgrade; 0s: never
+        /// interval at which partitions get another leader although all is well, as in a rolling upgrade
+        #[zero = Unlimited("never")]
         leader_change_interval: Duration = milliseconds(0),
         /// time after which a follower that has not caught up with the leader is out of sync
         replica_lag_time_max: Duration = seconds(30),
@@ -58,7 +59,8 @@ netsplit_models_common::parameters! {
         enable_idempotence: bool = true,
         /// when a producer sends records
         arrivals: Arrivals = Arrivals::Closed(constant(milliseconds(10))),
-        /// records per producer; 0: no limit
+        /// records per producer
+        #[zero = Unlimited("no limit")]
         records: u64 = 0,
         /// number of keys, which records have in turn
         keys: u64 = 12,

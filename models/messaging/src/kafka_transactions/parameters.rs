@@ -44,7 +44,8 @@ netsplit_scenario::parameters! {
         clients: usize = 2,
         /// when a client writes inputs
         arrivals: Arrivals = Arrivals::Closed(constant(milliseconds(10))),
-        /// inputs per client; 0: no limit
+        /// inputs per client
+        #[zero = Unlimited("no limit")]
         records: u64 = 0,
         /// whether leaders recognise inputs that a client sends again
         enable_idempotence: bool = true,

@@ -41,7 +41,8 @@ netsplit_scenario::parameters! {
         qos: u8 = 1,
         /// time between two readings of a publisher
         interval: Distribution = constant(milliseconds(100)),
-        /// readings per publisher; 0: no limit
+        /// readings per publisher
+        #[zero = Unlimited("no limit")]
         messages: u64 = 0,
         /// time after which a client pings the server; it disconnects after the same time without an answer
         keep_alive: Duration = seconds(60),
@@ -53,7 +54,8 @@ netsplit_scenario::parameters! {
         reconnect_delay: Duration = seconds(1),
         /// number of messages of QoS 1 and 2 that a client or the server sends before one is acknowledged
         receive_maximum: usize = 20,
-        /// number of further messages that the server keeps for a subscriber; 0: no limit
+        /// number of further messages that the server keeps for a subscriber
+        #[zero = Unlimited("no limit")]
         max_queued_messages: usize = 1_000,
         /// injected bug, for `netsplit zoo`
         mistake: Mistake = Mistake::None,

@@ -34,7 +34,8 @@ netsplit_scenario::parameters! {
         subscribers: usize = 1,
         /// time between two messages of a publisher
         interval: Distribution = constant(milliseconds(100)),
-        /// messages per publisher; 0: no limit
+        /// messages per publisher
+        #[zero = Unlimited("no limit")]
         messages: u64 = 0,
         /// interval at which a subscriber pings a publisher; it disconnects after the same time without an answer. 0: no heartbeats
         heartbeat: Duration = Duration::ZERO,
@@ -58,7 +59,8 @@ netsplit_scenario::parameters! {
         queue_group: bool = false,
         /// time between two messages of a publisher
         interval: Distribution = constant(milliseconds(100)),
-        /// messages per publisher; 0: no limit
+        /// messages per publisher
+        #[zero = Unlimited("no limit")]
         messages: u64 = 0,
         /// interval at which a client pings the server
         ping_interval: Duration = seconds(120),
@@ -84,7 +86,8 @@ netsplit_scenario::parameters! {
         subscribers: usize = 1,
         /// time between two messages of a publisher
         interval: Distribution = constant(milliseconds(100)),
-        /// messages per publisher; 0: no limit
+        /// messages per publisher
+        #[zero = Unlimited("no limit")]
         messages: u64 = 0,
         /// time between two syncs of the server. 0: always, before it acknowledges a message
         sync_interval: Duration = seconds(120),

@@ -35,9 +35,11 @@ netsplit_models_common::parameters! {
         arrivals: Distribution = exponential(milliseconds(50)),
         /// duration of a producer's bursts
         on: Distribution = constant(seconds(1)),
-        /// pause between two bursts; 0s: no bursts, producers are always on
+        /// pause between two bursts
+        #[zero = Special("no bursts, producers are always on")]
         off: Distribution = constant(Duration::ZERO),
-        /// messages per producer; 0: no limit
+        /// messages per producer
+        #[zero = Unlimited("no limit")]
         messages: u64 = 0,
         /// time after which a producer publishes an unconfirmed message again
         publish_timeout: Duration = milliseconds(500),
@@ -51,7 +53,8 @@ netsplit_models_common::parameters! {
         prefetch: usize = 1,
         /// interval between subscriptions of a consumer
         heartbeat_interval: Duration = milliseconds(100),
-        /// max number of messages at the broker, including unacknowledged ones; 0: no limit
+        /// max number of messages at the broker, including unacknowledged ones
+        #[zero = Unlimited("no limit")]
         capacity: usize = 0,
         /// delivery guarantee: at_most_once, at_least_once or exactly_once
         guarantee: Guarantee = Guarantee::AtLeastOnce,

@@ -107,7 +107,8 @@ netsplit_scenario::parameters! {
         mandatory: bool = false,
         /// time between two messages of a publisher
         interval: Distribution = constant(milliseconds(100)),
-        /// messages per publisher; 0: no limit
+        /// messages per publisher
+        #[zero = Unlimited("no limit")]
         messages: u64 = 0,
         /// time after which a publisher publishes an unconfirmed message again, at another node
         confirm_timeout: Duration = milliseconds(500),
@@ -117,11 +118,13 @@ netsplit_scenario::parameters! {
         consumers: usize = 1,
         /// whether only one consumer of each queue gets messages, until it is gone
         single_active_consumer: bool = false,
-        /// max number of unacknowledged messages of a consumer; 0: no limit, which is RabbitMQ's default
+        /// max number of unacknowledged messages of a consumer, which RabbitMQ does not limit by default
+        #[zero = Unlimited("no limit")]
         prefetch: usize = 10,
         /// whether messages are acknowledged automatically, before they are processed, and without a prefetch limit
         auto_ack: bool = false,
-        /// number of messages that fit into the memory of a consumer, which restarts if it gets more; 0: no limit
+        /// number of messages that fit into the memory of a consumer, which restarts if it gets more
+        #[zero = Unlimited("no limit")]
         memory: usize = 0,
         /// time that a consumer needs for a message
         processing: Distribution = constant(milliseconds(10)),
@@ -139,7 +142,8 @@ netsplit_scenario::parameters! {
         consume_interval: Duration = milliseconds(200),
         /// time after which a message in a queue expires; 0s: unless it is delivered at once; 3650d, the max: never
         message_ttl: Duration = MAX_TTL,
-        /// max number of messages that wait in a queue; 0: no limit
+        /// max number of messages that wait in a queue
+        #[zero = Unlimited("no limit")]
         max_length: usize = 0,
         /// what happens when a queue is full: drop_head or reject_publish
         overflow: Overflow = Overflow::DropHead,

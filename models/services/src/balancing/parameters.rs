@@ -45,7 +45,8 @@ netsplit_scenario::parameters! {
         work: Distribution = exponential(milliseconds(10)),
         /// with a ring: number of virtual nodes of each server
         points: u32 = 100,
-        /// with a ring: max open requests of a server, as a multiple of the average; 0: no limit
+        /// with a ring: max open requests of a server, as a multiple of the average
+        #[zero = Unlimited("no limit")]
         bound: Decimal = Decimal::default(),
         /// time after which a balancer gives up a request
         timeout: Duration = seconds(1),

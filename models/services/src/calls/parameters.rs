@@ -23,9 +23,11 @@ netsplit_scenario::parameters! {
         chain: usize = 1,
         /// number of services that a request needs at each step of the chain; they are called at once
         fan_out: usize = 1,
-        /// requests that a service works on at once; 0: no limit
+        /// requests that a service works on at once
+        #[zero = Unlimited("no limit")]
         threads: usize = 4,
-        /// requests that may wait for a thread; a service refuses more; 0: no limit
+        /// requests that may wait for a thread; a service refuses more
+        #[zero = Unlimited("no limit")]
         backlog: usize = 0,
         /// time that a service works on a request itself
         work: Distribution = exponential(milliseconds(40)),
@@ -43,13 +45,16 @@ netsplit_scenario::parameters! {
         max_backoff: Duration = seconds(1),
         /// random fraction of the pause, from 0 to 1
         jitter: Decimal = Decimal::ONE,
-        /// time after which the next attempt begins although the last one is open; 0s: no hedging
+        /// time after which the next attempt begins although the last one is open
+        #[zero = Unlimited("no hedging")]
         hedging_delay: Duration = Duration::ZERO,
-        /// tokens for retries: a failure costs one, and retries stop while half are spent; 0: no throttling
+        /// tokens for retries: a failure costs one, and retries stop while half are spent
+        #[zero = Unlimited("no throttling")]
         max_tokens: u32 = 10,
         /// fraction of a token that a success returns
         token_ratio: Decimal = Decimal::from_millionths(100_000),
-        /// failures in a row that open the circuit breaker; 0: none
+        /// failures in a row that open the circuit breaker
+        #[zero = Special("none")]
         breaker_failures: u32 = 0,
         /// time for which it stays open
         breaker_pause: Duration = seconds(1),

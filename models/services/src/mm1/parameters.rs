@@ -53,9 +53,11 @@ netsplit_scenario::parameters! {
         system: System = System::Open,
         /// number of clients
         clients: usize = 1,
-        /// most jobs in the system, waiting or served; further ones are refused, which the measure errors counts; 0: no limit
+        /// most jobs in the system, waiting or served; further ones are refused, which the measure errors counts
+        #[zero = Unlimited("no limit")]
         capacity: usize = 0,
-        /// time after which a waiting job leaves, such as { exponential = "50ms" }, which the measure unanswered counts; 0s: no limit
+        /// time after which a waiting job leaves, such as { exponential = "50ms" }, which the measure unanswered counts
+        #[zero = Unlimited("no limit")]
         patience: Distribution = constant(Duration::ZERO),
         /// order of service: first_come, last_come, processor_sharing, shortest_first, shortest_remaining (preemptive) or priority
         order: Order = Order::FirstCome,
@@ -63,7 +65,8 @@ netsplit_scenario::parameters! {
         classes: Weights = Vec::new(),
         /// waiting jobs that a server takes at once; they share one service time
         batch_size: usize = 1,
-        /// time after which a client gives up on a job that may be lost; 0s: never
+        /// time after which a client gives up on a job that may be lost
+        #[zero = Unlimited("never")]
         timeout: Duration = Duration::ZERO,
     }
 }

@@ -37,7 +37,8 @@ netsplit_scenario::parameters! {
         read_repair: bool = true,
         /// replicas that a coordinator asks: all, or a random quorum
         contact: Contact = Contact::All,
-        /// number of nodes that only coordinate; 0: replicas coordinate
+        /// number of nodes that only coordinate
+        #[zero = Special("replicas coordinate")]
         coordinators: usize = 0,
         /// whether values survive a crash of a replica
         durable: bool = true,

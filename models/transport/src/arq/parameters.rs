@@ -36,7 +36,8 @@ netsplit_scenario::parameters! {
         frame_time: Duration = milliseconds(1),
         /// time after which an unacknowledged frame is sent again; longer than the round trip
         timeout: Duration = milliseconds(25),
-        /// number of packets to send; 0: no limit
+        /// number of packets to send
+        #[zero = Unlimited("no limit")]
         packets: u64 = 0,
     }
 }

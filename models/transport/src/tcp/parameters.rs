@@ -28,9 +28,11 @@ netsplit_scenario::parameters! {
     pub struct Parameters {
         /// number of senders, each with a receiver of its own
         senders: usize = 1,
-        /// segments of data in each connection; 0: no limit
+        /// segments of data in each connection
+        #[zero = Unlimited("no limit")]
         segments: u64 = 0,
-        /// connections of each sender, one after the other; 0: no limit
+        /// connections of each sender, one after the other
+        #[zero = Unlimited("no limit")]
         connections: u64 = 0,
         /// time between two connections
         pause: Duration = milliseconds(10),
@@ -38,7 +40,8 @@ netsplit_scenario::parameters! {
         receive_window: u64 = 64,
         /// congestion window at the start, in segments; 10 in Linux and RFC 6928
         initial_window: u64 = 10,
-        /// duplicate acknowledgements after which a segment is sent again; 0: only after a timeout
+        /// duplicate acknowledgements after which a segment is sent again
+        #[zero = Special("only after a timeout")]
         duplicate_acks: u32 = 3,
         /// shortest retransmission timeout; RFC 6298 recommends 1s, Linux has 200ms
         minimum_rto: Duration = seconds(1),
@@ -46,7 +49,8 @@ netsplit_scenario::parameters! {
         retries: u32 = 6,
         /// maximum segment lifetime; TIME-WAIT lasts twice as long
         msl: Duration = milliseconds(500),
-        /// time that the router takes to forward a segment; 0s: there is no router
+        /// time that the router takes to forward a segment
+        #[zero = Special("there is no router")]
         segment_time: Duration = Duration::ZERO,
         /// size of the router's buffer, in segments; it drops the excess
         buffer: usize = 20,
