@@ -33,9 +33,7 @@ pub use netsplit_models_consensus::{
     diskless, hotstuff, multi_paxos, paxos, raft, reconfiguration, viewstamped,
 };
 pub use netsplit_models_coordination::{chubby, detector, election, handshake, lock, redlock};
-pub use netsplit_models_messaging::{
-    connection, kafka, kafka_transactions, mqtt, pubsub, queue, rabbitmq, streams,
-};
+pub use netsplit_models_messaging::{kafka, kafka_transactions, mqtt, pubsub, queue, rabbitmq, streams};
 pub use netsplit_models_services::{balancing, calls, mm1, serverless};
 pub use netsplit_models_storage::{cache, chord, crdt, editing, replication, scuttlebutt, sharding, store};
 pub use netsplit_models_transport::{arq, http, tcp};

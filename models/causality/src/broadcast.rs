@@ -16,7 +16,7 @@
 mod checks;
 pub mod parameters;
 
-pub use checks::{delivered_in_order, same_messages};
+pub use checks::delivered_in_order;
 pub use parameters::{Broadcast, Guarantee, Mistake, Parameters};
 
 use crate::links::{Frame, Links, Resend};

@@ -34,7 +34,6 @@ pub fn add_clients<P: Protocol<Operation = KeyValueOperation>>(
 }
 
 /// Like [`add_clients`], with any workload.
-#[doc(hidden)]
 pub fn add_clients_with<P: Protocol<Operation = KeyValueOperation>>(
     sim: &mut Simulation<P::Message>,
     protocol: &P,

@@ -7,19 +7,17 @@ pub mod key_value;
 pub mod lease;
 pub mod part;
 pub mod transport;
-#[doc(hidden)]
 pub mod words;
 
 use netsplit::check::Property;
 use std::time::Duration;
 
 #[cfg(feature = "models")]
-#[doc(hidden)]
+#[doc(no_inline)]
 pub use netsplit_scenario::parameters;
 
 /// Stands in for `netsplit_scenario::parameters!`, so that a part needs no TOML: declares only the struct and its defaults.
 #[cfg(not(feature = "models"))]
-#[doc(hidden)]
 #[macro_export]
 macro_rules! parameters {
     (
@@ -80,7 +78,6 @@ pub fn majority(count: usize) -> usize {
 }
 
 /// Returns what stands between a value and its term, epoch or version: `@`, or these words in a failure report.
-#[doc(hidden)]
 pub fn at(words: &str) -> &str {
     if netsplit::simulation::prints_names() { words } else { "@" }
 }

@@ -55,8 +55,6 @@ mod membership;
 #[cfg(feature = "stories")]
 mod model;
 pub mod parameters;
-#[doc(hidden)]
-pub mod part;
 mod reads;
 mod replication;
 mod server;

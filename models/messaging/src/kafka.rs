@@ -76,8 +76,6 @@ pub mod log;
 #[cfg(feature = "models")]
 mod model;
 pub mod parameters;
-#[doc(hidden)]
-pub mod part;
 pub mod producer;
 pub mod replica;
 mod topic;

@@ -6,8 +6,6 @@
 // The build with all features finds unused code.
 #![cfg_attr(not(feature = "models"), allow(dead_code, unused_imports))]
 
-#[doc(hidden)]
-pub mod connection;
 pub mod kafka;
 #[cfg(feature = "models")]
 pub mod kafka_transactions;

@@ -65,11 +65,6 @@ pub type Transport = transport::Transport<Packet>;
 /// A packet on a connection.
 pub type Frame = transport::Frame<Packet>;
 
-#[doc(hidden)]
-#[allow(deprecated, reason = "an alias of a deprecated type")]
-#[deprecated = "clients and servers use `Transport`"]
-pub type Connection = crate::connection::Connection<Packet>;
-
 /// A topic of a publisher.
 #[derive(Clone, Copy, Debug, Hash, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Topic {

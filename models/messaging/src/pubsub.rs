@@ -56,11 +56,6 @@ pub type Transport = transport::Transport<Packet>;
 /// A packet on a connection.
 pub type Frame = transport::Frame<Packet>;
 
-#[doc(hidden)]
-#[allow(deprecated, reason = "an alias of a deprecated type")]
-#[deprecated = "hubs and clients use `Transport`"]
-pub type Connection = crate::connection::Connection<Packet>;
-
 /// What clients and hubs send.
 #[derive(Clone, Copy, Debug, Hash, PartialEq, Eq)]
 pub enum Packet {

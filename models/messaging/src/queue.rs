@@ -81,8 +81,6 @@ mod options;
 #[cfg(feature = "stories")]
 mod outcome;
 pub mod parameters;
-#[doc(hidden)]
-pub mod part;
 mod protocol;
 mod status;
 mod steps;
@@ -90,15 +88,13 @@ mod subscription;
 mod text;
 
 pub use checks::{
-    Due, Order, Processed, confirmed_messages_are_processed, count_lost, count_repeated, lost,
-    nothing_is_processed_twice, processed_in_order,
+    Order, Processed, count_lost, count_repeated, lost, nothing_is_processed_twice, processed_in_order,
 };
-pub use handle::{MessageQueue, Publication};
+pub use handle::{Full, MessageQueue, Publication};
 pub use node::{Broker, Consumer, HANDED_OUT, LINE, Producer};
 pub use options::{BrokerOptions, ConsumerOptions, ProducerOptions};
 pub use parameters::{Cluster, Mistake, Parameters, Queue, add_cluster};
 #[doc(inline)]
-pub use part::Full;
 pub use protocol::broker::BrokerTimer;
 pub use protocol::consumer::ConsumerTimer;
 pub use protocol::producer::ProducerTimer;

@@ -80,7 +80,7 @@ mod queue;
 mod virtual_host;
 
 pub use checks::{
-    Confirmed, Hands, confirmed_messages_stay, consumers_lose_nothing, count_lost, count_repeated, works,
+    Confirmed, Hands, confirmed_messages_stay, consumers_lose_nothing, count_lost, count_repeated,
 };
 pub use consumer::Consumer;
 pub use exchange::ExchangeType;

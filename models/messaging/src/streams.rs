@@ -41,7 +41,7 @@ mod source;
 mod task;
 mod window;
 
-pub use checks::{Published, counted_once, uncounted};
+pub use checks::{Published, counted_once};
 pub use job_manager::JobManager;
 pub use parameters::{DeliveryGuarantee, Mistake, Parameters, Streams};
 pub use partition::{Partition, UNREAD};

@@ -143,13 +143,6 @@ impl Service {
         self.backlog.waiting()
     }
 
-    /// Returns whether it waits for the response to this request of its own.
-    // Released, but no model uses it.
-    #[doc(hidden)]
-    pub fn awaits(&self, request: u64) -> bool {
-        self.stub.awaits(request)
-    }
-
     /// Returns whether it has no request.
     pub fn is_idle(&self) -> bool {
         self.backlog.jobs() == 0

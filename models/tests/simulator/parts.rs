@@ -2,7 +2,6 @@
 
 mod manual;
 mod queues;
-mod released;
 mod stores;
 mod topics;
 

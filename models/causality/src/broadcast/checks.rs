@@ -92,13 +92,6 @@ fn delivered(world: &World) -> Vec<Delivery> {
     posts.map(|(to, post)| Delivery { from: post.from, number: post.number, to }).collect()
 }
 
-/// Returns whether all processes that have not crashed have delivered the same messages, among them all of their own.
-// Released, but no model uses it.
-#[doc(hidden)]
-pub fn same_messages(world: &World) -> bool {
-    promised(world, true).len() == delivered(world).len()
-}
-
 pub(super) fn all_deliver() -> Property<'static> {
     let items = |world: &World| promised(world, guarantee(world) > Some(Guarantee::BestEffort));
     Property::leads_to_recorded("everybody delivers what is promised", items, delivered).exercised_if(

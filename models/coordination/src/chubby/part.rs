@@ -2,7 +2,7 @@
 
 use super::parameters::fairness;
 use super::{Call, Locks, Message, Parameters, Request};
-use crate::raft::{self, leader_among, leader_of};
+use crate::raft::{self, leader_among};
 use netsplit::client::{Reply, RequestId};
 use netsplit::prelude::*;
 use netsplit::service::{AnyMessage, Exchange};
@@ -27,15 +27,6 @@ pub fn add(sim: &mut Engine, name: &str, parameters: &Parameters) -> Group {
         checks
     });
     replicas
-}
-
-/// Returns the checks of the only lock service of a simulation.
-#[doc(hidden)]
-pub fn checks() -> Checks {
-    let mut checks = Checks::default();
-    checks.properties.push(fairness(|_| true));
-    checks.targets.push(("leader".to_string(), leader_of::<Locks>));
-    checks
 }
 
 /// Makes a call, and extends the node's session by a lease. Returns the sequencer, a fencing token, if the node then holds the lock.

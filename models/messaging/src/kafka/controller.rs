@@ -50,10 +50,6 @@ const IMAGE: &str = "image";
 #[derive(Clone, Hash, PartialEq, Eq)]
 pub struct ControllerTimer(Timer);
 
-/// The former name of [`ControllerTimer`].
-#[deprecated(note = "renamed to `ControllerTimer`")]
-pub type SessionOver = ControllerTimer;
-
 #[derive(Clone, Debug, Hash, PartialEq, Eq)]
 enum Timer {
     /// Ends the session of a broker that sends no heartbeats.

@@ -1,8 +1,7 @@
 //! Kafka as a part of your own simulation.
 
 use super::cluster::Cluster;
-use super::part::{Fetch, Produce, add_wrapped};
-use super::{Broker, Message, OffsetAndEpoch, Parameters, Partition};
+use super::{Acks, Broker, Message, OffsetAndEpoch, Parameters, Partition, Record};
 use netsplit::client::{Reply, RequestId};
 use netsplit::prelude::*;
 use netsplit::process::Value;
@@ -38,8 +37,17 @@ impl<M: Data> Topic<M> {
     /// Panics if a parameter is out of range, or if another part has this name.
     #[track_caller]
     pub fn add(sim: &mut Engine, name: &str, parameters: &Parameters) -> Self {
-        let brokers = add_wrapped(sim, name, parameters, Carrier::<_, M>::new, Self::broker);
-        Topic { brokers, records: PhantomData }
+        part::expect_valid(name, parameters.validate());
+        let brokers = parameters.add_brokers(sim, name, &format!("{name}-controller"), Carrier::<_, M>::new);
+        let cluster = Cluster { controller: sim.world().ids().last(), broker: Self::broker };
+
+        let nodes: Vec<NodeId> = brokers.iter().copied().chain(cluster.controller).collect();
+        sim.declare_part(name, nodes, move || {
+            let mut checks = cluster.checks();
+            checks.add_target("leader", move |world| cluster.elected(world, 0));
+            checks
+        });
+        Topic { brokers: Group::new(brokers), records: PhantomData }
     }
 
     /// Appends a record to a partition, and returns when it is committed (`acks=all`). A retry may append it again.
@@ -62,7 +70,7 @@ impl<M: Data> Topic<M> {
         partition: Partition,
         position: OffsetAndEpoch,
     ) -> PendingCall<FetchCall<M>> {
-        node.call(self, FetchCall(Fetch(partition, position), PhantomData))
+        node.call(self, FetchCall { partition, position, records: PhantomData })
     }
 
     /// Returns the topic called `name`, for properties.
@@ -116,42 +124,76 @@ impl<M: Value> Exchange for ProduceCall<M> {
     type Output = ();
 
     fn message(&self, id: RequestId) -> AnyMessage {
-        Parcel::pack(Produce(self.partition, 0).request(id), vec![(id, self.record.clone())])
+        let records = vec![Record { id, key: 0, leader_epoch: 0 }];
+        let produce =
+            Message::Produce { partition: self.partition, acks: Acks::All, is_idempotent: false, records };
+        Parcel::pack(produce, vec![(id, self.record.clone())])
     }
 
     fn is_reply(message: &AnyMessage) -> bool {
-        Produce::is_reply(message)
+        message.downcast_ref::<Message>().is_some()
     }
 
-    fn reply(&mut self, id: RequestId, from: NodeId, message: &AnyMessage) -> Option<Reply<AnyMessage>> {
-        Produce(self.partition, 0).reply(id, from, message)
+    fn reply(&mut self, id: RequestId, _: NodeId, message: &AnyMessage) -> Option<Reply<AnyMessage>> {
+        match message.downcast_ref()? {
+            Message::ProduceResponse { sequence, .. } if *sequence == id.operation => {
+                Some(Reply::Done(AnyMessage::new(())))
+            }
+            other => redirect(self.partition, other),
+        }
     }
 }
 
 /// The request of [`Topic::fetch`].
-#[derive(Clone, Debug, Hash)]
-pub struct FetchCall<M>(Fetch, PhantomData<M>);
+#[derive(Clone, Hash)]
+pub struct FetchCall<M> {
+    partition: Partition,
+    position: OffsetAndEpoch,
+    records: PhantomData<M>,
+}
+
+impl<M> fmt::Debug for FetchCall<M> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("Fetch").field(&self.partition).field(&self.position).finish()
+    }
+}
 
 impl<M: Value> Exchange for FetchCall<M> {
     type Output = (Vec<M>, OffsetAndEpoch);
 
-    fn operation(&self) -> AnyMessage {
-        self.0.operation()
-    }
-
-    fn message(&self, id: RequestId) -> AnyMessage {
-        self.0.message(id)
+    fn message(&self, _: RequestId) -> AnyMessage {
+        let FetchCall { partition, position, .. } = *self;
+        AnyMessage::new(Message::Fetch { partition, leader_epoch: None, position })
     }
 
     fn is_reply(packed: &AnyMessage) -> bool {
         Parcel::<Message, M>::unpack(packed).is_some()
     }
 
-    fn reply(&mut self, id: RequestId, from: NodeId, packed: &AnyMessage) -> Option<Reply<AnyMessage>> {
+    fn reply(&mut self, _: RequestId, _: NodeId, packed: &AnyMessage) -> Option<Reply<AnyMessage>> {
         let (message, payloads) = Parcel::<Message, M>::unpack(packed)?;
-        let reply = self.0.reply(id, from, &AnyMessage::new(message.clone()))?;
+        let asked = (&self.partition, &self.position);
+        let next = match message {
+            Message::FetchResponse { partition, position, records, .. } if (partition, position) == asked => {
+                let offset = position.offset + records.len() as u64;
+                OffsetAndEpoch { offset, epoch: records.last()?.leader_epoch }
+            }
+            // After an unclean election, the consumer goes back to the last record that the leader has, too.
+            Message::DivergingEpoch { partition, position, end, .. } if (partition, position) == asked => {
+                *end
+            }
+            other => return redirect(self.partition, other),
+        };
 
         let records: Vec<M> = payloads.iter().map(|(_, record)| record.clone()).collect();
-        Some(reply.map(Fetch::output).map(|(_, next)| AnyMessage::new((records, next))))
+        Some(Reply::Done(AnyMessage::new((records, next))))
+    }
+}
+
+/// Returns the redirect in a message about a partition.
+fn redirect<T>(of: Partition, message: &Message) -> Option<Reply<T>> {
+    match *message {
+        Message::NotLeaderOrFollower { partition, leader } if partition == of => leader.map(Reply::Redirect),
+        _ => None,
     }
 }

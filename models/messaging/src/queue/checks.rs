@@ -4,7 +4,7 @@ use super::protocol::broker::LogEntry;
 use super::protocol::consumer::Effect;
 use super::{Broker, Consumer, Durability, Guarantee, MessageId, Producer};
 use netsplit::prelude::*;
-use netsplit::process::sorted::{LargeMap, LargeSet, Map};
+use netsplit::process::sorted::{LargeMap, LargeSet};
 use netsplit::simulation::Checkpoint;
 
 /// What consumers have processed so far, according to their logs.
@@ -93,38 +93,6 @@ pub(super) fn processed(world: &World) -> Vec<MessageId> {
 /// Returns how often consumers have processed a message.
 pub(super) fn count_processed(world: &World) -> u64 {
     world.nodes_of::<Consumer>().map(|consumer| world.storage(consumer).log_len() as u64).sum()
-}
-
-/// The memory of [`confirmed_messages_are_processed`].
-#[doc(hidden)]
-#[derive(Clone, Debug, Default, Hash)]
-pub struct Due {
-    processed: Processed,
-    /// How many messages each producer had published at the first call.
-    published: Map<NodeId, u64>,
-    /// One that was not processed at the last call.
-    missing: Option<MessageId>,
-}
-
-/// Every message that is confirmed, and was published before the first call, is processed. Later ones may still wait: an
-/// overloaded broker always has some.
-// Released, but no model uses it.
-#[doc(hidden)]
-pub fn confirmed_messages_are_processed(due: &mut Due, world: &World) -> Result<(), String> {
-    let Due { processed, published, missing } = due;
-    if published.is_empty() {
-        let published_by = |id| world.get::<Producer>(id).map(Producer::published);
-        let all = world.nodes_of::<Producer>();
-        published.extend(all.filter_map(|id| Some((id.id(), published_by(id)?))));
-    }
-    let is_due = |id: &MessageId| published.get(&id.client).is_some_and(|last| id.operation <= *last);
-    processed.update(world);
-    *missing = missing.filter(|id| processed.times(*id) == 0);
-    *missing = missing.or_else(|| unprocessed(processed, world).find(is_due));
-    match missing {
-        Some(id) => Err(format!("{id:?} was confirmed and is not processed")),
-        None => Ok(()),
-    }
 }
 
 /// Returns the number of confirmed messages that neither were processed nor wait anywhere. Unknown while a node is down.

@@ -1,7 +1,6 @@
 //! The queue as a part of your own simulation.
 
-use super::part::{Full, Publish};
-use super::{Broker, Message, Parameters, Subscription, guarantees};
+use super::{Broker, Guarantee, Message, Parameters, Subscription, guarantees};
 use netsplit::client::{Reply, RequestId};
 use netsplit::prelude::*;
 use netsplit::process::Value;
@@ -34,7 +33,11 @@ impl<M: Data> MessageQueue<M> {
     /// own consumers can keep.
     #[track_caller]
     pub fn add(sim: &mut Engine, name: &str, parameters: &Parameters) -> Self {
-        let process = Carrier::<_, M>::new(super::part::broker(name, parameters));
+        part::expect_valid(name, parameters.validate());
+        let is_offered = parameters.guarantee != Guarantee::ExactlyOnce;
+        assert!(is_offered, "{name}: guarantee is exactly_once: expected at_most_once or at_least_once");
+
+        let process = Carrier::<_, M>::new(Broker::new(parameters.broker()));
         let broker = sim.add_part(|sim| sim.add(name, process)).id();
 
         let options = parameters.broker();
@@ -77,6 +80,18 @@ impl<M: Data> MessageQueue<M> {
     }
 }
 
+/// The broker has refused a message, because it is at its capacity.
+#[derive(Clone, Copy, Debug, Hash, PartialEq, Eq)]
+pub struct Full;
+
+impl fmt::Display for Full {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("the queue is full")
+    }
+}
+
+impl std::error::Error for Full {}
+
 /// The request of [`MessageQueue::publish`].
 #[derive(Clone, Hash)]
 pub struct Publication<M> {
@@ -101,13 +116,22 @@ impl<M: Value> Exchange for Publication<M> {
     }
 
     fn is_reply(message: &AnyMessage) -> bool {
-        Publish::is_reply(message)
+        matches!(
+            message.downcast_ref(),
+            Some(Message::Confirmed(_) | Message::Rejected(_) | Message::Restarted(_))
+        )
     }
 
     fn reply(&mut self, id: RequestId, broker: NodeId, message: &AnyMessage) -> Option<Reply<AnyMessage>> {
-        let mut publish = Publish { message: id.operation, incarnation: self.incarnation };
-        let reply = publish.reply(id, broker, message);
-        self.incarnation = publish.incarnation;
-        reply
+        let reply = match *message.downcast_ref()? {
+            Message::Confirmed(answered) if answered.operation == id.operation => Reply::Done(Ok(())),
+            Message::Rejected(answered) if answered.operation == id.operation => Reply::Rejected(Err(Full)),
+            Message::Restarted(incarnation) if incarnation > self.incarnation => {
+                self.incarnation = incarnation;
+                Reply::Redirect(broker)
+            }
+            _ => return None,
+        };
+        Some(reply.map(AnyMessage::new))
     }
 }

@@ -1,6 +1,6 @@
 //! An async node as a consumer.
 
-use super::{Known, Message, MessageId, Tag, Window};
+use super::{Known, Message, Tag, Window};
 use netsplit::prelude::*;
 use netsplit::process::Value;
 use netsplit::service::Node;
@@ -17,8 +17,8 @@ const SESSION: &str = "queue session";
 /// Receives the messages `M` of a queue on a node with the state `S`. See [`MessageQueue::subscribe`](super::MessageQueue::subscribe).
 #[derive(Debug)]
 pub struct Subscription<M, S = ()> {
-    pub(super) node: Node<S>,
-    pub(super) broker: NodeId,
+    node: Node<S>,
+    broker: NodeId,
     session: u64,
     /// Recognises the copies that the network makes.
     deliveries: Window<Tag, ()>,
@@ -47,11 +47,6 @@ impl<M: Value, S: Value> Subscription<M, S> {
 
     /// Waits for the next message.
     pub async fn recv(&mut self) -> Delivery<M> {
-        let (_, tag, message) = self.next().await;
-        Delivery { message: message.expect("it was published through the handle"), broker: self.broker, tag }
-    }
-
-    pub(super) async fn next(&mut self) -> (MessageId, Tag, Option<M>) {
         let Subscription { node, broker, .. } = *self;
         loop {
             let Ok((_, packed)) = node.timeout(HEARTBEAT, node.recv_if(move |from, _| from == broker)).await
@@ -60,14 +55,15 @@ impl<M: Value, S: Value> Subscription<M, S> {
                 continue;
             };
 
-            if let Some((&Message::Deliver { id, tag, first_open, session }, payloads)) =
+            if let Some((&Message::Deliver { tag, first_open, session, .. }, payloads)) =
                 Parcel::<_, M>::unpack(&packed)
                 && session == self.session
             {
                 self.deliveries.settle_below(first_open);
                 if self.deliveries.get(tag) == Known::New {
                     self.deliveries.set(tag, ());
-                    return (id, tag, payloads.first().map(|(_, message)| message.clone()));
+                    let (_, message) = payloads.first().expect("it was published through the handle");
+                    return Delivery { message: message.clone(), broker, tag };
                 }
             }
         }

@@ -186,22 +186,6 @@ pub(super) fn last_positions(world: &World) -> impl Iterator<Item = u64> {
     world.each::<Node>().map(|node| node.state_machine().last_position())
 }
 
-/// Checks that all nodes that are up follow one leader, that publishers are served, and that all messages are processed that
-/// were in a queue at the first call. Newer ones do not count, as an overloaded queue always has some.
-// Released, but no model uses it.
-#[doc(hidden)]
-pub fn works(last: &mut Option<u64>, world: &World) -> bool {
-    let Some(leader) = leader_of::<VirtualHost>(world) else { return false };
-    let Some(node) = world.get::<Node>(leader) else { return false };
-    let host = node.state_machine();
-    let last = *last.get_or_insert(host.last_position());
-    let is_processed = || host.oldest().is_none_or(|position| position > last);
-    let mut publishers = world.each::<Publisher>();
-    world.each::<Node>().all(|node| node.leader() == Some(leader))
-        && (publishers.any(Publisher::last_took_place) || world.each::<Publisher>().all(Publisher::is_done))
-        && (host.options().consumers == 0 || is_processed())
-}
-
 /// Returns how often each message was processed.
 fn processed(world: &World) -> LargeMap<InQueue, u64> {
     let mut times = LargeMap::new();

@@ -6,7 +6,7 @@ use netsplit::prelude::*;
 use netsplit::process::sorted::{LargeMap, LargeSet};
 use netsplit::simulation::Checkpoint;
 
-/// The events in the log, and those that results have.
+/// The events that results have.
 #[derive(Clone, Debug, Default, Hash)]
 pub struct Published {
     /// How much of each node's log was read.
@@ -14,10 +14,8 @@ pub struct Published {
     published: LargeSet<RequestId>,
     /// The events in the last result of each window and key, if there can be another one.
     results: LargeMap<(TimeWindow, u64), Vec<RequestId>>,
-    /// The events in the log that no result has.
-    open: LargeSet<RequestId>,
-    /// Up to where the sinks and the partitions were followed.
-    seen: [Checkpoint; 2],
+    /// Up to where the sinks were followed.
+    seen: Checkpoint,
 }
 
 /// Each event counts once, in the window in which it happened. A window that takes a late event has another result, which replaces
@@ -26,7 +24,7 @@ pub fn counted_once(seen: &mut Published, world: &World) -> Result<(), String> {
     let Some(task) = world.each::<Task<Sink>>().next() else { return Ok(()) };
     let may_repeat = task.options().delivery_guarantee == DeliveryGuarantee::AtLeastOnce;
     let takes_late_events = !task.options().allowed_lateness.is_zero();
-    let new = world.logs_from::<Transaction>(world.changed::<Task<Sink>>(&mut seen.seen[0]), &mut seen.read);
+    let new = world.logs_from::<Transaction>(world.changed::<Task<Sink>>(&mut seen.seen), &mut seen.read);
     for Pane { window, key, records, timing } in new.flat_map(|(_, transaction)| transaction.panes) {
         if takes_late_events && timing == Timing::InTime {
             let ids: Vec<RequestId> = records.iter().map(|record| record.id).collect();
@@ -34,7 +32,6 @@ pub fn counted_once(seen: &mut Published, world: &World) -> Result<(), String> {
             let replaced = seen.results.get(&(window, key)).cloned().filter(is_longer).unwrap_or_default();
             for id in replaced {
                 seen.published.remove(&id);
-                seen.open.insert(id);
             }
             seen.results.insert((window, key), ids);
         }
@@ -42,7 +39,6 @@ pub fn counted_once(seen: &mut Published, world: &World) -> Result<(), String> {
             if !(window.start..window.end).contains(&timestamp) {
                 return Err(format!("{id:?} of {timestamp:?} is counted in {window:?}"));
             }
-            seen.open.remove(&id);
             if !seen.published.insert(id) && !may_repeat {
                 return Err(format!("{id:?} is counted again, in {window:?}"));
             }
@@ -62,17 +58,4 @@ pub(super) fn published(world: &World) -> Vec<RequestId> {
     let table = world.nodes_of::<Task<Sink>>().flat_map(|sink| world.storage(sink).log::<Transaction>());
     let panes = table.flatten().flat_map(|transaction| transaction.panes);
     panes.flat_map(|pane| pane.records).map(|record| record.id).collect()
-}
-
-/// Returns an event in the log that is neither counted nor recorded as late.
-// Released, but no model uses it.
-#[doc(hidden)]
-pub fn uncounted(seen: &mut Published, world: &World) -> Option<RequestId> {
-    let new = world.logs_from::<Record>(world.changed::<Partition>(&mut seen.seen[1]), &mut seen.read);
-    let new = new.map(|(_, record)| record.id);
-    // A task reads records before they are durable, so some are counted before they are seen here.
-    seen.open.extend(new.filter(|id| !seen.published.contains(id)));
-    // What is counted twice is a matter of the other check.
-    let _ = counted_once(seen, world);
-    seen.open.first().copied()
 }

@@ -9,7 +9,7 @@ use netsplit::prelude::*;
 use netsplit_models_consensus::raft::{self, Effect, Service, leader_of};
 use netsplit_models_messaging::rabbitmq::{
     Command, Confirmed, Consumer, Hands, Message, Node, Overflow, Parameters, Publisher, RabbitMq, Version,
-    VirtualHost, confirmed_messages_stay, consumers_lose_nothing, count_lost, count_repeated, works,
+    VirtualHost, confirmed_messages_stay, consumers_lose_nothing, count_lost, count_repeated,
 };
 use netsplit_scenario::model::{Model, Setup};
 use serde::Deserialize;
@@ -269,6 +269,15 @@ fn cluster(parameters: &Parameters) -> Simulation<raft::Message<VirtualHost>> {
     sim
 }
 
+/// Returns whether all nodes follow one leader, publishers are served, and all messages are processed.
+fn works(world: &World) -> bool {
+    let Some(leader) = leader_of::<VirtualHost>(world) else { return false };
+    let all_follow = world.each::<Node>().all(|node| node.leader() == Some(leader));
+    let is_served = world.each().any(Publisher::last_took_place) || world.each().all(Publisher::is_done);
+    let is_empty = world.get::<Node>(leader).is_some_and(|node| node.state_machine().oldest().is_none());
+    all_follow && is_served && is_empty
+}
+
 fn confirmed(sim: &Simulation<raft::Message<VirtualHost>>) -> u64 {
     let last = |publisher: &Publisher| publisher.latest().map_or(0, |(_, id)| id.operation);
     sim.world().each::<Publisher>().map(last).sum()
@@ -324,7 +333,7 @@ fn a_consumer_that_is_killed_leaves_its_messages_to_the_other_one() {
     let consumers: Vec<_> = sim.world().nodes_of::<Consumer>().collect();
     sim.kill(consumers[0]);
     sim.run_for(seconds(5));
-    assert!(works(&mut None, sim.world()), "the other one has processed all messages");
+    assert!(works(sim.world()), "the other one has processed all messages");
     assert_eq!(count_lost(sim.world()), Some(0));
     assert!(count_repeated(sim.world()) <= Some(1), "at most the one whose acknowledgement was under way");
 }

@@ -129,13 +129,6 @@ impl Stub {
         (1..=peer.failures).contains(&self.options.breaker_failures)
     }
 
-    /// Returns whether an attempt is open.
-    // Released, but no model uses it.
-    #[doc(hidden)]
-    pub fn awaits(&self, attempt: u64) -> bool {
-        self.open.contains_key(&attempt)
-    }
-
     /// Returns the open attempts that wait for a service.
     pub(super) fn attempts_at(&self, service: NodeId) -> Vec<u64> {
         self.open.iter().filter(|(_, call)| call.service == service).map(|(&attempt, _)| attempt).collect()

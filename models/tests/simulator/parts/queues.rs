@@ -122,8 +122,13 @@ fn a_disk_that_ignores_syncs_breaks_both_guarantees() {
 fn a_delivery_without_a_message_is_found() {
     let scenario = |seed| {
         let mut sim = shop(seed, &Parameters::default(), 0, Some(seconds(1)));
-        let bare_id = queue::part::Publish::new(1);
-        sim.add("other", Async::new(async move |node| _ = node.call(node.find("queue"), bare_id).await));
+        let broker = MessageQueue::<Order>::find(sim.world(), "queue").broker();
+        let other = Async::new(async move |node| {
+            let id = queue::MessageId { client: node.id(), operation: 1 };
+            let bare_id = queue::Message::Publish { id, number: 1, first_open: 0, incarnation: 0 };
+            node.send(broker, bare_id);
+        });
+        sim.add("other", other);
         sim
     };
     let violation = sweep(scenario).report().violation.expect("it fails");

@@ -1,12 +1,12 @@
 //! The connections of publishers and consumers, and between nodes.
 
-use super::cluster;
+use super::{cluster, works};
 use netsplit::client::{Client, ClientOptions};
 use netsplit::observe::metrics::{Metrics, Operation};
 use netsplit::prelude::*;
 use netsplit_models_consensus::raft::leader_of;
 use netsplit_models_messaging::rabbitmq::{
-    Confirms, Node, Parameters, RoutingKeys, VirtualHost, count_lost, count_repeated, works,
+    Confirms, Node, Parameters, RoutingKeys, VirtualHost, count_lost, count_repeated,
 };
 use std::sync::Arc;
 
@@ -24,7 +24,7 @@ fn a_short_cut_of_a_client_makes_messages_late_and_repeats_none() {
         sim.run_for(milliseconds(100));
         sim.heal();
         sim.run_for(seconds(2));
-        assert!(works(&mut None, sim.world()), "{role}");
+        assert!(works(sim.world()), "{role}");
         assert_eq!((count_lost(sim.world()), count_repeated(sim.world())), (Some(0), repeated), "{role}");
         let longest = sim.observer(metrics).operations().iter().filter_map(Operation::latency).max();
         assert_eq!(longest > Some(milliseconds(200)), role == "publisher", "{longest:?}");
