@@ -149,6 +149,8 @@ pub enum Message {
         position: OffsetAndEpoch,
         records: Vec<Record>,
         high_watermark: Offset,
+        /// How far consumers have read. Kafka does not send this: it lets the next leader report their lag.
+        consumed: Offset,
     },
     /// The leader's log does not have the position. The records of that epoch, or of the last one before, end here.
     DivergingEpoch { partition: Partition, leader_epoch: u64, position: OffsetAndEpoch, end: OffsetAndEpoch },
@@ -169,7 +171,7 @@ pub enum Message {
 netsplit_models_common::framed!(Message:
     Produce { partition, acks, is_idempotent, records }, ProduceResponse { partition, sequence }, NotEnoughReplicas { partition },
     NotLeaderOrFollower { partition, leader }, Fetch { partition, leader_epoch, position },
-    FetchResponse { partition, leader_epoch, position, records, high_watermark },
+    FetchResponse { partition, leader_epoch, position, records, high_watermark, consumed },
     DivergingEpoch { partition, leader_epoch, position, end }, AlterPartition { partition, partition_epoch, isr },
     BrokerHeartbeat { incarnation }, Metadata { incarnation, partitions }, ConsumerGroupHeartbeat { member_epoch, offsets },
     ConsumerGroupHeartbeatResponse { member_epoch, assignment },

@@ -100,7 +100,7 @@ impl Broker {
         let truncated = sum(|replica| replica.log().truncated());
         let [last_lag, last_truncated] = std::mem::replace(&mut self.gauges, [lag, truncated]);
 
-        // Only a leader knows the lag. After its crash, its successor counts the same records, once a consumer asks it.
+        // Only a leader reports the lag. After its crash, its successor counts the same records.
         if lag != last_lag {
             ctx.gauge(LAG, lag);
         }
@@ -149,15 +149,17 @@ impl Process for Broker {
                 Message::Fetch { partition, leader_epoch, position } => {
                     replicas[partition as usize].on_fetch(from, leader_epoch, position, sockets, ctx);
                 }
-                Message::FetchResponse { partition, leader_epoch, position, records, high_watermark } => {
-                    replicas[partition as usize].on_records(
-                        leader_epoch,
-                        position,
-                        records,
-                        high_watermark,
-                        sockets,
-                        ctx,
-                    );
+                Message::FetchResponse {
+                    partition,
+                    leader_epoch,
+                    position,
+                    records,
+                    high_watermark,
+                    consumed,
+                } => {
+                    let replica = &mut replicas[partition as usize];
+                    replica.on_consumed(leader_epoch, consumed);
+                    replica.on_records(leader_epoch, position, records, high_watermark, sockets, ctx);
                 }
                 Message::DivergingEpoch { partition, leader_epoch, position, end } => {
                     replicas[partition as usize].on_diverging(leader_epoch, position, end, sockets, ctx);

@@ -16,6 +16,8 @@ pub struct Replica {
     registration: PartitionRegistration,
     log: Log,
     high_watermark: Offset,
+    /// How far consumers have read, as last heard from them or from a leader. A crash loses it.
+    consumed: Option<Offset>,
     leadership: Option<Leadership>,
 }
 
@@ -50,6 +52,7 @@ impl Replica {
             registration: PartitionRegistration::default(),
             log: Log::default(),
             high_watermark: 0,
+            consumed: None,
             leadership: None,
         }
     }
@@ -71,12 +74,10 @@ impl Replica {
 
     /// Returns how many committed records no consumer has asked for, according to a leader.
     pub fn lag(&self) -> u64 {
-        let Some(leadership) = &self.leadership else { return 0 };
-        let of_consumers = leadership.fetches.values().filter(|fetch| !fetch.is_follower);
-        let last = of_consumers.map(|fetch| fetch.position.offset).max();
-
-        // Until a consumer asks it, a leader knows only that none has the records of its own epoch.
-        self.high_watermark.saturating_sub(last.unwrap_or(leadership.start))
+        match (&self.leadership, self.consumed) {
+            (Some(_), Some(consumed)) => self.high_watermark.saturating_sub(consumed),
+            _ => 0,
+        }
     }
 
     /// Changes the log. Messages that are sent after this wait until the change is durable.
@@ -121,12 +122,13 @@ impl Replica {
         let epoch = self.registration.leader_epoch;
         ctx.note(format_args!("leads partition {} in epoch {epoch}", self.partition));
         ctx.cancel_timer(&BrokerTimer::Fetch(self.partition));
-        self.leadership = Some(Leadership {
-            start: self.log.end().offset,
-            fetches: Map::new(),
-            joining: Set::new(),
-            purgatory: Set::new(),
-        });
+
+        // Unless an earlier leader has told it more, it knows only that its own records are unread.
+        let start = self.log.end().offset;
+        self.consumed = Some(self.consumed.map_or(start, |consumed| consumed.min(start)));
+
+        self.leadership =
+            Some(Leadership { start, fetches: Map::new(), joining: Set::new(), purgatory: Set::new() });
         let id = ctx.id();
         for &follower in self.registration.isr.iter().filter(|&&follower| follower != id) {
             ctx.set_timer(BrokerTimer::Lag(self.partition, follower), self.options.replica_lag_time_max);
@@ -206,6 +208,9 @@ impl Replica {
                 leadership.joining.insert(from);
                 self.alter_isr(None, sockets, ctx);
             }
+        } else {
+            let of_consumers = leadership.fetches.values().filter(|fetch| !fetch.is_follower);
+            self.consumed = of_consumers.map(|fetch| fetch.position.offset).max();
         }
         self.complete(sockets, ctx);
     }
@@ -251,6 +256,7 @@ impl Replica {
             }
         }
         let high_watermark = self.high_watermark;
+        let consumed = self.consumed.expect("it is set when an epoch begins");
         while let Some(&(offset, producer, sequence)) = purgatory.first()
             && offset <= high_watermark
         {
@@ -262,8 +268,14 @@ impl Replica {
             if *waits && position.offset < end {
                 *waits = false;
                 let (position, records) = (*position, self.log.between(position.offset, end));
-                let response =
-                    Message::FetchResponse { partition, leader_epoch, position, records, high_watermark };
+                let response = Message::FetchResponse {
+                    partition,
+                    leader_epoch,
+                    position,
+                    records,
+                    high_watermark,
+                    consumed,
+                };
                 sockets.answer(id, response, ctx);
             }
         }
@@ -294,6 +306,13 @@ impl Replica {
         self.leadership.is_none()
             && leader_epoch == self.registration.leader_epoch
             && position == self.log.end()
+    }
+
+    /// Notes how far consumers have read, according to the leader of an epoch.
+    pub(super) fn on_consumed(&mut self, leader_epoch: u64, consumed: Offset) {
+        if self.leadership.is_none() && leader_epoch == self.registration.leader_epoch {
+            self.consumed = Some(consumed);
+        }
     }
 
     pub(super) fn on_records(

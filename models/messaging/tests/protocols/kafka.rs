@@ -8,6 +8,7 @@ use netsplit::nemesis;
 use netsplit::observe::metrics::Metrics;
 use netsplit::prelude::*;
 use netsplit::process::sorted::Map;
+use netsplit_models_messaging::kafka::broker::LAG;
 use netsplit_models_messaging::kafka::checks::{
     Acknowledged, Progress, first_leader, leader, leaders_have_acknowledged_records, no_record_is_skipped,
     works,
@@ -105,6 +106,28 @@ impl Cluster {
         let producer = self.sim.world().each::<Producer>().next().expect("there is one");
         producer.last_acknowledged().values().max().copied()
     }
+}
+
+#[test]
+fn the_consumer_lag_survives_a_crash_of_the_leader() {
+    let mut cluster = Cluster::new(&Parameters { partitions: 1, ..quick() });
+    let metrics = cluster.sim.observe(Metrics::default());
+    cluster.run_for(seconds(1)).expect("nothing is broken");
+
+    let consumed = cluster.offsets.values().max().copied().expect("a consumer has the partition");
+    let consumers = Vec::from_iter(cluster.sim.world().role("consumer"));
+    cluster.sim.crash(&consumers);
+    cluster.sim.run_for(seconds(3));
+    let old = cluster.leader();
+    cluster.sim.crash(old);
+    cluster.sim.run_for(seconds(3));
+
+    let (node, replica) = leader(cluster.sim.world(), 0).expect("somebody leads");
+    let backlog = replica.high_watermark() - consumed;
+    let lag = cluster.sim.observer(metrics).gauges()[&(LAG, node)].last();
+
+    // A consumer may have processed records without asking for the next ones.
+    assert!(backlog > 100 && lag.abs_diff(backlog) < 10, "a lag of {lag} for a backlog of {backlog}");
 }
 
 // ---- Known results ----
