@@ -139,6 +139,11 @@ fn a_replay_notices_another_digest_another_violation_and_another_engine() {
     let output = changed(&|json| json["engine"] = 0.into());
     output.assert_code(0);
     assert!(output.stderr.contains("saved by engine 0"), "{}", output.text());
+    let output = changed(&|json| {
+        json["engine"] = 0.into();
+        json["digest"] = "00".repeat(16).into();
+    });
+    output.assert_code(0).assert_contains("reproduced, with another digest");
 
     let bad: [(Change<'_>, &str); 5] = [
         (&|json| json["version"] = 1.into(), "unsupported version 1; expected version 2"),

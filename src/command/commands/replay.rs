@@ -170,7 +170,9 @@ fn compare(saved: &Saved, edits: &[Edit], finished: &Finished, say: &dyn Fn(&str
     }
 
     // A change of the model may change the digest of a shrunk case without fixing its violation.
-    saved.compare(finished, say) && (is_same || saved.case.is_some())
+    // Another engine may change the digest of any run.
+    let may_differ = saved.case.is_some() || saved.has_other_engine();
+    saved.compare(finished, say) && (is_same || may_differ)
 }
 
 /// Runs the failure again for its trace. A shrunk case ends with its violation, as in the trace viewer.

@@ -513,6 +513,11 @@ impl Saved {
         self.file.shrunk.as_ref().map(|shrunk| shrunk.violation.check.as_str())
     }
 
+    /// Returns whether another engine has saved it, whose digests may differ.
+    pub fn has_other_engine(&self) -> bool {
+        self.file.engine != netsplit::ENGINE
+    }
+
     /// Warns if the file comes from another engine or architecture.
     pub fn warn_of_origin(&self, warn: &dyn Fn(&str)) {
         let (name, saved, now) = (&self.name, self.file.engine, netsplit::ENGINE);
