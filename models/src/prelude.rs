@@ -26,6 +26,7 @@ pub use crate::{
     tcp::Tcp,
 };
 
+use netsplit_scenario::internal::models::Registry;
 use std::process::ExitCode;
 use std::sync::Arc;
 

@@ -11,6 +11,7 @@ use netsplit::internal::experiment::Trial;
 use netsplit_models::paxos::Paxos;
 use netsplit_models::zoo::KNOWN_BUGS;
 use netsplit_scenario::KnownBug;
+use netsplit_scenario::internal::models::BugScenario;
 use netsplit_scenario::internal::runner::Runner;
 use netsplit_tests::{root, sample, sized};
 use serde_json::Value as Json;

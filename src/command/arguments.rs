@@ -14,6 +14,7 @@ use netsplit_scenario::Models;
 use netsplit_scenario::internal::failure::file::Saved;
 use netsplit_scenario::internal::file::overrides::{SHORT_KEYS, Setting};
 use netsplit_scenario::internal::file::{Scenario, read_text};
+use netsplit_scenario::internal::models::Registry;
 use netsplit_scenario::internal::runner::{Observe, Runner};
 use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};

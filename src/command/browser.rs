@@ -12,6 +12,7 @@ use netsplit::simulation::page::Parameter;
 use netsplit_scenario::Models;
 use netsplit_scenario::internal::file::overrides::Setting;
 use netsplit_scenario::internal::file::{Scenario, shipped};
+use netsplit_scenario::internal::models::Registry;
 use serde_json::json;
 use std::path::PathBuf;
 use std::process::ExitCode;

@@ -11,6 +11,7 @@ use netsplit_scenario::internal::failure::file::is_failure;
 use netsplit_scenario::internal::file::overrides::Setting;
 use netsplit_scenario::internal::file::{Scenario, shipped};
 use netsplit_scenario::internal::following::with_following_times;
+use netsplit_scenario::internal::models::Registry;
 use netsplit_scenario::internal::short_forms::{of_model, with_short_keys, with_short_keys_as_written};
 use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};

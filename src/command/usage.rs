@@ -8,6 +8,7 @@ use netsplit::simulation::page::Parameter;
 use netsplit_scenario::Models;
 use netsplit_scenario::internal::did_you_mean::{closest, unknown_for};
 use netsplit_scenario::internal::file::{Scenario, settable};
+use netsplit_scenario::internal::models::Registry;
 use std::path::Path;
 
 /// Commands, and other words for them.

@@ -7,7 +7,7 @@ use crate::file::pace::Pace;
 use crate::file::time_scale::{KEY, LONGEST, fixed_times, span_of, value_at};
 use crate::file::{Content, Scenario, format_long};
 use crate::model::Timer;
-use crate::models::{AnyModel, Models};
+use crate::models::{AnyModel, Models, Registry};
 use crate::short_forms::with_short_keys;
 use anyhow::Result;
 use netsplit::observe::metrics::Metrics;

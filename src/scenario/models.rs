@@ -56,10 +56,14 @@ pub struct KnownBug {
     pub question: &'static str,
 }
 
-impl KnownBug {
+/// The methods of [`KnownBug`] that only netsplit's crates need.
+pub trait BugScenario {
     /// Parses its scenario with the settings of `--set`.
-    #[doc(hidden)]
-    pub fn parse(&self, settings: &[String]) -> Result<Scenario> {
+    fn parse(&self, settings: &[String]) -> Result<Scenario>;
+}
+
+impl BugScenario for KnownBug {
+    fn parse(&self, settings: &[String]) -> Result<Scenario> {
         let no_matrix = |named: &str| Err(anyhow!("the scenario of a known bug cannot use the file {named}"));
         let (file, name) = (format!("{}.toml", self.name), self.name.to_string());
         Scenario::parse(file, name, self.scenario.to_string(), &Setting::all(settings), no_matrix)
@@ -223,12 +227,6 @@ impl Models {
         self
     }
 
-    /// Returns the files of the lessons.
-    #[doc(hidden)]
-    pub fn lessons(&self) -> &'static [(&'static str, &'static str)] {
-        self.lessons
-    }
-
     /// Adds the models of another crate, with their topics and scenarios.
     ///
     /// # Panics
@@ -242,46 +240,54 @@ impl Models {
         others.all.into_iter().fold(self, Models::with_any)
     }
 
-    #[doc(hidden)]
-    #[must_use]
-    #[track_caller]
-    pub fn with_any(mut self, model: Arc<dyn AnyModel>) -> Self {
-        let name = model.name();
-        assert!(self.iter().all(|other| other.name() != name), "two models have the name `{name}`");
-        self.all.push(model);
-        self
-    }
-
     /// Returns the scenarios with their tables, and those of the known bugs, as `zoo/NAME.toml`.
     pub fn scenarios(&self) -> Vec<(String, &'static str)> {
         let scenarios = self.scenarios.iter().map(|(file, text)| (file.to_string(), *text));
         let bugs = self.zoo.iter().map(|bug| (format!("zoo/{}.toml", bug.name), bug.scenario));
         scenarios.chain(bugs).collect()
     }
+}
 
-    #[doc(hidden)]
-    pub fn zoo(&self) -> &'static [KnownBug] {
-        self.zoo
-    }
-
-    /// Returns the topic of a model, with its place among the topics.
-    #[doc(hidden)]
-    pub fn topic_of(&self, name: &str) -> Option<(usize, &'static str)> {
-        let place = self.iter().position(|model| model.name() == name)?;
-        let (index, (topic, _)) = self.topics.iter().enumerate().rfind(|(_, (_, first))| *first <= place)?;
-        Some((index, *topic))
-    }
+/// The methods of [`Models`] that only netsplit's crates need.
+pub trait Registry {
+    /// Adds a model whose type is erased. Panics like [`Models::with`].
+    #[must_use]
+    fn with_any(self, model: Arc<dyn AnyModel>) -> Self;
 
     /// Returns the model with this name, which may be [abbreviated](is_same).
-    #[doc(hidden)]
-    pub fn find(&self, name: &str) -> Option<&Arc<dyn AnyModel>> {
+    fn find(&self, name: &str) -> Option<&Arc<dyn AnyModel>>;
+
+    /// Returns the model of a scenario.
+    fn of(&self, scenario: &Scenario) -> Result<Arc<dyn AnyModel>>;
+
+    /// Returns all models in the order in which they were added.
+    fn iter(&self) -> impl Iterator<Item = &dyn AnyModel>;
+
+    /// Returns the topic of a model, with its place among the topics.
+    fn topic_of(&self, name: &str) -> Option<(usize, &'static str)>;
+
+    /// Returns the files of the lessons.
+    fn lessons(&self) -> &'static [(&'static str, &'static str)];
+
+    /// Returns the known bugs.
+    fn zoo(&self) -> &'static [KnownBug];
+}
+
+impl Registry for Models {
+    #[track_caller]
+    fn with_any(mut self, model: Arc<dyn AnyModel>) -> Self {
+        let name = model.name();
+        assert!(self.iter().all(|other| other.name() != name), "two models have the name `{name}`");
+        self.all.push(model);
+        self
+    }
+
+    fn find(&self, name: &str) -> Option<&Arc<dyn AnyModel>> {
         let exact = self.all.iter().find(|model| model.name() == name);
         exact.or_else(|| self.all.iter().find(|model| is_same(model.name(), name)))
     }
 
-    /// Returns the model of a scenario.
-    #[doc(hidden)]
-    pub fn of(&self, scenario: &Scenario) -> Result<Arc<dyn AnyModel>> {
+    fn of(&self, scenario: &Scenario) -> Result<Arc<dyn AnyModel>> {
         let name = &scenario.content.model;
         self.find(name.get_ref()).cloned().ok_or_else(|| {
             let known: Vec<&str> = self.iter().map(AnyModel::name).collect();
@@ -289,9 +295,22 @@ impl Models {
         })
     }
 
-    #[doc(hidden)]
-    pub fn iter(&self) -> impl Iterator<Item = &dyn AnyModel> {
+    fn iter(&self) -> impl Iterator<Item = &dyn AnyModel> {
         self.all.iter().map(|model| &**model)
+    }
+
+    fn topic_of(&self, name: &str) -> Option<(usize, &'static str)> {
+        let place = self.iter().position(|model| model.name() == name)?;
+        let (index, (topic, _)) = self.topics.iter().enumerate().rfind(|(_, (_, first))| *first <= place)?;
+        Some((index, *topic))
+    }
+
+    fn lessons(&self) -> &'static [(&'static str, &'static str)] {
+        self.lessons
+    }
+
+    fn zoo(&self) -> &'static [KnownBug] {
+        self.zoo
     }
 }
 

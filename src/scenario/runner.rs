@@ -12,7 +12,7 @@ use crate::file::withheld::Withheld;
 use crate::file::{Scenario, format_long, roles_of};
 use crate::memory;
 use crate::model::{Count, Ended};
-use crate::models::{AnyModel, Models};
+use crate::models::{AnyModel, Models, Registry};
 #[cfg(not(feature = "plot"))]
 use crate::unfolded::{Folded, Folding, Wanted};
 use anyhow::{Result, anyhow, bail, ensure};

@@ -5,7 +5,7 @@ pub use crate::did_you_mean::is_same;
 use crate::file::nodes::PROGRAMS;
 use crate::file::overrides::{KnownModels, SHORT_KEYS, Setting};
 use crate::file::{Scenario, shipped};
-use crate::models::Models;
+use crate::models::{Models, Registry};
 use anyhow::Result;
 use std::path::Path;
 use std::sync::Arc;

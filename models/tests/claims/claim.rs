@@ -4,6 +4,7 @@ use netsplit::internal::experiment::{Reporting, Trial};
 use netsplit::nemesis;
 use netsplit::simulation::Engine;
 use netsplit_scenario::internal::file::Scenario;
+use netsplit_scenario::internal::models::Registry;
 use netsplit_scenario::internal::runner::{Finished, Observe, Runner};
 use netsplit_tests::sample;
 use serde::Deserialize;

@@ -11,6 +11,7 @@ mod sabotage;
 use claim::{each_model, from_environment, run, runner};
 use netsplit::check::When;
 use netsplit::internal::tally::{Lack, Unjudged, Verdict};
+use netsplit_scenario::internal::models::Registry;
 
 #[test]
 fn no_liveness_check_holds_in_a_nanosecond() {

@@ -7,6 +7,7 @@ use netsplit::observe::record::{Observer, Record, What};
 use netsplit::process::{Mark, Outcome};
 use netsplit::simulation::time::{Time, seconds};
 use netsplit_scenario::internal::file::Scenario;
+use netsplit_scenario::internal::models::Registry;
 use serde_json::Value;
 use std::collections::BTreeSet;
 

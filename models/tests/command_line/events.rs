@@ -6,6 +6,7 @@ use netsplit::simulation::time::Time;
 use netsplit::simulation::{NodeId, role_of};
 use netsplit_scenario::internal::file::overrides::Setting;
 use netsplit_scenario::internal::file::{Scenario, shipped};
+use netsplit_scenario::internal::models::Registry;
 use netsplit_scenario::internal::runner::Runner;
 use netsplit_scenario::internal::short_forms::of_model;
 use std::collections::{BTreeMap, BTreeSet};

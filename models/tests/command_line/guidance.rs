@@ -1,6 +1,7 @@
 //! Output that leads a new user to the next step.
 
 use crate::support::{empty_directory, netsplit_line};
+use netsplit_scenario::internal::models::Registry;
 use netsplit_tests::sample;
 use std::fs;
 

@@ -4,6 +4,7 @@ use crate::support::{empty_directory, netsplit};
 use netsplit_scenario::Models;
 use netsplit_scenario::internal::file::overrides::Setting;
 use netsplit_scenario::internal::file::{Scenario, shipped};
+use netsplit_scenario::internal::models::Registry;
 use netsplit_scenario::internal::short_forms::{of_model, with_short_keys, with_short_keys_as_written};
 use netsplit_tests::sample;
 use std::path::Path;

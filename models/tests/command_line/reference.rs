@@ -2,6 +2,7 @@
 
 use crate::support::netsplit;
 use netsplit_scenario::internal::file::SECTIONS;
+use netsplit_scenario::internal::models::Registry;
 use netsplit_tests::root;
 use std::fs;
 use std::path::{Path, PathBuf};

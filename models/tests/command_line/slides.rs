@@ -6,6 +6,7 @@ use netsplit::observe::metrics::Words;
 use netsplit::plot::{Measure, Plot, Runs};
 use netsplit::simulation::time::seconds;
 use netsplit_scenario::internal::file::Content;
+use netsplit_scenario::internal::models::Registry;
 use std::fs;
 use std::path::PathBuf;
 

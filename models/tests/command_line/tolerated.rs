@@ -1,6 +1,7 @@
 //! A sweep without faults searches under those that its model tolerates, and says what it has assumed.
 
 use crate::support::{empty_directory, netsplit_line, netsplit_quoted};
+use netsplit_scenario::internal::models::Registry;
 use netsplit_tests::sample;
 
 /// The injected bugs that `sweep MODEL --set mistake=BUG --nemesis all` finds.

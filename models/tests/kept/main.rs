@@ -9,6 +9,7 @@ use netsplit::simulation::Engine;
 use netsplit::simulation::time::{format_span, milliseconds, parse_span};
 use netsplit_models::zoo::KNOWN_BUGS;
 use netsplit_scenario::KnownBug;
+use netsplit_scenario::internal::models::BugScenario;
 use netsplit_scenario::internal::runner::Runner;
 use services::{EDITS, SERVICES, Version};
 use std::collections::BTreeMap;

@@ -8,6 +8,7 @@ use netsplit::nemesis;
 use netsplit::prelude::*;
 use netsplit::simulation::time::{Duration, Time};
 use netsplit_models::paxos::{Mistake, Parameters, Paxos};
+use netsplit_scenario::internal::models::{BugScenario, Registry};
 use netsplit_scenario::internal::runner::Runner;
 use netsplit_scenario::model::{Model, Setup};
 use netsplit_tests::sized;

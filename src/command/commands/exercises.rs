@@ -7,6 +7,7 @@ use anyhow::{Context, Result, bail};
 use netsplit::check::shrink::Options as Search;
 use netsplit::internal::driver::Driver;
 use netsplit::simulation::page::Page;
+use netsplit_scenario::internal::models::Registry;
 use netsplit_scenario::internal::runner::Runner;
 use netsplit_scenario::{KnownBug, Models};
 use std::collections::BTreeMap;

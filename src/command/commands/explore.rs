@@ -21,6 +21,7 @@ use netsplit::internal::judge::Checked;
 use netsplit::internal::timed::Obstacle;
 use netsplit_scenario::internal::failure::Counterexample;
 use netsplit_scenario::internal::file::Scenario;
+use netsplit_scenario::internal::models::BugScenario;
 use netsplit_scenario::internal::page::{page, whole};
 use netsplit_scenario::internal::runner::{Observe, Runner};
 use netsplit_scenario::{KnownBug, Models};

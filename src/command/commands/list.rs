@@ -10,7 +10,7 @@ use netsplit_scenario::Models;
 use netsplit_scenario::internal::did_you_mean::unknown;
 use netsplit_scenario::internal::failure::file::{FailureFile, SavedViolation, is_failure};
 use netsplit_scenario::internal::file::{Scenario, shipped};
-use netsplit_scenario::internal::models::AnyModel;
+use netsplit_scenario::internal::models::{AnyModel, Registry};
 use netsplit_scenario::internal::runner::{names, optional_promises};
 use std::path::{Path, PathBuf};
 use std::{fs, io};

@@ -20,6 +20,7 @@ use netsplit::internal::driver::{Driver, Job, Outcome};
 use netsplit::internal::finding::Finding;
 use netsplit::internal::tally::{Extent, Status};
 use netsplit_scenario::internal::did_you_mean::unknown;
+use netsplit_scenario::internal::models::{BugScenario, Registry};
 use netsplit_scenario::internal::runner::Runner;
 use netsplit_scenario::internal::short_forms::is_same;
 use netsplit_scenario::{KnownBug, Models};

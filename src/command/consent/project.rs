@@ -8,6 +8,7 @@ use netsplit_scenario::Models;
 use netsplit_scenario::internal::failure::file::{FailureFile, sources_of};
 use netsplit_scenario::internal::file::private::secrets_in;
 use netsplit_scenario::internal::file::{LARGEST_SCENARIO, read_text_up_to};
+use netsplit_scenario::internal::models::Registry;
 use netsplit_scenario::internal::trust::Resource;
 use std::collections::BTreeSet;
 use std::fs;

@@ -20,7 +20,7 @@ use netsplit_scenario::internal::did_you_mean::{closest, unknown};
 use netsplit_scenario::internal::executables::Executables;
 use netsplit_scenario::internal::file::nodes::{NodeEntry, PROGRAMS};
 use netsplit_scenario::internal::file::{Content, Scenario};
-use netsplit_scenario::internal::models::{AnyModel, MakeSimulation};
+use netsplit_scenario::internal::models::{AnyModel, MakeSimulation, Registry};
 use netsplit_scenario::internal::trust::Resource;
 use printed::{never_prints, prints};
 use std::collections::BTreeSet;

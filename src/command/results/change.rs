@@ -13,7 +13,7 @@ use netsplit::simulation::time::{Duration, Time, format_span};
 use netsplit_scenario::Models;
 use netsplit_scenario::internal::file::overrides::Setting;
 use netsplit_scenario::internal::file::{Content, Matrix, Scenario};
-use netsplit_scenario::internal::models::AnyModel;
+use netsplit_scenario::internal::models::{AnyModel, Registry};
 use netsplit_scenario::internal::page::{
     add_task_details, changed_tasks, page as page_of, run, rust_test, whole,
 };

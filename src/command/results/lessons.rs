@@ -1,6 +1,7 @@
 //! Finds lessons by name and by scenario.
 
 use netsplit_scenario::Models;
+use netsplit_scenario::internal::models::Registry;
 use netsplit_scenario::internal::short_forms::is_same;
 
 /// A page of `reports/`.

@@ -6,6 +6,7 @@ use netsplit::simulation::time::{Duration, format_span, microseconds, parse_span
 use netsplit_scenario::Models;
 use netsplit_scenario::internal::file::Scenario;
 use netsplit_scenario::internal::file::overrides::Setting;
+use netsplit_scenario::internal::models::Registry;
 use netsplit_scenario::internal::runner::Runner;
 use netsplit_scenario::internal::short_forms::with_short_keys;
 

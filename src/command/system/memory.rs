@@ -9,7 +9,7 @@ use netsplit_scenario::Models;
 use netsplit_scenario::internal::file::Scenario;
 use netsplit_scenario::internal::file::overrides::Setting;
 use netsplit_scenario::internal::memory;
-use netsplit_scenario::internal::models::AnyModel;
+use netsplit_scenario::internal::models::{AnyModel, Registry};
 use netsplit_scenario::internal::runner::Runner;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 

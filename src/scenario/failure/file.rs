@@ -13,7 +13,7 @@ use crate::file::overrides::Setting;
 use crate::file::secrets::{PLACEHOLDER, Secret};
 use crate::file::withheld::Withheld;
 use crate::file::{Matrix, Scenario, read_text, shipped};
-use crate::models::Models;
+use crate::models::{Models, Registry};
 use crate::page::{of_case, whole};
 use crate::runner::{Finished, OF_FAULTS, Observe, Runner, check_plan, reason};
 use crate::trust::{Boundary, Refusal, Resource};

@@ -12,7 +12,7 @@ pub use subject::{Named, Subject};
 use crate::file::overrides::{ADD_FAULT, Setting};
 use crate::file::time_scale::describe_factors;
 use crate::model::Model;
-use crate::models::Models;
+use crate::models::{Models, Registry};
 use crate::runner::Runner;
 use anyhow::Result;
 use netsplit::check::{Answer, Played, Property, Script, Sweep};

@@ -6,7 +6,7 @@ use crate::file::{Scenario, shipped};
 use crate::following::with_following_times;
 use crate::function::Protocol;
 use crate::model::Model;
-use crate::models::{AnyModel, Models};
+use crate::models::{AnyModel, Models, Registry};
 use crate::short_forms::{of_model, with_short_keys};
 use anyhow::{Result, bail};
 use std::path::Path;

@@ -6,6 +6,7 @@ use netsplit_scenario::Models;
 use netsplit_scenario::internal::file::overrides::Setting;
 use netsplit_scenario::internal::file::{Scenario, shipped};
 use netsplit_scenario::internal::following::with_following_times;
+use netsplit_scenario::internal::models::Registry;
 use netsplit_scenario::internal::short_forms::of_model;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;

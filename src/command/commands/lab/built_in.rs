@@ -8,6 +8,7 @@ use crate::results::lessons::Lesson;
 use crate::results::text::{Course, manual_files};
 use anyhow::Result;
 use netsplit_scenario::internal::file::shipped;
+use netsplit_scenario::internal::models::Registry;
 use std::cell::RefCell;
 use std::path::{Path, PathBuf};
 

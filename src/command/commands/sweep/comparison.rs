@@ -9,6 +9,7 @@ use anyhow::Result;
 use netsplit::simulation::time::Duration;
 use netsplit_scenario::Models;
 use netsplit_scenario::internal::file::{Scenario, format_long};
+use netsplit_scenario::internal::models::Registry;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Returns the inputs of the rows with these values.

@@ -10,6 +10,7 @@ use clap::builder::ArgPredicate;
 use netsplit::internal::figures::{Key, varied_key};
 use netsplit_scenario::Models;
 use netsplit_scenario::internal::did_you_mean::unknown;
+use netsplit_scenario::internal::models::Registry;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;

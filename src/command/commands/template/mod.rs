@@ -9,7 +9,7 @@ use anyhow::{Context, Result};
 use netsplit::simulation::page::Parameter;
 use netsplit_scenario::Models;
 use netsplit_scenario::internal::file::{TEMPLATE, read_text, shipped};
-use netsplit_scenario::internal::models::AnyModel;
+use netsplit_scenario::internal::models::{AnyModel, Registry};
 use netsplit_scenario::internal::short_forms;
 use std::path::Path;
 

@@ -6,6 +6,7 @@ use crate::system::terminal::say;
 use anyhow::Result;
 use netsplit::internal::driver::Driver;
 use netsplit::internal::seeds::in_parallel;
+use netsplit_scenario::internal::models::BugScenario;
 use netsplit_scenario::internal::runner::Runner;
 use netsplit_scenario::{KnownBug, Models};
 use std::fmt::Write;

@@ -11,6 +11,7 @@ use netsplit::internal::driver::Driver;
 use netsplit::internal::experiment::Trial;
 use netsplit::internal::seeds::in_parallel;
 use netsplit::simulation::time::format_span;
+use netsplit_scenario::internal::models::BugScenario;
 use netsplit_scenario::internal::runner::{Observe, Runner};
 use netsplit_scenario::{KnownBug, Models};
 use std::ops::Range;

@@ -8,7 +8,7 @@ use netsplit::check::{Promise, Property};
 use netsplit::simulation::page::Parameter;
 use netsplit_scenario::Models;
 use netsplit_scenario::internal::file::Scenario;
-use netsplit_scenario::internal::models::{AnyModel, MakeSimulation};
+use netsplit_scenario::internal::models::{AnyModel, MakeSimulation, Registry};
 use netsplit_scenario::parameters::Zero;
 use std::collections::BTreeMap;
 use std::sync::Arc;
