@@ -12,6 +12,7 @@ mod timing;
 mod usual;
 
 use anyhow::{Context, Result, bail};
+use netsplit_scenario::internal::models::Registry;
 use netsplit_scenario::{KnownBug, Models};
 use std::env;
 

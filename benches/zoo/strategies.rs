@@ -5,6 +5,7 @@ use crate::timing::{Timed, median, timed};
 use anyhow::Result;
 use netsplit::internal::driver::Driver;
 use netsplit::internal::experiment::Experiment;
+use netsplit_scenario::internal::models::BugScenario;
 use netsplit_scenario::internal::runner::Runner;
 use netsplit_scenario::{KnownBug, Models};
 use std::time::Duration;

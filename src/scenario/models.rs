@@ -4,14 +4,11 @@ use crate::did_you_mean::{is_same, unknown};
 use crate::executables::{Ending, Executables};
 use crate::file::overrides::{Defaults, KnownModels, Setting};
 use crate::file::{Finder, Scenario};
-use crate::model::{
-    ClientTable, Count, DEFAULT_LATENCY, Ended, Model, MoreParameters, Setup, Timer, Tolerance,
-};
-use crate::parameters::{Field, Of, Parameters};
+use crate::model::{Count, DEFAULT_LATENCY, Ended, Model, Setup, Source, Timer, Tolerance};
+use crate::parameters::{Field, Parameters, Zero};
 use crate::trust::Resource;
-use anyhow::{Result, anyhow};
+use anyhow::{Error, Result, anyhow};
 use netsplit::check::{Promise, Property};
-use netsplit::client::ClientOptions;
 use netsplit::distribution::Distribution;
 use netsplit::explorer::Exploration;
 use netsplit::internal::engine;
@@ -60,10 +57,14 @@ pub struct KnownBug {
     pub question: &'static str,
 }
 
-impl KnownBug {
+/// The methods of [`KnownBug`] that only netsplit's crates need.
+pub trait BugScenario {
     /// Parses its scenario with the settings of `--set`.
-    #[doc(hidden)]
-    pub fn parse(&self, settings: &[String]) -> Result<Scenario> {
+    fn parse(&self, settings: &[String]) -> Result<Scenario>;
+}
+
+impl BugScenario for KnownBug {
+    fn parse(&self, settings: &[String]) -> Result<Scenario> {
         let no_matrix = |named: &str| Err(anyhow!("the scenario of a known bug cannot use the file {named}"));
         let (file, name) = (format!("{}.toml", self.name), self.name.to_string());
         Scenario::parse(file, name, self.scenario.to_string(), &Setting::all(settings), no_matrix)
@@ -83,6 +84,10 @@ pub trait AnyModel: Send + Sync {
     fn simulation(&self, scenario: Option<&Scenario>) -> Result<MakeSimulation>;
     fn properties(&self, scenario: Option<&Scenario>) -> Vec<Property<'static>>;
     fn promises(&self, scenario: Option<&Scenario>) -> Vec<Promise<'static>>;
+    /// Returns what zero means for a key of `[parameters]`, such as `capacity` or `client.operations`.
+    fn zero_of(&self, _key: &str) -> Option<Zero> {
+        None
+    }
     /// Returns the path of its type for generated Rust code, or `None` if it has no type.
     fn path(&self) -> Option<String> {
         None
@@ -223,12 +228,6 @@ impl Models {
         self
     }
 
-    /// Returns the files of the lessons.
-    #[doc(hidden)]
-    pub fn lessons(&self) -> &'static [(&'static str, &'static str)] {
-        self.lessons
-    }
-
     /// Adds the models of another crate, with their topics and scenarios.
     ///
     /// # Panics
@@ -242,46 +241,54 @@ impl Models {
         others.all.into_iter().fold(self, Models::with_any)
     }
 
-    #[doc(hidden)]
-    #[must_use]
-    #[track_caller]
-    pub fn with_any(mut self, model: Arc<dyn AnyModel>) -> Self {
-        let name = model.name();
-        assert!(self.iter().all(|other| other.name() != name), "two models have the name `{name}`");
-        self.all.push(model);
-        self
-    }
-
     /// Returns the scenarios with their tables, and those of the known bugs, as `zoo/NAME.toml`.
     pub fn scenarios(&self) -> Vec<(String, &'static str)> {
         let scenarios = self.scenarios.iter().map(|(file, text)| (file.to_string(), *text));
         let bugs = self.zoo.iter().map(|bug| (format!("zoo/{}.toml", bug.name), bug.scenario));
         scenarios.chain(bugs).collect()
     }
+}
 
-    #[doc(hidden)]
-    pub fn zoo(&self) -> &'static [KnownBug] {
-        self.zoo
-    }
-
-    /// Returns the topic of a model, with its place among the topics.
-    #[doc(hidden)]
-    pub fn topic_of(&self, name: &str) -> Option<(usize, &'static str)> {
-        let place = self.iter().position(|model| model.name() == name)?;
-        let (index, (topic, _)) = self.topics.iter().enumerate().rfind(|(_, (_, first))| *first <= place)?;
-        Some((index, *topic))
-    }
+/// The methods of [`Models`] that only netsplit's crates need.
+pub trait Registry {
+    /// Adds a model whose type is erased. Panics like [`Models::with`].
+    #[must_use]
+    fn with_any(self, model: Arc<dyn AnyModel>) -> Self;
 
     /// Returns the model with this name, which may be [abbreviated](is_same).
-    #[doc(hidden)]
-    pub fn find(&self, name: &str) -> Option<&Arc<dyn AnyModel>> {
+    fn find(&self, name: &str) -> Option<&Arc<dyn AnyModel>>;
+
+    /// Returns the model of a scenario.
+    fn of(&self, scenario: &Scenario) -> Result<Arc<dyn AnyModel>>;
+
+    /// Returns all models in the order in which they were added.
+    fn iter(&self) -> impl Iterator<Item = &dyn AnyModel>;
+
+    /// Returns the topic of a model, with its place among the topics.
+    fn topic_of(&self, name: &str) -> Option<(usize, &'static str)>;
+
+    /// Returns the files of the lessons.
+    fn lessons(&self) -> &'static [(&'static str, &'static str)];
+
+    /// Returns the known bugs.
+    fn zoo(&self) -> &'static [KnownBug];
+}
+
+impl Registry for Models {
+    #[track_caller]
+    fn with_any(mut self, model: Arc<dyn AnyModel>) -> Self {
+        let name = model.name();
+        assert!(self.iter().all(|other| other.name() != name), "two models have the name `{name}`");
+        self.all.push(model);
+        self
+    }
+
+    fn find(&self, name: &str) -> Option<&Arc<dyn AnyModel>> {
         let exact = self.all.iter().find(|model| model.name() == name);
         exact.or_else(|| self.all.iter().find(|model| is_same(model.name(), name)))
     }
 
-    /// Returns the model of a scenario.
-    #[doc(hidden)]
-    pub fn of(&self, scenario: &Scenario) -> Result<Arc<dyn AnyModel>> {
+    fn of(&self, scenario: &Scenario) -> Result<Arc<dyn AnyModel>> {
         let name = &scenario.content.model;
         self.find(name.get_ref()).cloned().ok_or_else(|| {
             let known: Vec<&str> = self.iter().map(AnyModel::name).collect();
@@ -289,9 +296,22 @@ impl Models {
         })
     }
 
-    #[doc(hidden)]
-    pub fn iter(&self) -> impl Iterator<Item = &dyn AnyModel> {
+    fn iter(&self) -> impl Iterator<Item = &dyn AnyModel> {
         self.all.iter().map(|model| &**model)
+    }
+
+    fn topic_of(&self, name: &str) -> Option<(usize, &'static str)> {
+        let place = self.iter().position(|model| model.name() == name)?;
+        let (index, (topic, _)) = self.topics.iter().enumerate().rfind(|(_, (_, first))| *first <= place)?;
+        Some((index, *topic))
+    }
+
+    fn lessons(&self) -> &'static [(&'static str, &'static str)] {
+        self.lessons
+    }
+
+    fn zoo(&self) -> &'static [KnownBug] {
+        self.zoo
     }
 }
 
@@ -313,40 +333,22 @@ impl Defaults for Arc<dyn AnyModel> {
     }
 }
 
-/// The values of `[parameters]`.
-struct Values<M: Model> {
-    parameters: M::Parameters,
-    /// Used only with a [`ClientTable`].
-    client: ClientOptions,
-    more: Option<Box<dyn MoreParameters<M>>>,
+/// Describes parameters with their current values.
+pub fn describe(fields: Vec<Field<'_>>) -> Vec<Parameter> {
+    fields.into_iter().map(Field::describe).collect()
 }
 
-impl<M: Model> Values<M> {
-    fn read(scenario: Option<&Scenario>) -> Result<Self> {
-        let more = M::MORE_PARAMETERS.map(|defaults| defaults());
-        let mut values =
-            Self { parameters: M::Parameters::default(), client: ClientOptions::default(), more };
-        scenario.map_or(Ok(()), |scenario| scenario.read_parameters(values.fields()))?;
-        if let Some(ClientTable { synonyms, defaults }) = M::CLIENT_TABLE {
-            let defaults = defaults(&values.parameters);
-            values.client = match scenario {
-                Some(scenario) => scenario.merge_client(values.client, defaults, synonyms)?,
-                None => defaults,
-            };
-        }
-        Ok(values)
-    }
+/// Returns the parameters of a scenario, or else the defaults.
+fn read<M: Model>(model: &M, scenario: Option<&Scenario>) -> Result<M::Parameters> {
+    // The hint for an unknown key lists the keys of the complete defaults.
+    let mut parameters = M::Parameters::default();
+    model.resolve(&mut parameters, &Source(None)).map_err(Error::msg)?;
 
-    fn fields(&mut self) -> Vec<Field<'_>> {
-        let mut fields = self.parameters.fields();
-        if M::CLIENT_TABLE.is_some() {
-            fields.push(Of::<ClientOptions>::field("client", "options of each client", &mut self.client));
-        }
-        if let Some(more) = &mut self.more {
-            fields.extend(more.all());
-        }
-        fields
+    if let Some(scenario) = scenario {
+        scenario.read_parameters(parameters.fields())?;
+        model.resolve(&mut parameters, &Source(Some(scenario))).map_err(Error::msg)?;
     }
+    Ok(parameters)
 }
 
 impl<M: Model> AnyModel for M {
@@ -360,7 +362,10 @@ impl<M: Model> AnyModel for M {
         Some(std::any::type_name::<M>().to_string())
     }
     fn parameters(&self, scenario: Option<&Scenario>) -> Result<Vec<Parameter>> {
-        Ok(Values::<M>::read(scenario)?.fields().into_iter().map(Field::describe).collect())
+        Ok(describe(read(self, scenario)?.fields()))
+    }
+    fn zero_of(&self, key: &str) -> Option<Zero> {
+        M::Parameters::default().fields().iter().find_map(|field| field.zero_of(key))
     }
     fn targets(&self, _: Option<&Scenario>) -> Vec<(String, Finder)> {
         Model::targets(self).into_iter().map(|(name, find)| (name.to_string(), Arc::new(find) as _)).collect()
@@ -389,8 +394,8 @@ impl<M: Model> AnyModel for M {
     }
     fn latency(&self, scenario: &Scenario) -> &'static str {
         // `simulation` reports invalid parameters.
-        Values::<M>::read(Some(scenario))
-            .map_or(DEFAULT_LATENCY, |values| Model::latency(self, &values.parameters))
+        let Ok(parameters) = read(self, Some(scenario)) else { return DEFAULT_LATENCY };
+        Model::latency(self, &parameters)
     }
     fn setup(&self, scenario: Option<&Scenario>) -> Setup {
         let mut setup = scenario.map(|scenario| scenario.setup.clone()).unwrap_or_default();
@@ -400,25 +405,26 @@ impl<M: Model> AnyModel for M {
         setup
     }
     fn tolerance(&self, scenario: Option<&Scenario>) -> Option<Tolerance> {
-        Model::tolerance(self, &Values::<M>::read(scenario).ok()?.parameters)
+        Model::tolerance(self, &read(self, scenario).ok()?)
     }
     fn timers(&self, scenario: &Scenario) -> Result<Vec<Timer>> {
-        Ok(Model::timers(self, &Values::<M>::read(Some(scenario))?.parameters))
+        Ok(Model::timers(self, &read(self, Some(scenario))?))
     }
     fn warm_up(&self, scenario: &Scenario) -> Result<Option<Duration>> {
-        Ok(Model::warm_up(self, &Values::<M>::read(Some(scenario))?.parameters))
+        Ok(Model::warm_up(self, &read(self, Some(scenario))?))
     }
     fn blocking(&self) -> Option<&'static str> {
         M::BLOCKING
     }
     fn offered_load(&self, scenario: &Scenario) -> Option<f64> {
-        Model::offered_load(self, &Values::<M>::read(Some(scenario)).ok()?.parameters)
+        Model::offered_load(self, &read(self, Some(scenario)).ok()?)
     }
     fn theory(&self, scenario: &Scenario) -> Vec<Prediction> {
-        let values = Values::<M>::read(Some(scenario)).ok().filter(|_| scenario.is_undisturbed());
-        values
-            .map(|values| Model::theory(self, &values.parameters, &self.setup(Some(scenario))))
-            .unwrap_or_default()
+        if !scenario.is_undisturbed() {
+            return Vec::new();
+        }
+        let Ok(parameters) = read(self, Some(scenario)) else { return Vec::new() };
+        Model::theory(self, &parameters, &self.setup(Some(scenario)))
     }
     fn promises(&self, _: Option<&Scenario>) -> Vec<Promise<'static>> {
         Model::promises(self)
@@ -427,15 +433,10 @@ impl<M: Model> AnyModel for M {
         Model::symmetries(self, search)
     }
     fn simulation(&self, scenario: Option<&Scenario>) -> Result<MakeSimulation> {
-        let (model, Values { parameters, client, more }) = (self.clone(), Values::<M>::read(scenario)?);
+        let model = self.clone();
+        let parameters = read(self, scenario)?;
         let setup = self.setup(scenario);
-        let make: MakeSimulation = Box::new(move |seed| {
-            let sim = match &more {
-                Some(more) => more.simulation(&parameters, M::CLIENT_TABLE.map(|_| &client), &setup, seed),
-                None => model.simulation(&parameters, &setup, seed),
-            };
-            sim.map(Engine::from)
-        });
+        let make = Box::new(move |seed| model.simulation(&parameters, &setup, seed).map(Engine::from));
         match scenario {
             Some(scenario) => with_nearest_servers(scenario, make),
             None => Ok(make),

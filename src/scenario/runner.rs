@@ -10,7 +10,7 @@ use crate::file::withheld::Withheld;
 use crate::file::{FaultLine, Scenario, format_long, inputs, roles_of};
 use crate::memory;
 use crate::model::{Count, Ended};
-use crate::models::{AnyModel, Models};
+use crate::models::{AnyModel, Models, Registry};
 #[cfg(not(feature = "plot"))]
 use crate::unfolded::{Folded, Folding, Wanted};
 use anyhow::{Result, anyhow, bail, ensure};

@@ -13,7 +13,7 @@ use crate::file::overrides::Setting;
 use crate::file::secrets::{PLACEHOLDER, Secret};
 use crate::file::withheld::Withheld;
 use crate::file::{Matrix, Scenario, read_text, shipped};
-use crate::models::Models;
+use crate::models::{Models, Registry};
 use crate::page::{of_case, whole};
 use crate::runner::{Finished, OF_FAULTS, Observe, Runner, check_plan, reason};
 use crate::trust::{Boundary, Refusal, Resource};
@@ -512,6 +512,11 @@ impl Saved {
     /// Returns the name of the check that the shrunk case violates.
     pub fn check(&self) -> Option<&str> {
         self.file.shrunk.as_ref().map(|shrunk| shrunk.violation.check.as_str())
+    }
+
+    /// Returns whether another engine has saved it, whose digests may differ.
+    pub fn has_other_engine(&self) -> bool {
+        self.file.engine != netsplit::ENGINE
     }
 
     /// Warns if the file comes from another engine or architecture.

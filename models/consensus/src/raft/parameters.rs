@@ -43,6 +43,24 @@ pub enum Reads {
     Lease,
 }
 
+/// The server that starts the first election.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case", expecting = "expected the index of a replica, or \"random\"")]
+pub enum FirstLeader {
+    /// The first whose election timeout expires.
+    Random,
+    /// The server with this index campaigns at once.
+    #[serde(untagged)]
+    Index(usize),
+}
+
+impl FirstLeader {
+    /// Returns whether it is the server `id` among `servers`.
+    pub(super) fn is(self, id: NodeId, servers: &[NodeId]) -> bool {
+        matches!(self, FirstLeader::Index(index) if servers.get(index) == Some(&id))
+    }
+}
+
 /// Raft; see the [module](super).
 #[derive(Clone, Copy, Debug)]
 pub struct Raft;
@@ -69,7 +87,8 @@ netsplit_models_common::parameters! {
         /// whether servers ask for pre-votes, and ignore candidates while they hear from a leader; false also turns off
         /// check_quorum
         pre_vote: bool = true,
-        /// number of log entries after which a server takes a snapshot; 0: never
+        /// number of log entries after which a server takes a snapshot
+        #[zero = Unlimited("never")]
         snapshot_interval: usize = 1000,
         /// interval between two changes of the members, if there are spares
         change_interval: Duration = seconds(1),
@@ -79,10 +98,20 @@ netsplit_models_common::parameters! {
         reads: Reads = Reads::Log,
         /// max ratio between the rates of two clocks; leases are shorter than the election timeout by this factor
         clock_drift_bound: Decimal = Decimal::from_millionths(1_100_000),
-        /// interval at which an operator moves the leadership to the next server; 0s: never
+        /// interval at which an operator moves the leadership to the next server
+        #[zero = Unlimited("never")]
         transfer_interval: Duration = Duration::ZERO,
         /// injected bug, for `netsplit zoo`
         mistake: Mistake = Mistake::None,
+        /// whether a leader without a majority steps down, if pre_vote is true
+        check_quorum: bool = true,
+        /// most new entries that share a round of replication
+        #[zero = Special("all that arrive while the leader is busy")]
+        batch_size: usize = 0,
+        /// index of the replica that campaigns at the start, or random: the first whose election timeout expires
+        leader: FirstLeader = FirstLeader::Random,
+        /// whether a new leader appends an empty entry; if not, older entries wait for the next request, as in Figure 8 of the paper
+        no_op: bool = true,
     }
 }
 
@@ -110,6 +139,18 @@ impl Parameters {
             return Err(
                 "reads is lease: expected pre_vote=true, so that nobody is elected during a lease".into()
             );
+        }
+        if !self.check_quorum && !self.pre_vote {
+            return Err("check_quorum has no effect: expected pre_vote=true".into());
+        }
+        if !self.no_op && (self.reads != Reads::Log || self.spares > 0) {
+            return Err(
+                "no_op is false: expected reads=log and no spares, which need an entry of the leader's term"
+                    .into(),
+            );
+        }
+        if let FirstLeader::Index(leader) = self.leader {
+            crate::validate_leader(leader, self.replicas)?;
         }
         key_value::validate(self.clients, &self.client, &self.workload)
     }

@@ -7,7 +7,7 @@ use netsplit::distribution::{Decimal, Distribution, constant, exponential};
 use netsplit::prelude::*;
 use netsplit::process::station::{Order, Station};
 use netsplit::simulation::Handle;
-use netsplit_scenario::model::{Model, MoreParameters, NewParameters, Setup, Timer, Tolerance};
+use netsplit_scenario::model::{Model, Setup, Timer, Tolerance};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -23,9 +23,11 @@ netsplit_scenario::parameters! {
         chain: usize = 1,
         /// number of services that a request needs at each step of the chain; they are called at once
         fan_out: usize = 1,
-        /// requests that a service works on at once; 0: no limit
+        /// requests that a service works on at once
+        #[zero = Unlimited("no limit")]
         threads: usize = 4,
-        /// requests that may wait for a thread; a service refuses more; 0: no limit
+        /// requests that may wait for a thread; a service refuses more
+        #[zero = Unlimited("no limit")]
         backlog: usize = 0,
         /// time that a service works on a request itself
         work: Distribution = exponential(milliseconds(40)),
@@ -43,23 +45,21 @@ netsplit_scenario::parameters! {
         max_backoff: Duration = seconds(1),
         /// random fraction of the pause, from 0 to 1
         jitter: Decimal = Decimal::ONE,
-        /// time after which the next attempt begins although the last one is open; 0s: no hedging
+        /// time after which the next attempt begins although the last one is open
+        #[zero = Unlimited("no hedging")]
         hedging_delay: Duration = Duration::ZERO,
-        /// tokens for retries: a failure costs one, and retries stop while half are spent; 0: no throttling
+        /// tokens for retries: a failure costs one, and retries stop while half are spent
+        #[zero = Unlimited("no throttling")]
         max_tokens: u32 = 10,
         /// fraction of a token that a success returns
         token_ratio: Decimal = Decimal::from_millionths(100_000),
-        /// failures in a row that open the circuit breaker; 0: none
+        /// failures in a row that open the circuit breaker
+        #[zero = Special("none")]
         breaker_failures: u32 = 0,
         /// time for which it stays open
         breaker_pause: Duration = seconds(1),
         /// tell a service when nobody waits for its response any more
         cancels: bool = true,
-    }
-}
-
-netsplit_scenario::parameters! {
-    struct Discipline {
         /// order of the backlog: first_come, last_come, processor_sharing, shortest_first, shortest_remaining, or priority for first attempts
         order: Order = Order::FirstCome,
         /// waiting requests that a thread takes at once; they share one time of work
@@ -89,6 +89,11 @@ impl Parameters {
                 return Err(format!("{name} is {share}: expected 0 to 1"));
             }
         }
+        Station::<RequestId>::new(1).configure(self.order, self.batch_size)?;
+        if self.threads == 0 && (self.order != Order::FirstCome || self.batch_size != 1) {
+            return Err("threads is 0: expected a limit, without which order and batch_size have no effect"
+                .to_string());
+        }
         Ok(())
     }
 }
@@ -104,10 +109,6 @@ pub struct Cluster {
 
 /// Adds the services and the frontend to `sim`. In an empty simulation the services are n0, n1, ...
 pub fn add_cluster(sim: &mut Simulation<Message>, parameters: &Parameters) -> Cluster {
-    add_services(sim, parameters, &Discipline::default())
-}
-
-fn add_services(sim: &mut Simulation<Message>, parameters: &Parameters, discipline: &Discipline) -> Cluster {
     let &Parameters { chain, fan_out, .. } = parameters;
     let options = Arc::new(parameters.clone());
     let mut next_step = 0;
@@ -116,17 +117,18 @@ fn add_services(sim: &mut Simulation<Message>, parameters: &Parameters, discipli
             next_step += fan_out;
         }
         let callees = all[next_step..].iter().copied().take(fan_out).collect();
-        Service::new(options.clone(), callees).over_tcp().in_order(discipline.order, discipline.batch_size)
+        Service::new(options.clone(), callees).over_tcp()
     });
     let unlimited = Parameters {
         threads: 0,
         backlog: 0,
+        batch_size: 1,
         work: constant(Duration::ZERO),
         error_rate: Decimal::default(),
         ..parameters.clone()
     };
     let first = services[..fan_out].iter().map(|service| service.id()).collect();
-    let frontend = Service::new(Arc::new(unlimited), first).over_tcp().in_order(discipline.order, 1);
+    let frontend = Service::new(Arc::new(unlimited), first).over_tcp();
     Cluster { services, frontend: sim.add("frontend", frontend) }
 }
 
@@ -174,33 +176,6 @@ fn backlogs_empty() -> Property<'static> {
         .during(Phase::Load)
 }
 
-impl MoreParameters<Calls> for Discipline {
-    fn simulation(
-        &self,
-        parameters: &Parameters,
-        _: Option<&ClientOptions>,
-        setup: &Setup,
-        seed: u64,
-    ) -> Result<Simulation<Message>, String> {
-        parameters.validate()?;
-        Station::<RequestId>::new(1).configure(self.order, self.batch_size)?;
-        if parameters.threads == 0 && *self != Discipline::default() {
-            return Err("threads is 0: expected a limit, without which order and batch_size have no effect"
-                .to_string());
-        }
-
-        let mut sim = setup.simulation(seed);
-        let Cluster { frontend, .. } = add_services(&mut sim, parameters, self);
-        let options = ClientOptions {
-            arrivals: Arrivals::Open(parameters.arrivals.clone()),
-            timeout: 2 * parameters.deadline,
-            ..ClientOptions::default()
-        };
-        sim.add_clients("client", parameters.clients, |_, _| Client::new(Rpc, frontend, options.clone()));
-        Ok(sim)
-    }
-}
-
 impl Model for Calls {
     type Message = Message;
     type Parameters = Parameters;
@@ -208,7 +183,6 @@ impl Model for Calls {
     const TITLE: &'static str = "service calls";
     const ABOUT: &'static str =
         "services that call one another: timeouts, retries, hedging, circuit breakers";
-    const MORE_PARAMETERS: Option<NewParameters<Self>> = Some(|| Box::new(Discipline::default()));
 
     fn simulation(
         &self,
@@ -216,7 +190,17 @@ impl Model for Calls {
         setup: &Setup,
         seed: u64,
     ) -> Result<Simulation<Message>, String> {
-        Discipline::default().simulation(parameters, None, setup, seed)
+        parameters.validate()?;
+
+        let mut sim = setup.simulation(seed);
+        let Cluster { frontend, .. } = add_cluster(&mut sim, parameters);
+        let options = ClientOptions {
+            arrivals: Arrivals::Open(parameters.arrivals.clone()),
+            timeout: 2 * parameters.deadline,
+            ..ClientOptions::default()
+        };
+        sim.add_clients("client", parameters.clients, |_, _| Client::new(Rpc, frontend, options.clone()));
+        Ok(sim)
     }
 
     fn prices(&self) -> Vec<&'static str> {
