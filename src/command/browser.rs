@@ -57,14 +57,9 @@ fn times_of_faults(scenario: &Scenario) -> Vec<Parameter> {
         for (key, help) in
             [("at", format!("when the {kind} begins")), ("for", format!("how long the {kind} lasts"))]
         {
-            let Some(place) = scenario.text.find(&["faults", &index.to_string(), key]) else { continue };
+            let Some(value) = scenario.text.written(&["faults", &index.to_string(), key]) else { continue };
             let name = format!("faults.{index}.{key}");
-            times.push(Parameter {
-                name,
-                value: scenario.text.text[place].to_string(),
-                help,
-                choices: Vec::new(),
-            });
+            times.push(Parameter { name, value, help, choices: Vec::new() });
         }
     }
     times

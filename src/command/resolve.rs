@@ -9,7 +9,7 @@ use netsplit_scenario::Models;
 use netsplit_scenario::internal::did_you_mean::{closest, unknown_for};
 use netsplit_scenario::internal::failure::file::is_failure;
 use netsplit_scenario::internal::file::overrides::Setting;
-use netsplit_scenario::internal::file::{Scenario, shipped};
+use netsplit_scenario::internal::file::{Scenario, Source, shipped};
 use netsplit_scenario::internal::following::with_following_times;
 use netsplit_scenario::internal::short_forms::{of_model, with_short_keys, with_short_keys_as_written};
 use serde::{Deserialize, Serialize};
@@ -95,7 +95,8 @@ pub(crate) fn read(
     let typed = name.display().to_string();
     let (scenario, meaning) = match named {
         Named::Scenario(file) => {
-            let scenario = with_settings(models, settings, &|settings| read_file(&file, settings))?;
+            let source = Source::read(&file)?;
+            let scenario = with_settings(models, settings, &|settings| read_source(&source, settings))?;
             let meaning = format!("the scenario {}", scenario.name);
             (scenario, (file.file_stem() != name.file_stem()).then_some(meaning))
         }
@@ -136,20 +137,32 @@ fn report_tables(scenario: &Scenario) {
     }
 }
 
-/// Reads a scenario or a compose file.
-#[cfg(not(target_family = "wasm"))]
-fn read_file(path: &Path, settings: &[Setting]) -> Result<Scenario> {
+/// Returns the scenario of a file after `settings`, and prints the warnings of Compose.
+fn read_source(source: &Source, settings: &[Setting]) -> Result<Scenario> {
     let mut warnings = Vec::new();
-    let scenario = netsplit_compose::read(path, settings, &mut warnings);
+    let scenario = scenario_of(source, settings, &mut warnings);
     warnings.iter().for_each(|warning| warn_once(warning));
     scenario
 }
 
+/// Returns the scenario of a file after `settings`.
+#[cfg(not(target_family = "wasm"))]
+pub(crate) fn scenario_of(
+    source: &Source,
+    settings: &[Setting],
+    warnings: &mut Vec<String>,
+) -> Result<Scenario> {
+    if source.needs_compose() {
+        return netsplit_compose::read(source, settings, warnings);
+    }
+    source.scenario(settings)
+}
+
 #[cfg(target_family = "wasm")]
-fn read_file(path: &Path, settings: &[Setting]) -> Result<Scenario> {
+pub(crate) fn scenario_of(source: &Source, settings: &[Setting], _: &mut Vec<String>) -> Result<Scenario> {
     // The services of a compose file are programs.
-    if path.extension().is_some_and(|extension| extension == "yaml" || extension == "yml") {
+    if source.is_compose_file {
         netsplit_course::executable::check_platform()?;
     }
-    Scenario::read(path, settings)
+    source.scenario(settings)
 }

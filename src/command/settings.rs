@@ -4,7 +4,7 @@ use crate::system::terminal::{is_new, quoted, say_aside, warn_once};
 use clap::error::ErrorKind;
 use clap::{ArgMatches, Args, Command, Error, FromArgMatches};
 use netsplit_scenario::internal::file::changes::is_same;
-use netsplit_scenario::internal::file::overrides::{ADD_FAULT, Text, path_of};
+use netsplit_scenario::internal::file::overrides::{ADD_FAULT, path_of};
 use netsplit_scenario::internal::file::{Content, Scenario};
 use netsplit_scenario::internal::models::AnyModel;
 use serde::{Deserialize, Serialize};
@@ -112,13 +112,13 @@ pub(crate) fn warn_of_overridden(Scenario { text, content, .. }: &Scenario) {
 
     let mut faults = (0..).map_while(|index: usize| text.find(&["faults", &index.to_string()]));
     if content.no_faults
-        && (is_set(text, &["nemesis", "kinds"]) || faults.any(|entry| text.is_set(entry.start)))
+        && (text.is_key_set(&["nemesis", "kinds"]) || faults.any(|entry| text.is_set(entry.start)))
     {
         warn_once("no_faults=true also disables the faults of --fault and --nemesis");
     }
 
-    let has_loss = is_set(text, &["network", "loss_probability"]);
-    if has_loss && text.find(&["network", "loss_probability"]).is_some_and(|value| &text.text[value] == "1") {
+    let loss = ["network", "loss_probability"];
+    if text.is_key_set(&loss) && text.written(&loss).is_some_and(|value| value == "1") {
         warn_once(
             "a loss of 1 is every message; write 1% for one in a hundred, or 100% to say that you mean it",
         );
@@ -139,7 +139,8 @@ pub(crate) fn warn_of_parameters(model: &dyn AnyModel, scenario: &Scenario) -> a
     for default in model.parameters(None)? {
         let name = &default.name;
         let is_hidden = path_of(name, &keys) == [name];
-        if is_hidden && is_set(&scenario.text, &[name]) && !is_set(&scenario.text, &["parameters", name]) {
+        if is_hidden && scenario.text.is_key_set(&[name]) && !scenario.text.is_key_set(&["parameters", name])
+        {
             warn_once(&format!(
                 "{name} sets the key of the scenario; for the parameter of {}, set parameters.{name}",
                 model.name()
@@ -147,11 +148,6 @@ pub(crate) fn warn_of_parameters(model: &dyn AnyModel, scenario: &Scenario) -> a
         }
     }
     Ok(())
-}
-
-/// Returns whether a flag or a chosen set gives a key its value.
-fn is_set(text: &Text, path: &[&str]) -> bool {
-    text.find(path).is_some_and(|value| text.is_set(value.start))
 }
 
 impl FromArgMatches for Settings {

@@ -80,7 +80,7 @@ pub(crate) fn value_of(name: &str, files: &[PathBuf], variables: &[(String, Stri
     project["x-netsplit"].as_str().map(str::to_string).context("this Compose prints no extensions")
 }
 
-pub(crate) fn is_json(file: &Path, text: &str) -> bool {
+fn is_json(file: &Path, text: &str) -> bool {
     text.trim_start().starts_with('{') || file.extension().is_some_and(|extension| extension == "json")
 }
 

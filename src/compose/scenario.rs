@@ -3,40 +3,28 @@
 use crate::env_files::env_files;
 use crate::mounts::{absolute, locate_files};
 use crate::project::nodes;
-use crate::resolve::{is_json, is_resolved, override_of, resolve};
+use crate::resolve::{is_resolved, override_of, resolve};
 use crate::secrets::{Environment, of_environment};
 use crate::warnings::blind_spots;
 use crate::without;
 use crate::{defaults, image};
-use anyhow::{Context, Result, anyhow, bail};
+use anyhow::{Context, Result, bail};
 use netsplit::internal::report::shell;
 use netsplit::simulation::time::format_span;
 use netsplit_scenario::internal::did_you_mean::{closest, unknown};
-use netsplit_scenario::internal::file::overrides::{Setting, Text};
-use netsplit_scenario::internal::file::{Scenario, read_scenario, shipped};
+use netsplit_scenario::internal::file::overrides::Setting;
+use netsplit_scenario::internal::file::{Document, Scenario, Source, shipped};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use toml::{Table, Value};
 
-/// Reads a scenario, a compose file, or the JSON of one. The text of the result has `nodes` in the place of `compose`.
-pub fn read(path: &Path, settings: &[Setting], warnings: &mut Vec<String>) -> Result<Scenario> {
-    let found = &shipped::resolve(path)?;
-    let (file, source) = (shipped::shown(found), read_scenario(found)?);
-    let own: Option<Table> = source.parse().ok();
-    let is_yaml = found.extension().is_some_and(|it| it == "yaml" || it == "yml");
-    let is_json = is_json(found, &source) && !source.contains("\"netsplit failure\"");
-    let has_services = source.lines().any(|line| line.starts_with("services:"))
-        || is_json && source.contains("\"services\"");
-    let is_bare = is_yaml || own.is_none() && has_services;
-    if !is_bare && !own.is_some_and(|own| own.contains_key("compose")) {
-        return Scenario::read(path, settings);
-    }
-    let name = found.file_name().unwrap_or_default().display().to_string();
-    let source = if is_bare { format!("compose = {}\n", Value::from(name)) } else { source };
-    let mut text = Scenario::text_with(&file, source, settings)?;
-    let mut own: Table =
-        text.text.parse().map_err(|error: toml::de::Error| anyhow!("{file}: {}", error.message()))?;
-    let directory = found.parent().unwrap_or(Path::new(""));
+/// Returns the scenario of a source that [needs Compose](Source::needs_compose). It has `nodes` in the place of `compose`.
+pub fn read(source: &Source, settings: &[Setting], warnings: &mut Vec<String>) -> Result<Scenario> {
+    let file = shipped::shown(&source.path);
+    let mut text = source.document(settings)?;
+    let mut own = text.to_table();
+
+    let directory = source.path.parent().unwrap_or(Path::new(""));
     let files = files(&own["compose"], directory, warnings).with_context(|| {
         format!(
             "{}: expected the name of a compose file, or a list of names",
@@ -59,9 +47,12 @@ pub fn read(path: &Path, settings: &[Setting], warnings: &mut Vec<String>) -> Re
     let environment = Environment::read(&files[0], directory);
     nodes.values_mut().for_each(|node| environment.locate(node));
     rewrite(&mut text, &file, &own, nodes, &shown)?;
-    let stem = found.file_stem().unwrap_or_default().display().to_string();
-    let name = project["name"].as_str().filter(|_| is_bare).map_or(stem, str::to_string);
-    let mut scenario = Scenario::of_text(found, name, text)?;
+
+    let name = match project["name"].as_str() {
+        Some(name) if source.is_compose_file => name.to_string(),
+        _ => source.name(),
+    };
+    let mut scenario = Scenario::of_text(&source.path, name, text)?;
     let mut values = of_environment(&project);
     values.extend(environment.in_configs(&project, &files, &variables, directory)?);
     scenario.read_secrets(&Vec::from_iter(values.keys().cloned()));
@@ -96,13 +87,13 @@ fn files(named: &Value, directory: &Path, warnings: &mut Vec<String>) -> Option<
     files.filter(|files| !files.is_empty())
 }
 
-fn place(text: &Text, file: &str, path: &[&str]) -> String {
+fn place(text: &Document, file: &str, path: &[&str]) -> String {
     text.place(file, text.find(path).map_or(0, |span| span.start))
 }
 
 /// Writes the nodes of the services and the defaults into the text. The scenario's `own` keys win, and keep their place in errors.
 fn rewrite(
-    text: &mut Text,
+    text: &mut Document,
     file: &str,
     own: &Table,
     mut nodes: BTreeMap<String, Table>,
@@ -137,27 +128,26 @@ fn rewrite(
             }
         }
     }
+
+    text.is_changed = true;
     ["compose", "without", "parameters", "nodes"].iter().for_each(|key| text.remove(key));
     if !own.contains_key("duration") {
-        text.prepend(&format!("duration = \"{}\"", format_span(defaults::duration(own))), compose);
+        text.write(&["duration"], &format!("\"{}\"", format_span(defaults::duration(own))), compose)?;
     }
     if !["nemesis", "faults", "failures"].iter().any(|key| own.contains_key(*key)) {
-        text.append("[nemesis]", compose);
+        text.append("[nemesis]", compose)?;
     }
     for (name, node) in &nodes {
         let of_service = format!("{compose}: service {name}");
         let place = |key: &str| places.get(&(name.as_str(), key)).unwrap_or(&of_service).clone();
-        text.append(&format!("\n[nodes.{}]", toml_key(name)), &place(""));
-        node.iter()
-            .for_each(|(key, value)| text.append(&format!("{} = {value}", toml_key(key)), &place(key)));
+        let header = format!("\n[nodes.{}]\n", Document::key(name));
+        text.append(&header, &place(""))?;
+        for (key, value) in node {
+            text.append(&format!("{header}{} = {value}", Document::key(key)), &place(key))?;
+        }
         if defaults::must_recover(name, &nodes) {
-            text.append("recovers = true", &of_service);
+            text.append(&format!("{header}recovers = true"), &of_service)?;
         }
     }
     Ok(())
-}
-
-fn toml_key(name: &str) -> String {
-    let is_bare = !name.is_empty() && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_' || c == '-');
-    if is_bare { name.to_string() } else { Value::from(name).to_string() }
 }

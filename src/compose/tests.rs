@@ -1,8 +1,8 @@
 //! Compose's JSON as scenarios. These tests need neither Compose nor images.
 
 use crate::{project, read};
-use netsplit_scenario::internal::file::Scenario;
 use netsplit_scenario::internal::file::overrides::Setting;
+use netsplit_scenario::internal::file::{Scenario, Source};
 use serde_json::{Value, json};
 use std::fs;
 use std::path::Path;
@@ -44,7 +44,7 @@ fn scenario(test: &str, scenario: &str, settings: &[&str]) -> Result<Scenario, S
     fs::write(directory.join("s.toml"), scenario).expect("a file");
     let settings: Vec<Setting> = settings.iter().map(|text| Setting::new("--set", text)).collect();
     let path = directory.join(if scenario.is_empty() { "c.json" } else { "s.toml" });
-    let scenario = read(&path, &settings, &mut Vec::new());
+    let scenario = Source::read(&path).and_then(|source| read(&source, &settings, &mut Vec::new()));
     fs::remove_dir_all(&directory).expect("it was created");
     scenario.map_err(|error| format!("{error:#}"))
 }
@@ -53,7 +53,7 @@ fn scenario(test: &str, scenario: &str, settings: &[&str]) -> Result<Scenario, S
 fn a_bare_file_gets_the_defaults_and_needs_no_compose_afterwards() {
     let settings = ["nodes.db.client=true", "nodes.db.environment.B=\"2\""];
     let bare = scenario("bare", "", &settings).expect("a scenario");
-    let text = json!(bare.text.text.parse::<toml::Table>().expect("TOML"));
+    let text = json!(bare.text.to_table());
     assert_eq!((&text["nemesis"], &text["compose"], &*bare.name), (&json!({}), &Value::Null, "shop"));
     let (db, web) = (&text["nodes"]["db"], &text["nodes"]["web"]);
     assert_eq!((&db["environment"], &db["verbatim"]), (&json!({ "A": "${name}", "B": "2" }), &json!(true)));

@@ -2,9 +2,9 @@
 //!
 //! Only the model knows its timers. So a scenario is read, and then read again with further settings for the times that change.
 
-use crate::file::overrides::{Setting, TimeScale, path_of};
+use crate::file::overrides::{Setting, path_of};
 use crate::file::pace::Pace;
-use crate::file::time_scale::{KEY, LONGEST, fixed_times, span_of, value_at};
+use crate::file::time_scale::{KEY, LONGEST, TimeScale, fixed_times, span_of, value_at};
 use crate::file::{Content, Scenario, format_long};
 use crate::model::Timer;
 use crate::models::{AnyModel, Models};
@@ -189,10 +189,9 @@ impl<'s> Timers<'s> {
         }
 
         let names = Content::names();
-        let file: Option<toml::Value> = toml::from_str(&text.text).ok();
         for key in &text.time_scale.listed {
             if self.declared.iter().all(|timer| timer.key != key) && !self.is_set(key) {
-                let value = file.as_ref().and_then(|file| span_of(value_at(file, &path_of(key, &names))?));
+                let value = text.get(&path_of(key, &names)).and_then(|value| span_of(value.as_scalar()?));
                 times.extend(value.map(|value| (key.as_str(), value)));
             }
         }

@@ -1,5 +1,7 @@
 //! The parameters of models, with their defaults and help.
 
+use crate::file::Node;
+use crate::file::errors::{Error, Problem};
 use netsplit::client::{Arrivals, ClientOptions, KeyValueOptions};
 use netsplit::distribution::{Decimal, Distribution};
 use netsplit::simulation::page::Parameter;
@@ -8,7 +10,6 @@ use serde::{Serialize, de::DeserializeOwned};
 use std::fmt;
 use std::marker::PhantomData;
 use std::time::Duration;
-use toml::de::{Error, ValueDeserializer};
 
 /// The parameters of a model, declared with [`parameters!`](crate::parameters!).
 pub trait Parameters: Clone + Default + Send + Sync + 'static {
@@ -33,7 +34,7 @@ impl fmt::Debug for Field<'_> {
 
 /// The value of a parameter, with its type erased.
 pub(crate) trait Value {
-    fn read(&mut self, value: ValueDeserializer<'_>) -> Result<(), Error>;
+    fn read(&mut self, value: &Node) -> Result<(), Error>;
     /// Returns the value in the syntax of a scenario.
     fn show(&self) -> String;
 }
@@ -41,7 +42,7 @@ pub(crate) trait Value {
 struct Plain<'p, T>(&'p mut T);
 
 impl<T: Serialize + DeserializeOwned> Value for Plain<'_, T> {
-    fn read(&mut self, value: ValueDeserializer<'_>) -> Result<(), Error> {
+    fn read(&mut self, value: &Node) -> Result<(), Error> {
         *self.0 = T::deserialize(value)?;
         Ok(())
     }
@@ -53,7 +54,7 @@ impl<T: Serialize + DeserializeOwned> Value for Plain<'_, T> {
 struct Span<'p>(&'p mut Duration);
 
 impl Value for Span<'_> {
-    fn read(&mut self, value: ValueDeserializer<'_>) -> Result<(), Error> {
+    fn read(&mut self, value: &Node) -> Result<(), Error> {
         *self.0 = span::deserialize(value)?;
         Ok(())
     }
@@ -99,14 +100,17 @@ impl<'p> Field<'p> {
 
     /// Returns the values that it can have, in the syntax of a scenario, if they have names. Changes its value.
     fn choices(mut self) -> Vec<String> {
-        let mut read = |text: &str| ValueDeserializer::parse(text).and_then(|value| self.value.read(value));
-        if read("true").is_ok() {
+        if self.read("true").is_ok() {
             return vec!["true".to_string(), "false".to_string()];
         }
-        // Serde lists the variants of an enum in the error for an unknown one. Some of them need more than a name.
-        let error = read("\"?\"").err().map(|error| error.message().to_string()).unwrap_or_default();
-        let names = error.strip_prefix("unknown variant").unwrap_or_default().split('`').skip(3).step_by(2);
-        names.map(|name| format!("\"{name}\"")).filter(|name| read(name).is_ok()).collect()
+        // The error for an unknown variant lists the known ones. Some of them need more than a name.
+        let Err(Problem::UnknownValue { known, .. }) = self.read("\"?\"") else { return Vec::new() };
+        known.iter().map(|name| format!("\"{name}\"")).filter(|name| self.read(name).is_ok()).collect()
+    }
+
+    fn read(&mut self, text: &str) -> Result<(), Problem> {
+        let value = Node::parse_value(text).map_err(|error| Problem::Other(error.to_string()))?;
+        self.value.read(&value).map_err(|error| error.problem)
     }
 }
 

@@ -118,8 +118,7 @@ fn each_scenario_takes_each_form_of_a_distribution() {
             whole.push(format!("{key}={{ {} }}", entries.join(", ")));
         }
 
-        let [dotted, whole] =
-            [dotted, whole].map(|flags| read(&flags).text.text.parse::<Table>().expect("TOML"));
+        let [dotted, whole] = [dotted, whole].map(|flags| read(&flags).text.to_table());
         assert_eq!(dotted, whole, "{file}");
     }
 }

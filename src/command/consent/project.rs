@@ -7,7 +7,7 @@ use anyhow::{Result, ensure};
 use netsplit_scenario::Models;
 use netsplit_scenario::internal::failure::file::{FailureFile, sources_of};
 use netsplit_scenario::internal::file::private::secrets_in;
-use netsplit_scenario::internal::file::{LARGEST_SCENARIO, read_text_up_to};
+use netsplit_scenario::internal::file::{LARGEST_SCENARIO, Source, read_text_up_to};
 use netsplit_scenario::internal::trust::Resource;
 use std::collections::BTreeSet;
 use std::fs;
@@ -92,11 +92,7 @@ impl Grant {
         let keys = ["command", "image", "compose", "services", "include", "times"];
         ensure!(keys.iter().any(|key| text.contains(key)), "it reads no files");
 
-        #[cfg(not(target_family = "wasm"))]
-        let scenario = netsplit_compose::read(file, &[], &mut Vec::new())?;
-        #[cfg(target_family = "wasm")]
-        let scenario = netsplit_scenario::internal::file::Scenario::read(file, &[])?;
-
+        let scenario = crate::resolve::scenario_of(&Source::read(file)?, &[], &mut Vec::new())?;
         let mut reads = models.of(&scenario)?.reads(&scenario)?;
         let has_same_programs = failure.runs_programs_of(&scenario, &reads);
         reads.extend(sources_of(&scenario, &reads)?);

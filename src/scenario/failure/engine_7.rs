@@ -1,23 +1,25 @@
 //! Converts the scenario of a failure file from engine 7 or earlier, so that it has the same runs.
 
-use crate::file::overrides::{Setting, Text};
+use crate::file::overrides::Setting;
+use crate::file::{Document, Node};
 use netsplit::simulation::time::parse_span;
 use std::ops::Range;
 
 /// Returns the text with the meaning that it had.
 pub(super) fn convert(text: &str) -> String {
-    let mut text = Text::new(with_sides(text));
-    let value = |path: &[&str]| text.find(path).map(|range| text.text[range].trim_matches(['"', '\'']));
+    let text = with_sides(text);
+    let Ok(mut document) = Document::parse("", &text) else { return text };
+    let value = |path: &[&str]| document.get(path).and_then(Node::as_str);
     let parameter = |name| value(&["parameters", name]);
     let setting = match value(&["model"]) {
         Some("kafka-transactions") if parameter("transaction_timeout").is_none() => "transaction_timeout=60s",
         Some("rabbitmq") if parameter("message_ttl").is_some_and(is_zero) => "message_ttl=3650d",
-        _ => return text.text,
+        _ => return text,
     };
 
     // An invalid scenario is reported when it is parsed.
-    _ = text.set(&Setting::new("--set", setting), &[]);
-    text.text
+    _ = document.set(&Setting::new("--set", setting), &[]);
+    document.to_string()
 }
 
 fn is_zero(duration: &str) -> bool {
@@ -27,7 +29,7 @@ fn is_zero(duration: &str) -> bool {
 /// Returns the text with two sides in place of `isolate = NODES` and of the `node = NODES` of a fault of links. These nodes
 /// kept their links to each other.
 fn with_sides(text: &str) -> String {
-    let original = Text::new(text.to_string());
+    let Ok(original) = Document::parse("", text) else { return text.to_string() };
     let count =
         (0..).take_while(|index: &usize| original.find(&["faults", &index.to_string()]).is_some()).count();
 

@@ -104,7 +104,7 @@ impl FailureFile {
     fn new(runner: &Runner, seed: u64, plan: FaultPlan, digest: &str) -> FailureFile {
         let scenario = &runner.scenario;
         let (text, matrix) = match scenario.has_secret_table() {
-            true => (scenario.text.text.clone(), None),
+            true => (scenario.text.to_string(), None),
             false => (scenario.text_with_requests(str::to_string), scenario.matrix.clone()),
         };
         FailureFile {
@@ -224,9 +224,10 @@ impl FailureFile {
             let command = table.get("parameters").and_then(|parameters| parameters.get("command"));
             Some([table.get("nodes"), table.get("files"), command].map(Option::<&toml::Value>::cloned))
         };
-        let redacted = Redaction::new(&Withheld::of(scenario, reads)).scenario(&scenario.text.text).ok();
+        let whole = scenario.text.to_string();
+        let redacted = Redaction::new(&Withheld::of(scenario, reads)).scenario(&whole).ok();
         // Earlier releases have embedded more.
-        redacted.iter().chain([&scenario.text.text]).any(|text| programs(text) == programs(&self.text))
+        redacted.iter().chain([&whole]).any(|text| programs(text) == programs(&self.text))
     }
 
     /// Returns the files and variables that have its secrets.
@@ -320,7 +321,7 @@ impl FailureFile {
     /// Returns the text of its scenario, with its seed and the timers that it ran with.
     pub fn scenario_text(&self) -> Result<String> {
         let seed = Setting::all(&[format!("seed={}", self.seed)]);
-        let text = Scenario::text_with(&self.scenario, self.text.clone(), &seed)?.text;
+        let text = Scenario::text_with(&self.scenario, self.text.clone(), &seed)?.to_string();
 
         // A scenario attaches its secret files again.
         const HEADER: &str = "\n[[files]]\n";
@@ -387,7 +388,7 @@ impl FailureFile {
 pub fn sources_of(scenario: &Scenario, reads: &BTreeSet<Resource>) -> Result<BTreeSet<Resource>> {
     let withheld = Withheld::of(scenario, reads);
     let mut redaction = Redaction::new(&withheld);
-    redaction.scenario(&scenario.text.text)?;
+    redaction.scenario(&scenario.text.to_string())?;
 
     let secrets = scenario.secrets.keys().chain(&redaction.used);
     let tables = scenario.table_files.iter().flat_map(|file| file.canonicalize()).map(Resource::File);

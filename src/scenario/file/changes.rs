@@ -1,7 +1,7 @@
 //! The flags that change a value which a scenario states. Its title and its labels were written for that value, and may be false.
 
-use super::Scenario;
-use super::overrides::{ADD_FAULT, SHORT_KEYS, Setting, Text};
+use super::overrides::{SHORT_KEYS, Setting};
+use super::{Document, Scenario};
 use netsplit::simulation::time::parse_span;
 use std::collections::{BTreeMap, BTreeSet};
 use toml::Value;
@@ -28,9 +28,8 @@ const MAX_VALUE: usize = 40;
 /// Values by their dotted paths, such as `faults.0.for`.
 type Values = BTreeMap<String, String>;
 
-fn values(text: &Text) -> Values {
-    let table: toml::Table = text.text.parse().unwrap_or_default();
-    let mut pending = Vec::from_iter(table);
+fn values(text: &Document) -> Values {
+    let mut pending = Vec::from_iter(text.to_table());
     let mut values = Values::new();
     while let Some((path, value)) = pending.pop() {
         match value {
@@ -68,7 +67,7 @@ pub(super) struct Stated(Values);
 
 impl Stated {
     /// Reads them from a text to which no flag has been applied.
-    pub(super) fn of(text: &Text) -> Stated {
+    pub(super) fn of(text: &Document) -> Stated {
         let mut values = values(text);
         // A model that stands for a scenario has no words that could be false.
         let has_words = values.keys().any(|path| ["description", "plots"].contains(&section(path)));
@@ -77,12 +76,12 @@ impl Stated {
     }
 
     /// Returns whether a flag that was just applied to `text` has changed one of them.
-    pub(super) fn is_changed_by(&mut self, flag: &Setting, text: &Text) -> bool {
+    pub(super) fn is_changed_by(&mut self, flag: &Setting, text: &Document) -> bool {
         if self.0.is_empty() {
             return false;
         }
         let has = |sections: &[&str]| self.0.keys().any(|path| sections.contains(&section(path)));
-        let is_fault = flag.to_string().starts_with(ADD_FAULT) || section(flag.key()) == "nemesis";
+        let is_fault = flag.added_fault().is_some() || section(flag.key()) == "nemesis";
         let adds_fault = is_fault && has(&["faults"]);
         let disables_faults = flag.key() == "no_faults"
             && flag.value().trim() == "true"
@@ -95,9 +94,9 @@ impl Stated {
     }
 }
 
-impl Text {
+impl Document {
     /// Returns the dotted paths of the values in which two texts differ. Variables and derived times only pass a difference on.
-    pub fn differences(&self, other: &Text) -> BTreeSet<String> {
+    pub fn differences(&self, other: &Document) -> BTreeSet<String> {
         let [own, others] = [self, other].map(values);
         let is_cause = |path: &&String| {
             let keys = Vec::from_iter(path.split('.'));
@@ -153,7 +152,7 @@ impl Scenario {
 
 fn describe(flag: &Setting) -> String {
     let value = flag.value().trim();
-    if flag.to_string().starts_with(ADD_FAULT) {
+    if flag.added_fault().is_some() {
         return value.to_string();
     }
 

@@ -549,10 +549,10 @@ impl<'de> Deserialize<'de> for DrawnKind {
         }
 
         let Some(untargeted) = nemesis::each_kind().find(|nemesis| nemesis.kinds().contains(kind)) else {
-            let known: String =
-                nemesis::each_kind().flat_map(|it| it.kinds()).map(|name| format!("`{name}`, ")).collect();
-            let expected = format!("expected one of {known}`default`, `all`");
-            return Err(de::Error::custom(format!("unknown variant `{kind}`, {expected}")));
+            let mut known =
+                Vec::from_iter(nemesis::each_kind().flat_map(|it| it.kinds()).map(|it| it.to_string()));
+            known.extend(["default", "all"].map(String::from));
+            return Err(de::Error::custom(crate::did_you_mean::unknown("value", kind, &known)));
         };
         // `Kind` is released, and lacks the later kinds.
         let released: Result<Kind, de::value::Error> = Kind::deserialize(kind.into_deserializer());

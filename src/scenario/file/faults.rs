@@ -420,7 +420,7 @@ impl Scenario {
             }
             _ => format!("expected a number from 1 to {count} or a fraction such as 50% after the colon"),
         };
-        let key = super::errors::key_at(&self.text.text, names.span().start).unwrap_or_default();
+        let key = self.text.key_at(names.span().start).unwrap_or_default();
         Err(self.error(names.span(), format!("{key}: \"{role}:{part}\": {problem}")))
     }
 

@@ -217,7 +217,8 @@ impl Scenario {
     /// Returns the nodes that run programs, in the order of the file.
     pub fn nodes(&self) -> Vec<(&str, &NodeEntry)> {
         let mut nodes: Vec<_> = self.content.nodes.iter().collect();
-        nodes.sort_by_key(|(name, _)| name.span().start);
+        let entries = self.text.get(&["nodes"]).and_then(super::Node::as_table).unwrap_or_default();
+        nodes.sort_by_key(|(name, _)| entries.iter().position(|entry| entry.key.span == name.span()));
         nodes.into_iter().map(|(name, node)| (name.get_ref().as_str(), node)).collect()
     }
 

@@ -121,7 +121,7 @@ impl Scenario {
     /// Parsing a long trace as TOML is slow, so `rewrite` gets two placeholder lines, which the times then replace.
     pub fn text_with_requests(&self, rewrite: fn(&str) -> String) -> String {
         // A text does not contain its own hash.
-        let placeholder = format!("{:032x}", fingerprint(&self.text.text));
+        let placeholder = format!("{:032x}", fingerprint(&self.text.to_string()));
         let mut tables = Vec::from_iter(self.tables_of_failures());
         if let Some(entry) = self.content.requests.as_ref().filter(|entry| !entry.has_lines()) {
             let header = in_quotes(entry.column_name()) + &line_end(entry.r#where.keys());
@@ -129,14 +129,13 @@ impl Scenario {
             tables.push((entry.times.span(), format!("{header}{row}{row}")));
         }
 
-        let mut text = self.text.text.clone();
-        tables.sort_by_key(|(range, _)| range.start);
-        for (range, table) in tables.into_iter().rev() {
-            // The escapes of JSON are valid in TOML.
-            text.replace_range(range, &serde_json::Value::from(table).to_string());
+        let mut document = self.text.clone();
+        for (range, table) in tables {
+            let written = super::nodes::toml_string(&table);
+            document.substitute(&range, table.into(), &written);
         }
 
-        let text = rewrite(&text);
+        let text = rewrite(&document.to_string());
         let [before, line_break, after] = text.split(&placeholder).collect::<Vec<_>>()[..] else {
             return text;
         };
@@ -147,7 +146,7 @@ impl Scenario {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::file::overrides::Text;
+    use crate::file::Document;
     use netsplit::simulation::time::{Duration, seconds};
 
     fn entry(keys: &str) -> RequestsEntry {
@@ -257,7 +256,7 @@ mod tests {
         let text = "model = 'm'\nduration = '1h'\n[requests]\ntimes = 'a.csv'\ncolumn = 'a \"time\", in UTC'";
         let scenario = Scenario {
             content: toml::from_str(text).expect("valid"),
-            text: Text::new(text.to_string()),
+            text: Document::parse("", text).expect("valid"),
             requests: [0, 1, 1_000_000, 90_000_000_000].map(Duration::from_nanos).to_vec(),
             ..parse("model = 'm'\nduration = '1h'".to_string())
         };

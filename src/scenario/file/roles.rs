@@ -1,10 +1,56 @@
-//! Tells servers from clients and jobs, which get fewer faults.
+//! The roles of nodes: which ones exist, and which are clients or jobs and get fewer faults.
 
-use super::Scenario;
 use super::nodes::NodeEntry;
 use super::readiness::Awaited;
+use super::{Content, Scenario};
+use crate::did_you_mean::unknown;
+use anyhow::Result;
+use netsplit::simulation::World;
+use std::fmt;
+
+/// The error of [`Scenario::check_roles`].
+#[derive(Debug)]
+pub struct UnknownRole(String);
+
+impl fmt::Display for UnknownRole {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+impl std::error::Error for UnknownRole {}
+
+/// Returns the roles of all nodes: `replica` for `replica-0`.
+pub fn roles_of(world: &World) -> Vec<&str> {
+    let mut roles = Vec::from_iter(world.ids().map(|id| role_of(world, world.name(id))));
+    roles.dedup();
+    roles
+}
+
+fn role_of<'n>(world: &World, name: &'n str) -> &'n str {
+    match name.rsplit_once('-') {
+        Some((role, _)) if world.role(role).next().is_some() => role,
+        _ => name,
+    }
+}
 
 impl Scenario {
+    /// Checks that the roles of the sections `topology`, `processing` and `links` have nodes.
+    pub fn check_roles(&self, world: &World) -> Result<()> {
+        let Content { topology, processing, links, requests, .. } = &self.content;
+        let placed = topology.iter().flat_map(|topology| topology.place.keys());
+        let linked = links.iter().flat_map(|links| [&links.from, &links.to]);
+        let replaying = requests.iter().filter_map(|requests| requests.clients.as_ref());
+
+        for role in placed.chain(processing.keys()).chain(linked).chain(replaying) {
+            if world.role(role.get_ref()).next().is_none() {
+                let error = self.error(role.span(), unknown("role", role.get_ref(), &roles_of(world)));
+                return Err(UnknownRole(error.to_string()).into());
+            }
+        }
+        Ok(())
+    }
+
     /// Returns whether another node waits for a role to exit, so that it has finished when the start-up ends.
     pub fn is_job(&self, role: &str) -> bool {
         self.content.nodes.values().any(|node| node.after.get(role) == Some(&Awaited::Exited))

@@ -201,3 +201,19 @@ pub(super) fn values<'s>(sources: impl Iterator<Item = &'s Secret>, directory: &
     values.retain(|_, value| !value.is_empty());
     values
 }
+
+impl super::Scenario {
+    /// Reads the values that stay out of failure files: the secrets of the nodes, and `more`.
+    pub fn read_secrets(&mut self, more: &[Secret]) {
+        let of_nodes = self.content.nodes.values().flat_map(|node| node.secrets.values());
+        self.secrets = values(of_nodes.chain(more), &self.directory);
+    }
+
+    /// Returns the values of the secrets, with those that nodes have got from pipes.
+    pub(crate) fn secrets_so_far(&self) -> Values {
+        let of_nodes = self.content.nodes.values().flat_map(|node| node.secrets.values());
+        let mut all = values(of_nodes, &self.directory);
+        all.extend(self.secrets.clone());
+        all
+    }
+}

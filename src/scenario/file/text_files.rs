@@ -94,7 +94,7 @@ pub fn why_missing(path: &Path) -> Option<String> {
 
     let text = path.to_string_lossy();
     if text.contains(char::is_control) {
-        return Some(format!("there is no such file; {}", super::errors::BACKSLASH));
+        return Some(format!("there is no such file; {}", super::syntax::BACKSLASH));
     }
     if text.contains(['*', '?']) && !text.starts_with(r"\\?\") {
         return Some(format!(

@@ -1,10 +1,10 @@
 //! The key `times_follow`: which times of a scenario follow its settings.
 //!
-//! Like variables, it is resolved in the text. So failure files and pages have plain times. This file reads the key, and lets times
+//! Like variables, it is resolved in the tree. So failure files and pages have plain times. This file reads the key, and lets times
 //! follow one parameter. [`following`](crate::following) lets them follow the timers of the model.
 
-use super::overrides::{Setting, Text, path_of};
-use super::{Content, Scenario, format_long, parse};
+use super::overrides::{Setting, path_of};
+use super::{Content, Document, Node, Scenario, format_long};
 use anyhow::{Result, bail};
 use netsplit::distribution::Distribution;
 #[cfg(feature = "plot")]
@@ -18,28 +18,43 @@ pub(crate) const KEY: &str = "times_follow";
 /// The longest duration that a scenario can have.
 pub(crate) const LONGEST: Duration = seconds(3_650 * 86_400);
 
-/// Reads and removes the key. `original` is the file before all settings.
-pub(super) fn apply(text: &mut Text, file: &str, original: &toml::Table) -> Result<()> {
+/// The meaning of `times_follow`, and its result.
+#[derive(Clone, Debug, Default)]
+pub struct TimeScale {
+    /// Whether no time follows.
+    pub(crate) is_off: bool,
+    /// The keys whose values in the file count as defaults, and are still unchanged.
+    pub(crate) listed: Vec<String>,
+    /// The factor of the default timers, unless it is 1.
+    pub factor: Option<u32>,
+    /// The settings that give the times which have followed the timers.
+    pub settings: Vec<Setting>,
+    /// Whether nobody has chosen the duration.
+    pub has_default_duration: bool,
+    /// Whether nobody has chosen the warm-up.
+    pub has_default_warm_up: bool,
+    /// Whether a default warm-up could hide all operations.
+    pub has_limited_load: bool,
+}
+
+/// Reads and removes the key.
+pub(super) fn apply(text: &mut Document, file: &str) -> Result<()> {
     let Some(span) = text.find(&[KEY]) else { return Ok(()) };
     let place = text.place(file, span.start);
-    let content: Content = parse(text, file)?;
-
-    // Pages show the moments of a scenario only if it is unchanged.
-    let is_changed = text.is_changed;
+    let content: Content = text.deserialize(file)?;
     text.remove(KEY);
-    text.is_changed = is_changed;
 
     let value = content.times_follow.clone().expect("the text has the key");
     if let Ok(keys) = value.clone().try_into::<Vec<String>>() {
-        return read_list(text, &place, &content, original, keys);
+        return read_list(text, &place, &content, keys);
     }
     let parameters = value.try_into::<BTreeMap<String, Distribution>>().map(Vec::from_iter);
     match parameters.as_deref() {
-        Ok([]) => read_list(text, &place, &content, original, Vec::new()),
+        Ok([]) => read_list(text, &place, &content, Vec::new()),
         Ok([(parameter, default)]) if !default.mean().is_zero() => {
             text.time_scale.has_default_duration = !text.is_key_set(&["duration"]);
             text.time_scale.has_default_warm_up = !text.is_key_set(&["warm_up"]);
-            follow_parameter(text, &place, &content, original, (parameter, default.mean()))
+            follow_parameter(text, &place, &content, (parameter, default.mean()))
         }
         _ => bail!(
             "{place}: {KEY}: expected one parameter with a mean above 0, such as {{ service_time = \"10ms\" }}, or a \
@@ -49,31 +64,23 @@ pub(super) fn apply(text: &mut Text, file: &str, original: &toml::Table) -> Resu
 }
 
 /// Notes the keys whose values count as defaults.
-fn read_list(
-    text: &mut Text,
-    place: &str,
-    content: &Content,
-    original: &toml::Table,
-    keys: Vec<String>,
-) -> Result<()> {
+fn read_list(text: &mut Document, place: &str, content: &Content, keys: Vec<String>) -> Result<()> {
     text.time_scale.is_off = keys.is_empty();
 
     // The story of a file would shrink to a small part of a longer run.
-    let has_story = original.contains_key("faults") && !content.no_faults;
+    let has_story = text.original().get(&["faults"]).is_some() && !content.no_faults;
     let names = Content::names();
-    let original = toml::Value::from(original.clone());
-    let current: toml::Value = toml::from_str(&text.text)?;
     for key in keys {
         let path = path_of(&key, &names);
-        let own = value_at(&original, &path);
-        if key != "warm_up" && own.and_then(span_of).is_none() {
+        let own = text.original().get(&path).map(Node::to_value);
+        if key != "warm_up" && own.as_ref().and_then(span_of).is_none() {
             bail!("{place}: {KEY}: expected keys that the scenario sets to a duration, not {key}");
         }
 
         match key.as_str() {
             "duration" => text.time_scale.has_default_duration = !text.is_key_set(&[&key]) && !has_story,
             "warm_up" => text.time_scale.has_default_warm_up = !text.is_key_set(&[&key]),
-            _ if value_at(&current, &path) == own => text.time_scale.listed.push(key),
+            _ if text.get(&path).map(Node::to_value) == own => text.time_scale.listed.push(key),
             _ => {}
         }
     }
@@ -82,15 +89,14 @@ fn read_list(
 
 /// Scales the times that no setting has chosen by the mean of a parameter, which comes with its default.
 fn follow_parameter(
-    text: &mut Text,
+    text: &mut Document,
     place: &str,
     content: &Content,
-    original: &toml::Table,
     (parameter, default): (&str, Duration),
 ) -> Result<()> {
     // The times of a file are written for its own value. The model refuses an invalid one.
-    let own = original.get("parameters").and_then(|parameters| parameters.get(parameter));
-    let Some(usual) = own.map_or(Some(default), mean_of) else { return Ok(()) };
+    let own = text.original().get(&["parameters", parameter]).map(Node::to_value);
+    let Some(usual) = own.as_ref().map_or(Some(default), mean_of) else { return Ok(()) };
     let mean = content.parameters.get(parameter).and_then(mean_of).unwrap_or(usual);
     let scaled = |time: Duration| {
         let nanoseconds = time.as_nanos().saturating_mul(mean.as_nanos()) / usual.as_nanos();
@@ -119,7 +125,7 @@ fn follow_parameter(
 }
 
 /// Returns the duration and the warm-up.
-fn times(text: &Text, content: &Content, scaled: &dyn Fn(Duration) -> Duration) -> (Duration, Duration) {
+fn times(text: &Document, content: &Content, scaled: &dyn Fn(Duration) -> Duration) -> (Duration, Duration) {
     let fixed = fixed_times(content);
 
     let mut duration = scaled(content.duration);

@@ -1,18 +1,17 @@
 //! The section `variables`: named numbers and durations, the formulas that use them, and choices among named sets of settings.
 //!
-//! They are resolved in the text of a scenario, so everything after that sees plain values. The section keeps only the numbers and
+//! They are resolved in the tree of a scenario, so everything after that sees plain values. The section keeps only the numbers and
 //! durations, for reference curves.
 
-use super::Content;
 use super::changes::{Stated, is_same};
-use super::overrides::{Setting, Text, effective, is_spread, path_of};
+use super::document::Entry;
+use super::overrides::{Setting, effective, path_of};
+use super::{Content, Document, Node};
 use crate::did_you_mean::unknown;
 use anyhow::{Result, anyhow, bail, ensure};
 use netsplit::internal::variables::{Amount, FormulaError, Values, Variables, names_in};
 use netsplit::simulation::time::{Duration, format_span};
 use std::ops::Range;
-use toml::Spanned;
-use toml::de::{DeTable, DeValue};
 
 const SECTION: &str = "variables";
 
@@ -46,8 +45,8 @@ struct Definitions {
     choices: Vec<Choice>,
 }
 
-/// Applies `settings` to a valid TOML text, and resolves its variables. Errors name `file`.
-pub(super) fn apply(text: &mut Text, file: &str, settings: &[Setting]) -> Result<()> {
+/// Applies `settings` to a document, and resolves its variables. Errors name `file`.
+pub(super) fn apply(text: &mut Document, file: &str, settings: &[Setting]) -> Result<()> {
     let keys = Content::names();
     let mut all = Definitions::read(text, file)?;
     let mut others = Vec::new();
@@ -104,10 +103,9 @@ pub(super) fn apply(text: &mut Text, file: &str, settings: &[Setting]) -> Result
 
     if !all.quantities.is_empty() || text.find(&[SECTION]).is_some() {
         all.resolve(text, file, usual.as_ref())?;
-        text.is_changed = !settings.is_empty();
         text.choices = all.choices.iter().map(|it| (it.name.clone(), it.set_names())).collect();
-    } else if text.text.contains("\"=") {
-        for (range, _) in texts(&text.text)?.into_iter().filter(|(_, text)| is_formula(text)) {
+    } else {
+        for (range, _) in texts(text).into_iter().filter(|(_, text)| is_formula(text)) {
             text.annotate(range.start, "a formula needs a section [variables]".to_string());
         }
     }
@@ -115,9 +113,9 @@ pub(super) fn apply(text: &mut Text, file: &str, settings: &[Setting]) -> Result
 }
 
 /// Returns the name of the model that the scenario has after all `settings`.
-fn final_model(text: &Text, settings: &[&Setting]) -> String {
+fn final_model(text: &Document, settings: &[&Setting]) -> String {
     let set = settings.iter().rfind(|setting| setting.key() == "model").map(|setting| setting.value());
-    let own = text.find(&["model"]).map(|name| &text.text[name]);
+    let own = text.get(&["model"]).and_then(Node::as_str);
     set.or(own).unwrap_or_default().trim().trim_matches(['"', '\'']).to_string()
 }
 
@@ -132,32 +130,28 @@ fn formula_in(value: &str) -> String {
     value.strip_prefix('=').unwrap_or(value).trim().to_string()
 }
 
-/// Returns the entries of a table in the order of the file.
-fn in_order<'t, 'i>(table: &'t DeTable<'i>) -> Vec<(&'t str, Range<usize>, &'t Spanned<DeValue<'i>>)> {
-    let mut entries = Vec::from_iter(table.iter().map(|(key, value)| (&**key.get_ref(), key.span(), value)));
-    entries.sort_by_key(|(_, key, _)| key.start);
-    entries
-}
-
 impl Definitions {
-    fn read(text: &Text, file: &str) -> Result<Definitions> {
+    fn read(text: &Document, file: &str) -> Result<Definitions> {
         let mut all = Definitions::default();
-        let document = DeTable::parse(&text.text).map_err(|error| anyhow!("{}", error.message()))?;
-        let Some(section) = document.get_ref().get(SECTION) else { return Ok(all) };
-        let DeValue::Table(section) = section.get_ref() else {
-            bail!("{}: expected a section [variables]", text.place(file, section.span().start));
+        let Some(section) = text.get(&[SECTION]) else { return Ok(all) };
+        let Some(entries) = section.as_table() else {
+            bail!("{}: expected a section [variables]", text.place(file, section.span.start));
         };
 
-        for (name, key, value) in in_order(section) {
-            let place = text.place(file, key.start);
+        for entry in entries {
+            let name = entry.name();
+            let place = text.place(file, entry.key.span.start);
             check_name(name, &place)?;
-            let formula = match value.get_ref() {
-                DeValue::Table(sets) => {
-                    all.choices.push(Choice::read(name, sets, text, file, &place)?);
-                    continue;
+            if let Some(sets) = entry.value.as_table() {
+                all.choices.push(Choice::read(name, sets, text, file, &place)?);
+                continue;
+            }
+
+            let formula = match entry.value.as_scalar() {
+                Some(toml::Value::String(formula)) => formula_in(formula),
+                Some(toml::Value::Integer(_) | toml::Value::Float(_)) => {
+                    entry.value.to_string().replace('_', "")
                 }
-                DeValue::String(formula) => formula_in(formula),
-                DeValue::Integer(_) | DeValue::Float(_) => text.text[value.span()].replace('_', ""),
                 _ => bail!(
                     "{place}: {name}: expected a number, a duration, a formula, or a table of named sets of settings"
                 ),
@@ -236,12 +230,12 @@ impl Definitions {
     }
 
     /// Replaces each formula of the text by its value, and the section by the quantities. `usual` are their values without settings.
-    fn resolve(&self, text: &mut Text, file: &str, usual: Option<&Values>) -> Result<()> {
+    fn resolve(&self, text: &mut Document, file: &str, usual: Option<&Values>) -> Result<()> {
         let values = self.values()?;
         usual.into_iter().try_for_each(|usual| self.check_units(&values, usual))?;
 
         let mut formulas = Vec::new();
-        for (range, written) in texts(&text.text)? {
+        for (range, written) in texts(text) {
             if is_formula(&written) {
                 formulas.push((range, formula_in(&written)));
             } else if names_in(&written).any(|name| self.quantities.iter().any(|it| it.name == name)) {
@@ -250,19 +244,23 @@ impl Definitions {
         }
         text.unused_variables = self.unused(&formulas)?;
 
-        // From the last one on, so that the ranges of the others stay valid.
+        // From the last one on, since a remark goes before the others of its line.
         for (range, formula) in formulas.into_iter().rev() {
             let value = values.evaluate(&formula).map_err(|error| self.explain(&error)).and_then(literal);
             let value = value.map_err(|why| {
                 anyhow!("{}: the formula `{formula}`: {why}", text.place(file, range.start))
             })?;
-            text.compute(range, &formula, &value);
+            text.annotate(range.start, format!("the formula `{formula}` is {value}"));
+            text.substitute(&range, value.parse()?, &value);
         }
 
         text.remove(SECTION);
-        text.append("[variables]", file);
+        text.append("[variables]", file)?;
         for Quantity { name, formula, place, .. } in &self.quantities {
-            text.append(&format!("\"{name}\" = {}", toml::Value::from(formula.as_str())), place);
+            text.append(
+                &format!("[variables]\n\"{name}\" = {}", toml::Value::from(formula.as_str())),
+                place,
+            )?;
         }
         Ok(())
     }
@@ -329,12 +327,13 @@ impl Definitions {
 }
 
 impl Choice {
-    fn read(name: &str, sets: &DeTable<'_>, text: &Text, file: &str, place: &str) -> Result<Choice> {
+    fn read(name: &str, sets: &[Entry], text: &Document, file: &str, place: &str) -> Result<Choice> {
         ensure!(!sets.is_empty(), "{place}: {name}: expected at least one set of settings");
         let mut choice = Choice { name: name.to_string(), sets: Vec::new(), chosen: 0, is_given: false };
-        for (set, key, value) in in_order(sets) {
-            let DeValue::Table(table) = value.get_ref() else {
-                let place = text.place(file, key.start);
+        for entry in sets {
+            let set = entry.name();
+            let Some(table) = entry.value.as_table() else {
+                let place = text.place(file, entry.key.span.start);
                 bail!(
                     "{place}: {name}.{set}: expected settings in braces, such as \"no retries\" = {{ max_attempts = 1 }}"
                 );
@@ -359,24 +358,24 @@ impl Choice {
 /// Adds a setting for each key of a table. As with `--set`, a value in braces replaces a whole table.
 fn add_settings(
     prefix: &str,
-    table: &DeTable<'_>,
-    text: &Text,
+    table: &[Entry],
+    text: &Document,
     file: &str,
     settings: &mut Vec<Setting>,
 ) -> Result<()> {
-    for (name, key, value) in in_order(table) {
-        let place = text.place(file, key.start);
-        let written = &text.text[value.span()];
-        match value.get_ref() {
-            DeValue::Table(inner) if is_spread(value, &text.text) => {
+    for entry @ Entry { key, value } in table {
+        let name = entry.name();
+        let place = text.place(file, key.span.start);
+        if let Some(header) = value.list_header() {
+            bail!(
+                "{place}: in a set of settings, expected a list in place of {header}: {name} = [{{ … }}, {{ … }}]"
+            );
+        }
+        match value.as_table() {
+            Some(inner) if !value.is_inline() => {
                 add_settings(&format!("{prefix}{name}."), inner, text, file, settings)?;
             }
-            DeValue::Array(items) if items.iter().any(|item| is_spread(item, &text.text)) => {
-                bail!(
-                    "{place}: in a set of settings, expected a list in place of {written}: {name} = [{{ … }}, {{ … }}]"
-                );
-            }
-            _ => settings.push(Setting::of_file(place, format!("{prefix}{name}={written}"))),
+            _ => settings.push(Setting::of_file(place, format!("{prefix}{name}={value}"))),
         }
     }
     Ok(())
@@ -401,22 +400,13 @@ fn is_formula(text: &str) -> bool {
 }
 
 /// Returns the texts that can be formulas, in the order of the file.
-fn texts(text: &str) -> Result<Vec<(Range<usize>, String)>> {
-    let document = DeTable::parse(text).map_err(|error| anyhow!("{}", error.message()))?;
-    let top_level = document.get_ref().iter().filter(|(key, _)| !PROSE.contains(&&**key.get_ref()));
-    let mut values = Vec::from_iter(top_level.map(|(_, value)| value));
-
-    let mut texts = Vec::new();
-    while let Some(value) = values.pop() {
-        match value.get_ref() {
-            DeValue::Table(table) => values.extend(table.values()),
-            DeValue::Array(items) => values.extend(items.iter()),
-            DeValue::String(text) => texts.push((value.span(), text.to_string())),
-            _ => {}
-        }
-    }
+fn texts(text: &Document) -> Vec<(Range<usize>, String)> {
+    let top_level = text.root().as_table().unwrap_or_default();
+    let scalars = top_level.iter().filter(|it| !PROSE.contains(&it.name())).flat_map(|it| it.value.scalars());
+    let mut texts =
+        Vec::from_iter(scalars.filter_map(|it| Some((it.span.clone(), it.as_str()?.to_string()))));
     texts.sort_by_key(|(range, _)| range.start);
-    Ok(texts)
+    texts
 }
 
 /// Writes the value of a formula in TOML.

@@ -43,7 +43,7 @@ pub fn whole(
     warn: &dyn Fn(&str),
 ) -> Result<Run> {
     let (scenario, content) = (&runner.scenario, &runner.scenario.content);
-    let is_own = seed == content.seed && !scenario.text.is_changed();
+    let is_own = seed == content.seed && !scenario.text.is_changed;
     let (moments, late): (Vec<_>, Vec<_>) =
         content.moments.iter().filter(|_| is_own).partition(|moment| moment.get_ref().at <= content.duration);
     for moment in late {

@@ -1,11 +1,10 @@
-//! Prepares the text of a scenario for a dotted key, so that the key changes only what it names.
+//! Prepares the tree of a scenario for a dotted key, so that the key changes only what it names.
 //!
 //! The meaning of a text is fixed, because stored files depend on it: a table has the defaults of its type, not those of
-//! the model. So the differing defaults are copied into the text, and the values that the key replaces are removed.
+//! the model. So the differing defaults are copied into the tree, and the values that the key replaces are removed.
 
-use super::Text;
-use crate::file::errors::{NotOneForm, shown};
-use crate::file::{Content, Scenario, parse};
+use crate::file::errors::{Located, Problem, shown};
+use crate::file::{Content, Document, Node, Scenario};
 use anyhow::{Result, anyhow, bail};
 use netsplit::distribution::Distribution;
 use netsplit::simulation::page::Parameter;
@@ -34,7 +33,7 @@ pub trait Defaults {
 
 /// Makes room for the key at `path`, which `flag` sets. Without a `model`, the types and defaults of parameters are unknown.
 pub(super) fn prepare(
-    text: &mut Text,
+    text: &mut Document,
     path: &[&str],
     flag: &str,
     model: Option<&dyn Defaults>,
@@ -47,16 +46,16 @@ pub(super) fn prepare(
         let key = path[depth];
         let is_index = key.parse::<usize>().is_ok();
 
-        match (text.value(table), &default) {
+        match (text.get(table).map(Node::to_value), &default) {
             (None, Some(list @ Value::Array(_))) if is_index => {
-                text.write_default(table, list, flag);
+                text.write_default(table, list, flag)?;
                 default = None;
             }
             (None | Some(Value::Table(_) | Value::Array(_)), _) => {}
-            (Some(scalar), _) => open_scalar(text, table, scalar, flag),
+            (Some(scalar), _) => open_scalar(text, table, scalar, flag)?,
         }
 
-        let entries = match text.value(table) {
+        let entries = match text.get(table).map(Node::to_value) {
             Some(Value::Array(items)) if key.parse().is_ok_and(|index: usize| index < items.len()) => {
                 continue;
             }
@@ -76,18 +75,18 @@ pub(super) fn prepare(
         }
 
         let omitted = when_empty(text, table, model);
-        let is_choice = omitted.as_ref().is_err_and(|error| error.is::<NotOneForm>());
+        let is_choice = omitted.as_ref().is_err_and(needs_one_form);
         let omitted = omitted.ok().flatten();
 
         match (entries, &default) {
             (Some(entries), _) if is_choice && !entries.is_empty() => {
                 text.supersede(table, flag);
-                text.write(table, "{}", flag);
+                text.write(table, "{}", flag)?;
             }
             (None, Some(Value::Table(defaults))) if !is_choice => {
                 for (name, value) in defaults.iter().filter(|(name, _)| *name != key) {
                     if omitted.as_ref().and_then(|omitted| omitted.get(name)) != Some(value) {
-                        text.write_default(&[table, &[name]].concat(), value, flag);
+                        text.write_default(&[table, &[name]].concat(), value, flag)?;
                     }
                 }
             }
@@ -99,7 +98,11 @@ pub(super) fn prepare(
 }
 
 /// Removes the parameters of the file's `own` model that `model`, which takes its place, does not have.
-pub(in crate::file) fn leave_out_foreign(text: &mut Text, own: Option<&dyn Defaults>, model: &dyn Defaults) {
+pub(in crate::file) fn leave_out_foreign(
+    text: &mut Document,
+    own: Option<&dyn Defaults>,
+    model: &dyn Defaults,
+) {
     let Some(own) = own.filter(|own| own.model() != model.model()) else { return };
     let [theirs, known] = [own, model].map(|model| model.values(None).unwrap_or_default());
 
@@ -113,7 +116,7 @@ pub(in crate::file) fn leave_out_foreign(text: &mut Text, own: Option<&dyn Defau
 }
 
 /// Removes the keys of a fault that exclude the one at `path`.
-pub(super) fn remove_rivals(text: &mut Text, path: &[&str], flag: &str) {
+pub(super) fn remove_rivals(text: &mut Document, path: &[&str], flag: &str) {
     for depth in 2..path.len() {
         let table = &path[..depth];
         let key = path[depth];
@@ -140,7 +143,7 @@ pub(super) fn remove_rivals(text: &mut Text, path: &[&str], flag: &str) {
 }
 
 /// Replaces a scalar by the table that it is short for, or else by an empty one.
-fn open_scalar(text: &mut Text, path: &[&str], scalar: Value, flag: &str) {
+fn open_scalar(text: &mut Document, path: &[&str], scalar: Value, flag: &str) -> Result<()> {
     let long_form = match path {
         ["faults", _, "loss" | "duplication"] => Some(nested("probability", scalar)),
         _ => scalar.try_into::<Distribution>().ok().and_then(|it| Value::try_from(it).ok()),
@@ -149,18 +152,18 @@ fn open_scalar(text: &mut Text, path: &[&str], scalar: Value, flag: &str) {
         Some(table @ Value::Table(_)) => text.write(path, &table.to_string(), flag),
         _ => {
             text.supersede(path, flag);
-            text.write(path, "{}", flag);
+            text.write(path, "{}", flag)
         }
     }
 }
 
 /// Returns the defaults of the table at `path`, by reading a scenario in which it is empty. Fails if it must not be empty.
-fn when_empty(text: &Text, path: &[&str], model: Option<&dyn Defaults>) -> Result<Option<Value>> {
+fn when_empty(text: &Document, path: &[&str], model: Option<&dyn Defaults>) -> Result<Option<Value>> {
     let mut inner = Value::from(Table::new());
     for depth in (1..path.len()).rev() {
-        inner = match text.value(&path[..depth]) {
-            Some(Value::Array(_)) => Value::from(vec![inner]),
-            _ => nested(path[depth], inner),
+        inner = match text.get(&path[..depth]).and_then(Node::as_list) {
+            Some(_) => Value::from(vec![inner]),
+            None => nested(path[depth], inner),
         };
     }
     let mut probe = toml::toml! { model = "" duration = "1s" };
@@ -178,8 +181,16 @@ fn when_empty(text: &Text, path: &[&str], model: Option<&dyn Defaults>) -> Resul
                 Table::from_iter(parameters.filter_map(|it| Some((it.name, it.value.parse().ok()?))));
             Ok(inside.iter().try_fold(&Value::from(values), child).cloned())
         }
-        _ => parse::<Content>(&Text::new(probe), "").map(|_| None),
+        _ => {
+            Document::parse("", &probe)?.deserialize::<Content>("")?;
+            Ok(None)
+        }
     }
+}
+
+/// Returns whether an empty table has failed because one key must choose its form.
+fn needs_one_form(error: &anyhow::Error) -> bool {
+    matches!(error.downcast_ref(), Some(Located { problem: Problem::NotOneForm(_), .. }))
 }
 
 /// Returns the value of a key, or the first item of a list, which is the only one in a probe.

@@ -1,0 +1,112 @@
+//! A key with a value, from a flag or from a set of settings in a file.
+
+use super::KnownModels;
+use std::sync::Arc;
+
+/// The start of a setting that adds a fault: `faults+=crash replica-0 at 1s`.
+pub const ADD_FAULT: &str = "faults+=";
+
+/// The keys for which `--set` and `--vary` also take the name of their flag, unless the model has such a parameter.
+pub const SHORT_KEYS: [(&str, &str); 2] = [("loss", "network.loss_probability"), ("delay", "network.delay")];
+
+/// `KEY=VALUE` and its source.
+#[derive(Clone, Debug)]
+pub struct Setting {
+    source: Source,
+    text: String,
+    /// Tell the types and defaults of parameters. Without them, a key inside a parameter is written as in a file.
+    pub(in crate::file) models: Option<Arc<dyn KnownModels>>,
+}
+
+impl PartialEq for Setting {
+    fn eq(&self, other: &Setting) -> bool {
+        self.source == other.source && self.text == other.text
+    }
+}
+
+#[derive(Clone, Debug, PartialEq)]
+enum Source {
+    Flag(&'static str),
+    /// The place of a key in a set of settings, which a variable has chosen.
+    File(String),
+}
+
+impl Setting {
+    pub fn new(flag: &'static str, text: &str) -> Setting {
+        Setting { source: Source::Flag(flag), text: text.to_string(), models: None }
+    }
+
+    pub(crate) fn of_file(place: String, text: String) -> Setting {
+        Setting { source: Source::File(place), text, models: None }
+    }
+
+    /// Returns the setting for a scenario of one of `models`. It changes the effective value, which can be the model's default.
+    pub fn among(&self, models: &Arc<dyn KnownModels>) -> Setting {
+        Setting { models: Some(models.clone()), ..self.clone() }
+    }
+
+    pub(in crate::file) fn is_flag(&self) -> bool {
+        matches!(self.source, Source::Flag(_))
+    }
+
+    pub(in crate::file) fn is_varied(&self) -> bool {
+        self.source == Source::Flag("--vary")
+    }
+
+    /// Returns the flag or the line that errors name.
+    pub(in crate::file) fn place(&self) -> String {
+        match &self.source {
+            Source::Flag(flag) => format!("{flag} {}", self.text),
+            Source::File(place) => place.clone(),
+        }
+    }
+
+    /// Returns the fault that it adds, as reports print it.
+    pub(in crate::file) fn added_fault(&self) -> Option<&str> {
+        self.text.strip_prefix(ADD_FAULT)
+    }
+
+    pub(super) fn has_value(&self) -> bool {
+        self.text.contains('=')
+    }
+
+    /// Returns the value after the `=`.
+    pub(crate) fn value(&self) -> &str {
+        self.text.split_once('=').map_or("", |(_, value)| value)
+    }
+
+    /// Returns the key before the `=`.
+    pub fn key(&self) -> &str {
+        self.text.split('=').next().unwrap_or_default().trim()
+    }
+
+    /// Returns the setting of the same value under another key.
+    pub fn with_key(&self, key: &str) -> Setting {
+        let value = self.text.find('=').map_or("", |at| &self.text[at..]);
+        Setting { text: format!("{key}{value}"), ..self.clone() }
+    }
+
+    /// Returns the settings of `--set`.
+    pub fn all(settings: &[String]) -> Vec<Setting> {
+        settings.iter().map(|text| Setting::new("--set", text)).collect()
+    }
+}
+
+impl std::fmt::Display for Setting {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(&self.text)
+    }
+}
+
+/// Returns the path of a key. A key that does not start with one of `keys` is a parameter of the model.
+pub fn path_of<'a>(key: &'a str, keys: &[&str]) -> Vec<&'a str> {
+    let mut path: Vec<&str> = key.trim().split('.').collect();
+    // Alone, these are parameters of models: `nodes=5`.
+    let is_parameter = path.len() == 1 && ["nodes", "files", "variables"].contains(&path[0])
+        // A model can have a parameter `failures`. Entries of the section have a number.
+        || path[0] == "failures" && path.get(1).is_none_or(|index| index.parse::<usize>().is_err());
+    if is_parameter || !keys.contains(&path[0]) {
+        path.insert(0, "parameters");
+    }
+    path
+}
