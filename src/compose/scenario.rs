@@ -18,7 +18,9 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use toml::{Table, Value};
 
-/// Returns the scenario of a source that [needs Compose](Source::needs_compose). It has `nodes` in the place of `compose`.
+/// Returns the scenario of a source that [needs Compose](Source::needs_compose).
+///
+/// It has `nodes` in the place of `compose`.
 pub fn read(source: &Source, settings: &[Setting], warnings: &mut Vec<String>) -> Result<Scenario> {
     let file = shipped::shown(&source.path);
     let mut text = source.document(settings)?;

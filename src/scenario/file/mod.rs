@@ -1,7 +1,8 @@
 //! Scenario files: a model, its environment and its faults, as TOML.
 //!
-//! A [`Source`] parses a file into a [`Document`]. [`overrides`], `variables` and [`time_scale`] change that tree, and
-//! `reading` deserializes it into the [`Content`] of a [`Scenario`]. Most other modules read one section.
+//! A [`Source`] parses a file into a [`Document`]. [`overrides`], `variables` and [`time_scale`] change that
+//! tree, and `reading` deserializes it into the [`Content`] of a [`Scenario`]. Most other modules read one
+//! section.
 
 pub mod changes;
 pub mod command_line;

@@ -81,7 +81,9 @@ impl Scenario {
         Ok(options)
     }
 
-    /// Returns whether `parameters.client` has `key`. Fails if its synonym is set, too, unless `--set` overrides that.
+    /// Returns whether `parameters.client` has `key`.
+    ///
+    /// Fails if its synonym is set, too, unless `--set` overrides that.
     fn sets_client_key(&self, key: &str, synonyms: &[(&str, &str)]) -> Result<bool> {
         let Some(place) = self.text.find(&["parameters", "client", key]) else { return Ok(false) };
         let Some((_, synonym)) = synonyms.iter().find(|(known, _)| *known == key) else { return Ok(true) };

@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 /// Reads a file that a scenario names. The second argument describes its content in errors.
 pub(super) type ReadTable<'r> = &'r dyn Fn(&str, &str) -> Result<Matrix>;
 
-/// Reads the file of `topology.round_trip_times`. It is boxed, or each caller would compile the reading again.
+/// Reads the file of `topology.round_trip_times`. Without the box, each caller would compile it again.
 type ReadMatrix<'r> = Box<dyn FnOnce(&str) -> Result<Matrix> + 'r>;
 
 impl Scenario {
@@ -230,7 +230,7 @@ mod tests {
         let parsed = Scenario::parse("template.toml".to_string(), String::new(), text.clone(), &[], matrix);
         parsed.map(|_| ()).expect("a valid scenario");
         let table: toml::Table = text.parse().expect("valid TOML");
-        // The first four take the place of a model, `grade` is for tests of programs, and the last one for queues.
+        // The first four replace a model, `grade` is for tests of programs, and the last one for queues.
         let others = ["nodes", "files", "compose", "without", "grade", "times_follow"];
         assert!(
             Content::names().iter().filter(|key| !others.contains(key)).all(|key| table.contains_key(*key)),

@@ -14,7 +14,7 @@ const LOOKALIKES: [(&str, &str, &[char]); 3] = [
 
 /// Describes an error of the parser.
 ///
-/// Its errors have no kinds, so this reads their wording. If that changes, the user gets the parser's message.
+/// Its errors have no kinds, so this reads their wording. If that changes, users get its own message.
 pub(super) fn describe(text: &str, error: &toml::de::Error) -> String {
     let span = error.span().unwrap_or_default();
     if let Some(problem) = text.get(span.start..).and_then(lookalike) {

@@ -53,7 +53,7 @@ impl Scenario {
         Ok(())
     }
 
-    /// Checks that the table, which `source` describes, has the regions of the entry and the times between them.
+    /// Checks that the table that `source` describes has the regions of the entry, and their times.
     fn check_regions(&self, entry: &TopologyEntry, topology: &Topology, source: &str) -> Result<()> {
         for region in entry.jitter_by_region.keys().chain(entry.place.values().flatten()) {
             if topology.find(&composed(region.get_ref())).is_none() {

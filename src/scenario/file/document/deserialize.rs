@@ -73,8 +73,8 @@ impl<'de> Deserializer<'de> for &Node {
     integers!(deserialize_i8 deserialize_i16 deserialize_i32 deserialize_i64);
 
     serde::forward_to_deserialize_any! {
-        bool i128 u128 f32 f64 char str string bytes byte_buf unit unit_struct seq tuple tuple_struct map identifier
-        ignored_any
+        bool i128 u128 f32 f64 char str string bytes byte_buf unit unit_struct seq tuple tuple_struct map
+        identifier ignored_any
     }
 }
 
@@ -168,7 +168,7 @@ impl<'de> de::VariantAccess<'de> for &Node {
     ) -> Result<V::Value, Error> {
         let entries = self.as_table().unwrap_or_default();
         if let Some(entry) = entries.iter().find(|entry| !fields.contains(&entry.name())) {
-            return Err(Error::custom(Error::unknown_field(entry.name(), fields)).within(&entry.key));
+            return Err(Error::unknown_field(entry.name(), fields).within(&entry.key));
         }
         self.deserialize_any(visitor)
     }

@@ -108,7 +108,7 @@ impl Document {
         Some(errors::shown(&Vec::from_iter(path.iter().map(String::as_str))))
     }
 
-    /// Returns `file:line` of a position, or the setting that has written it. The remarks on that line follow.
+    /// Returns `file:line` of a position or the setting that has written it, with the remarks on that line.
     pub fn place(&self, file: &str, at: usize) -> String {
         self.origins.place(file, at)
     }

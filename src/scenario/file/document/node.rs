@@ -37,6 +37,8 @@ pub(crate) struct Entry {
 /// How a node is written.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum Layout {
+    /// The table of a whole text.
+    Root,
     /// Before a `=`, or in a header.
     Key,
     /// After a `=`. No section can be inside.
@@ -60,7 +62,7 @@ impl Node {
     pub(super) fn parse(text: &str, start: usize) -> Result<Node, Error> {
         let converter = Converter { text, start };
         let entries = converter.entries(DeTable::parse(text)?.get_ref())?;
-        Ok(converter.node(Value::Table(entries), Layout::Section(String::new()), 0..0))
+        Ok(converter.node(Value::Table(entries), Layout::Root, 0..0))
     }
 
     /// Parses a single value, such as `[1, 2]`.

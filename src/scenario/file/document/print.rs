@@ -1,7 +1,7 @@
 //! Prints a document as TOML: the text of its file, with the differences between the two trees.
 //!
-//! So failure files and pages keep their comments. The fingerprints of the oldest saved sweeps are hashes of this
-//! text, and depend on where a new key goes.
+//! So failure files and pages keep their comments. The fingerprints of the oldest saved sweeps are hashes of
+//! this text, and depend on where a new key goes.
 
 use super::Document;
 use super::node::{Entry, Layout, Node, Value};
@@ -110,7 +110,7 @@ impl Patch<'_> {
         let name = &self.text[start..table.span.end];
 
         let (at, text) = match &table.layout {
-            Layout::Section(header) if header.is_empty() => (0, lines("", entries)),
+            Layout::Root => (0, lines("", entries)),
             Layout::Section(_) => (self.line_end(table), lines("", entries)),
             Layout::Dotted => (start, lines(&format!("{name}."), entries)),
             _ => {

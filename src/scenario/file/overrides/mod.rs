@@ -71,7 +71,7 @@ impl Document {
         Ok(())
     }
 
-    /// Returns whether the file or a setting has chosen the key at `path`. The tree can also have a copy of its default.
+    /// Returns whether the file or a setting has chosen the key at `path`. A copied default does not count.
     pub fn states(&self, path: &[&str]) -> bool {
         self.get(path).is_some() && !self.is_default(path)
     }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 /// The start of a setting that adds a fault: `faults+=crash replica-0 at 1s`.
 pub const ADD_FAULT: &str = "faults+=";
 
-/// The keys for which `--set` and `--vary` also take the name of their flag, unless the model has such a parameter.
+/// The keys for which `--set` and `--vary` also take the name of their flag, unless it is a parameter.
 pub const SHORT_KEYS: [(&str, &str); 2] = [("loss", "network.loss_probability"), ("delay", "network.delay")];
 
 /// `KEY=VALUE` and its source.
@@ -14,7 +14,7 @@ pub const SHORT_KEYS: [(&str, &str); 2] = [("loss", "network.loss_probability"),
 pub struct Setting {
     source: Source,
     text: String,
-    /// Tell the types and defaults of parameters. Without them, a key inside a parameter is written as in a file.
+    /// The types and defaults of parameters. Without them, a key inside one is written as in a file.
     pub(in crate::file) models: Option<Arc<dyn KnownModels>>,
 }
 
@@ -40,7 +40,9 @@ impl Setting {
         Setting { source: Source::File(place), text, models: None }
     }
 
-    /// Returns the setting for a scenario of one of `models`. It changes the effective value, which can be the model's default.
+    /// Returns the setting for a scenario of one of `models`.
+    ///
+    /// It changes the effective value, which can be the model's default.
     pub fn among(&self, models: &Arc<dyn KnownModels>) -> Setting {
         Setting { models: Some(models.clone()), ..self.clone() }
     }
