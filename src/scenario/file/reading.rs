@@ -217,6 +217,31 @@ mod tests {
     use super::*;
     use crate::file::TEMPLATE;
 
+    fn parse(text: String, settings: &[Setting]) -> Scenario {
+        let no_matrix = |named: &str| refuse_table(named, "");
+        Scenario::parse(String::new(), String::new(), text, settings, no_matrix).expect("a scenario")
+    }
+
+    #[test]
+    fn nodes_keep_their_order_in_the_printed_text() {
+        let settings = Setting::all(&["nodes.c.command=['c']", "nodes.d.command=['d']"].map(String::from));
+        for nodes in
+            ["[nodes.b]\ncommand = ['b']", "nodes.b.command = ['b']", "nodes = { b.command = ['b'] }", ""]
+        {
+            let scenario = parse(format!("duration = '1s'\n{nodes}"), &settings);
+            let stored = parse(scenario.text.to_string(), &[]);
+            let [before, after] =
+                [&scenario, &stored].map(|it| Vec::from_iter(it.nodes().iter().map(|it| it.0)));
+            assert_eq!(before, after, "{nodes}");
+        }
+    }
+
+    #[test]
+    fn a_date_is_read_as_text() {
+        let scenario = parse("model = 'm'\nduration = '1s'\ndescription = 2026-01-02".to_string(), &[]);
+        assert_eq!(scenario.content.description, "2026-01-02");
+    }
+
     #[test]
     fn the_template_is_valid_with_all_its_optional_keys_and_shows_each_section_of_models() {
         let optional = |line: &str| {

@@ -85,3 +85,27 @@ fn has_services(path: &Path, text: &str) -> bool {
     let is_json = text.trim_start().starts_with('{') || path.extension().is_some_and(|it| it == "json");
     text.lines().any(|line| line.starts_with("services:")) || is_json && text.contains("\"services\"")
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::fs;
+
+    #[test]
+    fn only_a_compose_file_and_a_scenario_that_names_one_need_compose() {
+        let directory = std::env::temp_dir().join(format!("netsplit-source-{}", std::process::id()));
+        fs::create_dir_all(&directory).expect("a directory");
+        for (name, text, needs_compose) in [
+            ("model.toml", "model = 'raft'\ndescription = '''\nservices:'''", false),
+            ("named.toml", "compose = 'compose.yaml'", true),
+            ("compose.yaml", "", true),
+            ("stack", "services:\n  db: {}", true),
+            ("stack.json", r#"{"services": {}}"#, true),
+        ] {
+            fs::write(directory.join(name), text).expect("a file");
+            let source = Source::read(&directory.join(name)).expect(name);
+            assert_eq!(source.needs_compose(), needs_compose, "{name}");
+        }
+        fs::remove_dir_all(&directory).expect("it was created");
+    }
+}
