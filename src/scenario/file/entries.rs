@@ -549,9 +549,9 @@ impl<'de> Deserialize<'de> for DrawnKind {
         }
 
         let Some(found) = Kind::iter().find(|it| it.to_string() == kind) else {
-            let known: String = Kind::iter().map(|name| format!("`{name}`, ")).collect();
-            let expected = format!("expected one of {known}`default`, `all`");
-            return Err(de::Error::custom(format!("unknown variant `{kind}`, {expected}")));
+            let mut known = Vec::from_iter(Kind::iter().map(|it| it.to_string()));
+            known.extend(["default", "all"].map(String::from));
+            return Err(de::Error::custom(crate::did_you_mean::unknown("value", kind, &known)));
         };
         Ok(DrawnKind { untargeted: Some(Nemesis::of(found)), hits_one_node: found.hits_one_node(), target })
     }
