@@ -38,7 +38,7 @@ pub use tolerance::{Assumption, Tolerance};
 use crate::base::node::NodeId;
 use crate::base::random::{Random, Stream};
 use crate::base::time::{Time, milliseconds, nanoseconds_of, seconds};
-use crate::faults::fault::{Fault, FaultKind, FaultPlan};
+use crate::faults::fault::{Fault, FaultKind};
 use kind::{DRIFTS, one_of};
 use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
