@@ -1,6 +1,5 @@
 //! Reads the parts of earlier releases.
 
-use netsplit::check::Promise;
 use netsplit_scenario::internal::file::Scenario;
 use serde_json::{Value as Json, json};
 
@@ -28,7 +27,7 @@ pub(crate) fn add_evidence(tally: &mut Json, first_seed: u64) -> bool {
     let checks = tally.get_mut("checks").and_then(Json::as_array_mut).into_iter().flatten();
     let mut is_old = false;
     for check in checks.filter(|check| check.is_object() && check.get("exercised").is_none()) {
-        if is_silent && check["when"] == Promise::WHEN && check["violated"] == 0 {
+        if is_silent && check["when"] == "history" && check["violated"] == 0 {
             let why = "no operation has finished";
             check["unjudged"] =
                 json!({"seeds": seeds, "lowest": first_seed, "lack": "operations", "why": why});

@@ -154,7 +154,7 @@ pub mod check {
         //!
         //! Then delta debugging (Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input", TSE 2002) removes
         //! faults, edits, clients, operations and nodes, and rounds times and delays, as long as the run still fails in the
-        //! same way: it violates the same property for a similar reason, or panics at the same place. In the result, no single item can be
+        //! same way: it violates the same check, with the same [kind and site](Origin). In the result, no single item can be
         //! removed, except perhaps the program that violates the property, which always stays.
         //! A fault that must hit a short window is moved along with the events, so that it does not pin the operations before it.
         //! If more than a few faults and edits remain, small subsets of the original ones are tried, too.
@@ -162,6 +162,8 @@ pub mod check {
         //! Random numbers are addressed, so removing one item does not change the others. The seed still determines the random
         //! choices of processes, the duration of syncs and processing, and which unsynced writes survive a crash.
 
+        pub use crate::base::site::Site;
+        pub use crate::properties::origin::{Origin, ViolationKind};
         pub use crate::replay::shrink::*;
         pub use crate::run::case::*;
         pub use crate::run::heard::{Heard, Listener, Message};

@@ -132,11 +132,11 @@ impl Row {
         let mut failures = self.failures.iter().flatten();
         let basic = failures.clone().find(|failure| failure.is_basic());
         // The time of the run at which a program fails says nothing about it.
-        let basic = basic.map(Failure::without_time);
-        let text = basic.or(failures.next().filter(|_| self.sum() == 0).map(|failure| &*failure.how));
+        let basic = basic.map(|failure| failure.how.clone());
+        let text = basic.or(failures.next().filter(|_| self.sum() == 0).map(Failure::describe));
         self.error.clone().or(text.map(|text| match text.char_indices().nth(MAX_REASON) {
             Some((end, _)) => format!("{}…", &text[..end]),
-            None => text.to_string(),
+            None => text,
         }))
     }
 }

@@ -40,7 +40,7 @@ impl Control<'_> {
             let command = solution::prepare_within(&directory.0, &boundary, self.timeout / 2)?;
             let tests = test::read_within(self.models, &self.files[..1], &command, &boundary)?;
             test::run(&tests, 1, &|| {}, &|| true)?;
-            tests[0].failure().filter(Failure::has_ended).map_or(Ok(()), |failure| bail!(failure.how))
+            tests[0].failure().filter(Failure::has_ended).map_or(Ok(()), |failure| bail!(failure.describe()))
         };
         check().with_context(|| {
             format!("the starter code, which needs {}, fails on this machine, too", language.needs())

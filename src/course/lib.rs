@@ -13,7 +13,6 @@ pub mod exercise;
 pub mod language;
 pub mod maelstrom;
 pub mod privacy;
-mod released;
 pub mod solution;
 pub mod starter;
 pub mod submission;

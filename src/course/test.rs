@@ -3,9 +3,11 @@
 use crate::maelstrom::NO_FLOOD;
 use crate::privacy::with_arguments;
 use anyhow::{Result, bail, ensure};
+use netsplit::check::When;
 use netsplit::internal::driver::{Driver, Event, Job};
 use netsplit::internal::experiment::{Stop, Trial};
 use netsplit::internal::tally::Extent;
+use netsplit::simulation::time::Time;
 use netsplit_scenario::Models;
 use netsplit_scenario::internal::executables::Ending;
 use netsplit_scenario::internal::file::grade::GradeEntry;
@@ -33,7 +35,9 @@ pub struct Test {
 pub struct Failure {
     pub seed: u64,
     pub check: String,
-    pub how: String,
+    pub(crate) how: String,
+    /// When a state has violated the check, unless `how` says that.
+    time: Option<Time>,
 }
 
 impl Failure {
@@ -42,7 +46,21 @@ impl Failure {
         let mut violated = finished.checks.iter().filter(|check| !check.holds());
         let basic = violated.clone().find(|check| BASIC.contains(&check.name.as_str()));
         let check = basic.or(finished.violated()).or(violated.next())?;
-        Some(Failure { seed, check: check.name.clone(), how: reason(check) })
+        let breach = check.breach.as_ref()?;
+
+        let name = check.name.clone();
+        if check.must_hold(When::Always) && !breach.reason.is_empty() {
+            return Some(Failure { seed, check: name, how: breach.reason.clone(), time: Some(breach.at) });
+        }
+        Some(Failure { seed, check: name, how: reason(check), time: None })
+    }
+
+    /// Says how and when the check is violated.
+    pub(crate) fn describe(&self) -> String {
+        match self.time {
+            Some(time) => format!("{}, at {}", self.how, time.brief()),
+            None => self.how.clone(),
+        }
     }
 
     /// Returns whether the program does not work as a node at all, as opposed to giving a wrong answer.
@@ -57,7 +75,7 @@ impl Failure {
 
 impl fmt::Display for Failure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "`{}` is violated: {}", self.check, self.how)
+        write!(f, "`{}` is violated: {}", self.check, self.describe())
     }
 }
 

@@ -1,36 +1,72 @@
 //! Says why a program has ended, with the file and the line of its stack trace.
 
 use crate::signal::Signal;
+use netsplit::check::shrink::{Origin, Site, ViolationKind};
 use netsplit_linux::limits::BUSY_SECONDS;
 
-/// Like [`describe`], for a program that was aborted in an endless loop, and has printed `dump` then.
-pub(crate) fn describe_loop(dump: &[&str]) -> String {
-    // Python prints the innermost frame first, and only here.
-    let current = dump.iter().skip_while(|line| !line.starts_with("Current thread"));
-    let place = current.copied().find_map(python_frame).or_else(|| go_frame(dump));
-    let place = place.map(|place| format!(" at {place}")).unwrap_or_default();
-    format!("is in an endless loop{place}: it computed for {BUSY_SECONDS} s without input or output")
+/// How a program has ended.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Exit {
+    /// The rest of a sentence that begins with the name of the node.
+    pub(crate) text: String,
+    pub(crate) origin: Origin,
 }
 
-/// Returns the rest of a sentence that begins with the name of the node.
-pub(crate) fn describe(status: i32, stderr: &[&str]) -> String {
-    let status = match SIGNALS.iter().find(|number| status == 128 + *number) {
-        Some(number) => format!("{status} ({})", Signal(*number)),
-        None => status.to_string(),
-    };
-    match python(stderr).or_else(|| go(stderr)).or_else(|| rust(stderr)).or_else(|| java(stderr)) {
-        Some((place, error)) if SYNTAX.iter().any(|name| error.starts_with(name)) => {
-            format!("does not compile: {place}: {error}")
+impl Exit {
+    /// Reads the output of a program that has exited.
+    pub(crate) fn new(status: i32, stderr: &[&str]) -> Exit {
+        let origin = Origin::new(ViolationKind::Exit(status));
+        let status = match SIGNALS.iter().find(|number| status == 128 + *number) {
+            Some(number) => format!("{status} ({})", Signal(*number)),
+            None => status.to_string(),
+        };
+
+        let traced = python(stderr).or_else(|| go(stderr)).or_else(|| rust(stderr)).or_else(|| java(stderr));
+        if let Some((place, error)) = traced {
+            let text = if SYNTAX.iter().any(|name| error.starts_with(name)) {
+                format!("does not compile: {place}: {error}")
+            } else {
+                format!("ended with status {status}: {place}: {error}")
+            };
+            return Exit { text, origin: origin.at(Some(Site::Reported(place))) };
         }
-        Some((place, error)) => format!("ended with status {status}: {place}: {error}"),
-        None => {
-            let is_fatal = |line: &&&str| FATAL.iter().any(|word| line.to_lowercase().contains(word));
-            let fatal = stderr[stderr.len().saturating_sub(RECENT)..].iter().find(is_fatal);
-            let last = sanitizer(stderr).or(fatal.or(stderr.last()).copied());
-            let last = last.map(|line| format!(": {line}")).unwrap_or_default();
-            format!("ended with status {status}{last}")
-        }
+
+        let Some(error) = error_line(stderr) else {
+            return Exit { text: format!("ended with status {status}"), origin };
+        };
+        let site = Site::Reported(constant_words(error));
+        Exit { text: format!("ended with status {status}: {error}"), origin: origin.at(Some(site)) }
     }
+
+    /// Reads the `dump` that a program has printed when it was aborted in an endless loop.
+    pub(crate) fn of_loop(dump: &[&str]) -> Exit {
+        // Python prints the innermost frame first, and only here.
+        let current = dump.iter().skip_while(|line| !line.starts_with("Current thread"));
+        let place = current.copied().find_map(python_frame).or_else(|| go_frame(dump));
+        let place = place.map(|place| format!(" at {place}")).unwrap_or_default();
+        let text =
+            format!("is in an endless loop{place}: it computed for {BUSY_SECONDS} s without input or output");
+
+        // The abort hits any line of the loop, so the place is no site.
+        Exit { text, origin: Origin::new(ViolationKind::EndlessLoop) }
+    }
+}
+
+/// Returns the line that best explains an exit without a stack trace.
+fn error_line<'a>(stderr: &[&'a str]) -> Option<&'a str> {
+    let recent = &stderr[stderr.len().saturating_sub(RECENT)..];
+    let fatal = recent.iter().find(|line| FATAL.iter().any(|word| line.to_lowercase().contains(word)));
+    sanitizer(stderr).or(fatal.or(stderr.last()).copied())
+}
+
+/// Returns the first of the longest runs of words without digits or quotes in a program's error message.
+///
+/// Without a stack trace, only these words tell which statement has printed the message. The others are
+/// timestamps and values, which change while a failure shrinks.
+pub(crate) fn constant_words(error: &str) -> String {
+    let words = Vec::from_iter(error.split_whitespace());
+    let runs = words.split(|word| word.contains(|c: char| c.is_ascii_digit() || "\"'`".contains(c)));
+    runs.rev().max_by_key(|run| run.len()).unwrap_or_default().join(" ")
 }
 
 /// The signals that commonly end a program.
@@ -106,4 +142,30 @@ fn java<'a>(stderr: &[&'a str]) -> Cause<'a> {
     let mut own =
         stderr[error + 1..=end].iter().filter(|line| !line.contains("java.base/") && !line.contains("node:"));
     Some((own.find_map(|line| place(line))?, stderr[error]))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn origin(stderr: &[&str]) -> Origin {
+        Exit::new(1, stderr).origin
+    }
+
+    #[test]
+    fn the_site_of_an_exit_is_its_frame_whatever_the_message() {
+        let raises = |line: u32, error| origin(&[&format!("  File \"a.py\", line {line}, in f"), error]);
+        assert_eq!(raises(7, "KeyError: 3"), raises(7, "ValueError: no leader"));
+        assert_ne!(raises(7, "KeyError: 3"), raises(8, "KeyError: 3"));
+    }
+
+    #[test]
+    fn without_a_trace_the_site_is_the_error_without_its_values() {
+        assert_eq!(origin(&["lost 3 writes"]), origin(&["lost 1 write"]));
+        assert_ne!(origin(&["lost 3 writes"]), origin(&["server unreachable"]));
+
+        let logs = |time: &str, error: &str| origin(&[&format!("{time} UTC [12] FATAL: {error}")]);
+        assert_eq!(logs("10:01", "no key 'a'"), logs("10:02", "no key 'b'"));
+        assert_ne!(logs("10:01", "no key 'a'"), logs("10:01", "stale lock"));
+    }
 }

@@ -1,5 +1,6 @@
 //! Restart policies, with the delays of Docker.
 
+use crate::ending::Exit;
 use netsplit::simulation::time::{Time, seconds};
 use std::str::FromStr;
 use std::time::Duration;
@@ -52,7 +53,7 @@ pub(crate) struct Supervisor {
     pub(crate) last_life: Option<Duration>,
     /// The true times of the failures in a row that were followed by a restart, and the description of the last one.
     pub(crate) failures: Vec<Time>,
-    pub(crate) last_failure: String,
+    pub(crate) last_failure: Exit,
 }
 
 impl Supervisor {

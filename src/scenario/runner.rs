@@ -16,6 +16,7 @@ use crate::models::{AnyModel, Models};
 #[cfg(not(feature = "plot"))]
 use crate::unfolded::{Folded, Folding, Wanted};
 use anyhow::{Result, anyhow, bail, ensure};
+use netsplit::check::shrink::Origin;
 use netsplit::check::shrink::{Case, Heard, Listener};
 use netsplit::check::{Promise, Property, Sweep, When};
 use netsplit::fault::{Edit, FaultKind, FaultPlan};
@@ -24,6 +25,7 @@ use netsplit::internal::faults::FaultSchedule;
 #[cfg(feature = "plot")]
 use netsplit::internal::figures::{Folded, Folding, Wanted};
 use netsplit::internal::finding::Trace;
+use netsplit::internal::judge::{Breach, CheckKind};
 use netsplit::internal::judge::{Checked, first_violated};
 use netsplit::internal::programs::NO_CRASH_LOOP;
 use netsplit::internal::tally::{Allowed, CheckTally, Counter, Extent, Policy, Tally, Verdict, Verdicts};
@@ -335,7 +337,7 @@ impl Runner {
     }
 
     /// Returns the names of the checks and when they must hold.
-    pub fn checks(&self) -> Vec<(String, &'static str)> {
+    pub fn checks(&self) -> Vec<(String, CheckKind)> {
         names(&self.experiment.properties, &self.experiment.promises)
     }
 
@@ -603,7 +605,8 @@ impl Finished {
         if !self.inert.is_empty() && !panicked {
             let how = format!("{} had no effect", self.inert.join("; "));
             let at = self.plan.iter().map(|planned| planned.at).max().unwrap_or(Time::ZERO);
-            self.checks.push(Checked::violated("every fault has an effect", OF_FAULTS, how, at));
+            let breach = Breach::new(Origin::default(), how, at);
+            self.checks.push(Checked::violated("every fault has an effect", CheckKind::Faults, breach));
         }
         self
     }
@@ -643,15 +646,12 @@ impl Finished {
 
     /// Returns the violated check to shrink and report first.
     pub fn violated(&self) -> Option<&Checked> {
-        first_violated(&self.checks).filter(|check| check.when != OF_FAULTS)
+        first_violated(&self.checks).filter(|check| check.when != CheckKind::Faults)
     }
 }
 
 /// How long clients must be silent without recorded requests.
 const IDLE: Time = Time::from_nanoseconds(10_000_000_000);
-
-/// The `when` of the check that every fault of the file has an effect.
-pub(crate) const OF_FAULTS: &str = "faults";
 
 /// Returns why a check is violated, or an empty string if it holds.
 pub fn reason(check: &Checked) -> String {
@@ -663,9 +663,9 @@ pub fn reason(check: &Checked) -> String {
 }
 
 /// Returns the names of checks and when they must hold.
-pub fn names(properties: &[Property<'_>], promises: &[Promise<'_>]) -> Vec<(String, &'static str)> {
-    let of_world = properties.iter().map(|property| (property.name.clone(), property.when.word()));
-    let of_history = promises.iter().map(|promise| (promise.name().to_string(), Promise::WHEN));
+pub fn names(properties: &[Property<'_>], promises: &[Promise<'_>]) -> Vec<(String, CheckKind)> {
+    let of_world = properties.iter().map(|property| (property.name.clone(), property.when.into()));
+    let of_history = promises.iter().map(|promise| (promise.name().to_string(), CheckKind::History));
     of_world.chain(of_history).collect()
 }
 

@@ -37,6 +37,7 @@ mod recorded_histories;
 mod released;
 #[cfg(unix)]
 mod replays;
+mod rewording;
 mod rules;
 mod scene;
 mod search;

@@ -32,7 +32,7 @@ fn no_correct_model_is_accused() {
                 return Err(TestCaseError::fail(format!("`{}`: {}", check.name, finished.reason(check))));
             }
 
-            for check in finished.tally.checks.iter().filter(|it| it.when == When::EventuallyAfterHeal.word())
+            for check in finished.tally.checks.iter().filter(|it| it.when == When::EventuallyAfterHeal.into())
             {
                 asked.set(asked.get() + 1);
                 held.set(held.get() + check.exercised);

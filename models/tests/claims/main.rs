@@ -47,7 +47,7 @@ fn models_hold_under_all_faults_that_they_tolerate() {
             tally.merge(&finished.tally);
         }
 
-        let mut liveness = tally.checks.iter().filter(|check| check.when == When::EventuallyAfterHeal.word());
+        let mut liveness = tally.checks.iter().filter(|check| check.when == When::EventuallyAfterHeal.into());
         let is_fine = |name: &str, verdict: Verdict<'_>| match verdict {
             Verdict::Inconclusive(Unjudged { lack: Lack::Precondition, .. }) => {
                 claim.unexercised.contains_key(name)

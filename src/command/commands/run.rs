@@ -156,7 +156,7 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
     interrupt::listen();
     if finished.violated().is_some() || Operations::of(&finished.metrics).has_trouble() {
         let is_stuck = finished.plan.is_empty()
-            && finished.violated().is_some_and(|it| it.when == When::EventuallyAfterHeal.word());
+            && finished.violated().is_some_and(|it| it.must_hold(When::EventuallyAfterHeal));
         timers::early(&runner, seed, is_stuck).inspect(|warning| warn(warning));
     }
 

@@ -1,5 +1,6 @@
 //! The checks `prints` and `never_prints`. They are evaluated after each event, so they remember which lines they have read.
 
+use netsplit::check::shrink::{Origin, ViolationKind};
 use netsplit::check::{Property, When};
 use netsplit::simulation::time::Time;
 use netsplit::simulation::{Checkpoint, NodeId};
@@ -23,7 +24,8 @@ pub(super) fn never_prints(role: String, text: String) -> Property<'static> {
             let first = read.insert(node, host.lines().len()).unwrap_or(0);
             let lines = host.lines().iter().skip(first).map(|line| line.text.as_str());
             if let Some(line) = lines.chain(host.unfinished_lines()).find(|line| shows(line, &text)) {
-                return Err((node, format!("{} printed: {}", world.name(node), without_colors(line))));
+                let origin = Origin::new(ViolationKind::Error).blaming(node);
+                return Err((origin, format!("{} printed: {}", world.name(node), without_colors(line))));
             }
         }
         Ok(())
@@ -62,7 +64,9 @@ pub(super) fn prints(role: String, text: String) -> Property<'static> {
                 (None, _, None) => Err(format!("{name} never printed it")),
             }
         };
-        world.role(&role).try_for_each(|node| has_printed(node).map_err(|reason| (node, reason)))
+        world.role(&role).try_for_each(|node| {
+            has_printed(node).map_err(|reason| (Origin::new(ViolationKind::Liveness).blaming(node), reason))
+        })
     })
 }
 

@@ -73,7 +73,7 @@ fn makes_progress(name: &str, role: String, text: Option<String>) -> Property<'s
             };
 
             let waited = wait_until(deadline_of_progress(world, quiet), world, quiet)?;
-            Err(Unmet::Violated(node, format!("{} {how}; {waited}", world.name(node))))
+            Err(Unmet::overdue(node, format!("{} {how}; {waited}", world.name(node))))
         })
     })
 }

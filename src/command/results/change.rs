@@ -5,6 +5,7 @@ use super::slider::{RunnerWith, Slider};
 use crate::programs::with_programs;
 use crate::system::terminal::warn;
 use anyhow::{Context, Result, anyhow, bail};
+use netsplit::check::shrink::Origin;
 use netsplit::check::shrink::{Case, Failure};
 use netsplit::internal::experiment::Trial;
 use netsplit::internal::judge::Checked;
@@ -91,6 +92,7 @@ impl Change {
             property: check.name.clone(),
             how: format!("Checks that {}", check.name),
             time: finished.end,
+            origin: Origin::default(),
         };
         let judged = finished.checks.iter().find(|check| check.is_judged());
         let failure = finished.violated().map(Failure::of).or_else(|| judged.map(holds));

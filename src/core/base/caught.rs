@@ -1,10 +1,12 @@
-//! Catches panics in handlers and properties and returns them as messages with their location.
+//! Catches panics in handlers and properties and returns them with their location.
 //!
 //! An [`abort`] is a panic that passes through: a failure of the simulator is never a verdict.
 
+use super::site::Site;
 use std::any::Any;
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
+use std::fmt;
 use std::panic::{self, AssertUnwindSafe, Location};
 use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};
 use std::sync::{Mutex, Once, PoisonError};
@@ -22,10 +24,34 @@ thread_local! {
     static CATCHING: Cell<bool> = const { Cell::new(false) };
     static SHOWS_PANICS: Cell<bool> = const { Cell::new(false) };
     static IS_ABORTING: Cell<bool> = const { Cell::new(false) };
-    static CAUGHT: RefCell<String> = const { RefCell::new(String::new()) };
+    static CAUGHT: RefCell<Panic> = const { RefCell::new(Panic { text: String::new(), site: None }) };
     static EXPECTS_LIMIT: Cell<bool> = const { Cell::new(false) };
     /// The first limit that the running [`caught_with_limit`] has reached, with its message.
     static LIMIT: Cell<Option<(String, Limit)>> = const { Cell::new(None) };
+}
+
+/// A panic that was caught.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Panic {
+    /// The message, followed by the location.
+    pub(crate) text: String,
+    pub(crate) site: Option<Site>,
+}
+
+impl Panic {
+    fn new(message: impl fmt::Display, location: Option<&Location<'_>>) -> Panic {
+        let text = match location {
+            Some(location) => format!("{message} at {location}"),
+            None => message.to_string(),
+        };
+        Panic { text, site: location.map(Site::from) }
+    }
+}
+
+impl fmt::Display for Panic {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.text)
+    }
 }
 
 /// A limit of exhaustive search. Reaching one is no violation.
@@ -45,7 +71,7 @@ impl Limit {
     /// Panics if there is no such call, since the value would then count.
     #[cold]
     #[track_caller]
-    pub(crate) fn reach(self, message: std::fmt::Arguments<'_>) {
+    pub(crate) fn reach(self, message: fmt::Arguments<'_>) {
         assert!(EXPECTS_LIMIT.get(), "{message}");
         let at = Location::caller();
         let first = LIMIT.take().unwrap_or_else(|| (format!("{message} at {at}"), self));
@@ -78,7 +104,7 @@ pub(crate) fn caught_with_limit<R>(body: impl FnOnce() -> R) -> Result<R, (Strin
 
     match LIMIT.take() {
         Some((message, limit)) => Err((message, Some(limit))),
-        None => result.map_err(|message| (message, None)),
+        None => result.map_err(|panic| (panic.text, None)),
     }
 }
 
@@ -92,13 +118,13 @@ pub(crate) fn is_catching() -> bool {
 }
 
 /// Panics for the user's code at `at`, which is no longer on the stack.
-pub(crate) fn panic_at(at: &Location<'_>, message: std::fmt::Arguments<'_>) -> ! {
-    let message = format!("{message} at {at}");
-    assert!(CATCHING.get() && cfg!(panic = "unwind"), "{message}");
+pub(crate) fn panic_at(at: &Location<'_>, message: fmt::Arguments<'_>) -> ! {
+    let panic = Panic::new(message, Some(at));
+    assert!(CATCHING.get() && cfg!(panic = "unwind"), "{panic}");
 
     // This skips the hook, which would add the location of this line.
-    CAUGHT.set(message.clone());
-    panic::resume_unwind(Box::new(message))
+    CAUGHT.set(panic.clone());
+    panic::resume_unwind(Box::new(panic.text))
 }
 
 /// Panics with a failure of the simulator itself.
@@ -144,9 +170,7 @@ fn install_hook() {
                 previous(info);
             }
             let text = info.payload_as_str().unwrap_or("panic without a message");
-            let location =
-                info.location().map(|at| format!(" at {}:{}:{}", at.file(), at.line(), at.column()));
-            CAUGHT.set(format!("{text}{}", location.unwrap_or_default()));
+            CAUGHT.set(Panic::new(text, info.location()));
         }));
     });
 }
@@ -159,8 +183,8 @@ pub(crate) fn showing_panics<R>(body: impl FnOnce() -> R) -> R {
     result
 }
 
-/// Runs `body`. If it panics, prints nothing and returns the panic message with its location. An [`abort`] passes through.
-pub(crate) fn caught<R>(body: impl FnOnce() -> R) -> Result<R, String> {
+/// Runs `body`. If it panics, prints nothing and returns the panic. An [`abort`] passes through.
+pub(crate) fn caught<R>(body: impl FnOnce() -> R) -> Result<R, Panic> {
     install_hook();
     let outer = CATCHING.replace(true);
     // Unwind safe: after a panic the caller drops what `body` changed, or ends the run.

@@ -78,7 +78,7 @@ impl Time {
     }
 
     /// Cuts off the digits that a sentence does not need: those after the milliseconds, and after the third significant one.
-    pub(crate) fn brief(self) -> Time {
+    pub fn brief(self) -> Time {
         let digits = self.0.max(1).ilog10().saturating_sub(2).min(6);
         Time(self.0 - self.0 % 10u64.pow(digits))
     }

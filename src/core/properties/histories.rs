@@ -2,6 +2,7 @@
 
 use super::inconclusive::Lack;
 use super::judge::Breach;
+use super::origin::{Origin, ViolationKind};
 use super::promise::{Decision, Ended, HasEnough, Promise, copy_of};
 use crate::base::node::NodeId;
 use crate::base::time::{Duration, Time};
@@ -231,5 +232,6 @@ fn breach(verdict: Verdict, now: Time) -> Decision {
             return Err(Lack::Budget.because(format!("the checker gave up: {progress}")));
         }
     };
-    Ok(Some(Breach { how, at: at.unwrap_or(now), drawing, moments }))
+    let breach = Breach::new(Origin::new(ViolationKind::History), how, at.unwrap_or(now));
+    Ok(Some(Breach { drawing, moments, ..breach }))
 }

@@ -1,100 +1,23 @@
 //! The judge of all runs: it is called after every event and once at the end.
 
+pub(crate) use super::verdict::violation_of;
+pub use super::verdict::{Breach, CheckKind, Checked, first_violated};
+
 use super::inconclusive::Inconclusive;
+use super::origin::{Origin, ViolationKind};
 use super::property::liveness::{Decision, Kind, Phase};
-use super::property::{Memory, Property, When};
+use super::property::{Memory, Objection, Property, When};
 use super::relapses::Relapses;
 use super::stopwatch::Stopwatch;
 use crate::base::caught::caught;
-use crate::base::node::NodeId;
 use crate::base::time::{Duration, Time};
 use crate::world::{Lookups, World, record_lookups};
-
-/// The verdict on one property or promise.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Checked {
-    /// The name of the property or promise.
-    pub name: String,
-    /// When it must hold: [`When::word`], or [`Promise::WHEN`](super::promise::Promise::WHEN).
-    pub when: &'static str,
-    /// `None` if it holds, or if it was not [judged](Self::is_judged).
-    pub breach: Option<Breach>,
-    /// Whether the run got far enough for a verdict: a reachable property was reached, and any other was judged.
-    pub reached: bool,
-}
-
-/// How a property or promise is violated.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Breach {
-    /// The reason.
-    pub how: String,
-    /// The time of the violation.
-    pub at: Time,
-    /// A drawing of the history, if a promise is violated.
-    pub drawing: String,
-    /// If a promise is violated: the clients that saw it, and when. An operation without a response has the moment right
-    /// after its invocation. The impossible response comes last.
-    pub moments: Box<[(NodeId, Time)]>,
-}
 
 /// Why a check is not judged, if no fault lasts to the end.
 pub(crate) const CUT: &str = "the run ends early";
 
 /// Follows the length of a wait in the reason of a violation.
 pub(crate) const NAMES_LIMIT: &str = " (`within` sets the limit)";
-
-/// Returns the text of a violation whose property gives no reason.
-pub(crate) fn without_reason(at: Time) -> String {
-    format!("it does not hold at {}", at.brief())
-}
-
-impl Checked {
-    /// Returns a verdict.
-    pub fn new(name: &str, when: &'static str, breach: Option<Breach>) -> Checked {
-        Checked { name: name.to_string(), when, breach, reached: when != When::Reachable.word() }
-    }
-
-    /// Returns the verdict that a property or promise is violated.
-    pub fn violated(name: &str, when: &'static str, how: String, at: Time) -> Checked {
-        Checked::new(name, when, Some(Breach { how, at, ..Breach::default() }))
-    }
-
-    /// Returns the verdict that the state at some time violates a property.
-    #[cold]
-    fn of_state(property: &Property<'_>, reason: &str, at: Time) -> Checked {
-        let how = if reason.is_empty() { without_reason(at) } else { format!("{reason}, at {}", at.brief()) };
-        Checked::violated(&property.name, property.when.word(), how, at)
-    }
-
-    /// Returns whether this is the verdict on a property that must hold `when`.
-    pub fn must_hold(&self, when: When) -> bool {
-        self.when == when.word()
-    }
-
-    /// Returns whether it is not violated.
-    pub fn holds(&self) -> bool {
-        self.breach.is_none()
-    }
-
-    /// Returns whether there is a verdict. There is none on a property that must hold after all faults are repaired, if a
-    /// fault [lasts](World::lasting_faults) to the end of the run.
-    pub fn is_judged(&self) -> bool {
-        let is_decided = self.must_hold(When::Always) || self.must_hold(When::Reachable);
-        self.reached || self.breach.is_some() || is_decided
-    }
-}
-
-/// Returns the check with this name, if it is violated.
-pub(crate) fn violation_of<'c>(checks: &'c [Checked], name: &str) -> Option<&'c Checked> {
-    checks.iter().find(|check| check.name == name && !check.holds())
-}
-
-/// Returns the violation to report: the earliest one of a property that must always hold, or the earliest one if there is
-/// none.
-pub fn first_violated<'c>(checks: impl IntoIterator<Item = &'c Checked>) -> Option<&'c Checked> {
-    let violated = checks.into_iter().filter_map(|check| Some((check, check.breach.as_ref()?)));
-    violated.min_by_key(|(check, breach)| (!check.must_hold(When::Always), breach.at)).map(|(check, _)| check)
-}
 
 /// Judges the properties of one run.
 ///
@@ -144,8 +67,8 @@ struct Judged<'j> {
     memory: Memory,
     /// The time of the first violation if the property must always hold, and otherwise the time at which it first held.
     first: Option<Time>,
-    /// Why it was violated, or an empty string.
-    reason: String,
+    /// The first violation, if it must always hold.
+    breach: Option<Box<Breach>>,
     /// The process types that it has looked up, until it has found one.
     lookups: Lookups,
     /// The verdict on a liveness property, and its time.
@@ -185,7 +108,7 @@ impl<'j> Judge<'j> {
             property,
             memory: property.start(),
             first: None,
-            reason: String::new(),
+            breach: None,
             lookups: Lookups { found: !property.needs_types, ..Lookups::default() },
             decision: None,
             is_handed_over: false,
@@ -261,27 +184,29 @@ impl<'j> Judge<'j> {
                 continue;
             }
 
-            let Judged { property, memory, first, reason, lookups, stopwatch, .. } = judged;
+            let Judged { property, memory, first, breach, lookups, stopwatch, .. } = judged;
             let is_eventual = property.when == When::EventuallyAfterHeal;
             let is_asked = if is_eventual { asks_eventual } else { first.is_none() };
             if !is_asked {
                 continue;
             }
             let answer = stopwatch.time(property, world, || match lookups.found {
-                true => property.ask(memory, world),
-                false => record_lookups(lookups, || property.ask(memory, world)),
+                true => property.examine(memory, world),
+                false => record_lookups(lookups, || property.examine(memory, world)),
             });
-            let holds = answer.is_ok();
-            if holds != (property.when == When::Always) {
-                first.get_or_insert(now);
-                is_news |= !holds;
-                if let (Err(why), Some(on_violation)) = (&answer, self.on_violation) {
-                    on_violation(Checked::of_state(property, why, now), world);
+            match answer {
+                Ok(()) if property.when == When::Always => {}
+                Ok(()) => _ = first.get_or_insert(now),
+                Err(objection) if property.when == When::Always => {
+                    *first = Some(now);
+                    is_news = true;
+                    let breach = breach.insert(Box::new(breach_of_safety(objection, now)));
+                    if let Some(on_violation) = self.on_violation {
+                        on_violation(Checked::violated(&property.name, When::Always, *breach.clone()), world);
+                    }
                 }
-            }
-            self.settled &= holds || !is_eventual;
-            if let Err(why) = answer {
-                *reason = why;
+                Err(_) if is_eventual => self.settled = false,
+                Err(_) => {}
             }
         }
         is_news
@@ -387,7 +312,7 @@ impl<'j> Judge<'j> {
     pub(crate) fn is_violated(&self, name: &str) -> bool {
         self.judged.iter().any(|Judged { property, first, decision, .. }| {
             let is_unsafe = property.when == When::Always && first.is_some();
-            (is_unsafe || matches!(decision, Some((Decision::Violated(_), _)))) && property.name == name
+            (is_unsafe || matches!(decision, Some((Decision::Violated(..), _)))) && property.name == name
         })
     }
 
@@ -411,12 +336,12 @@ impl<'j> Judge<'j> {
         never: &dyn Fn(bool) -> String,
     ) -> Vec<Checked> {
         let is_over = world.is_whole() && !cut;
-        let judged = |Judged { property, mut memory, first, reason, decision, .. }: Judged<'_>| {
+        let judged = |Judged { property, mut memory, first, breach, decision, .. }: Judged<'_>| {
             let mut reached = property.when != When::Reachable || first.is_some();
             let breach = match property.when {
-                When::Always => first.and_then(|at| Checked::of_state(property, &reason, at).breach),
+                When::Always => breach.map(|breach| *breach),
                 _ if property.liveness.is_some() => match decision {
-                    Some((Decision::Violated(how), at)) => Some(Breach { how, at, ..Breach::default() }),
+                    Some((Decision::Violated(origin, how), at)) => Some(Breach::new(origin, how, at)),
                     Some((Decision::Holds, _)) => None,
                     Some((Decision::Inconclusive(_), _)) | None => {
                         reached = false;
@@ -428,18 +353,34 @@ impl<'j> Judge<'j> {
                     None
                 }
                 When::EventuallyAfterHeal if !self.settled => {
-                    property.ask(&mut memory, world).err().map(|reason| {
-                        let separator = if reason.is_empty() { "" } else { "; " };
-                        let how = format!("{reason}{separator}{}", never(first.is_some()));
-                        Breach { how, at: now, ..Breach::default() }
-                    })
+                    let objection = property.examine(&mut memory, world).err();
+                    objection.map(|objection| breach_of_liveness(objection, never(first.is_some()), now))
                 }
                 When::EventuallyAfterHeal | When::Reachable => None,
             };
-            Checked { reached, ..Checked::new(&property.name, property.when.word(), breach) }
+            Checked { reached, ..Checked::new(&property.name, property.when.into(), breach) }
         };
         self.judged.into_iter().map(judged).collect()
     }
+}
+
+/// Returns the violation of a property that must always hold.
+#[cold]
+fn breach_of_safety(Objection { reason, origin }: Objection, at: Time) -> Breach {
+    let (kind, how) = if reason.is_empty() {
+        (ViolationKind::False, format!("it does not hold at {}", at.brief()))
+    } else {
+        (ViolationKind::Error, format!("{reason}, at {}", at.brief()))
+    };
+    let origin = origin.map_or(Origin::new(kind), |origin| *origin);
+    Breach { reason, ..Breach::new(origin, how, at) }
+}
+
+/// Returns the violation of an eventual property. `never` says for how long it has not held.
+fn breach_of_liveness(Objection { reason, origin }: Objection, never: String, at: Time) -> Breach {
+    let how = if reason.is_empty() { never } else { format!("{reason}; {never}") };
+    let origin = origin.map_or(Origin::new(ViolationKind::Liveness), |origin| *origin);
+    Breach { reason, ..Breach::new(origin, how, at) }
 }
 
 #[cold]

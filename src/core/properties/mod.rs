@@ -1,14 +1,15 @@
 //! Properties of the state and consistency guarantees of histories, and the judge that checks them after each event.
 
-pub(crate) mod blame;
 #[cfg(feature = "checker")]
 mod histories;
 pub(crate) mod inconclusive;
 pub(crate) mod involved;
 pub mod judge;
+pub(crate) mod origin;
 pub(crate) mod programs;
 pub mod promise;
 pub mod property;
 pub(crate) mod relapses;
 pub(crate) mod stopwatch;
 mod timing;
+mod verdict;

@@ -2,6 +2,7 @@
 
 use super::inconclusive::Inconclusive;
 use super::judge::Breach;
+use super::origin::{Origin, ViolationKind};
 use crate::base::time::{Duration, Time};
 use crate::nodes::client::KeyValueOperation;
 use crate::observe::record::Observer;
@@ -59,9 +60,6 @@ impl fmt::Debug for Promise<'_> {
 }
 
 impl Promise<'_> {
-    /// The word for when a promise must hold.
-    pub const WHEN: &'static str = "history";
-
     /// Promises that no read of a key-value store is [stale](crate::observe::staleness): no client reads a value that
     /// was overwritten before the read began.
     pub fn no_read_is_stale() -> Self {
@@ -78,7 +76,7 @@ impl Promise<'_> {
                 overwritten.brief()
             );
             let moments = Box::new([(newer.client, overwritten), (read.client, at)]);
-            Some(Breach { how, at, moments, ..Breach::default() })
+            Some(Breach { moments, ..Breach::new(Origin::new(ViolationKind::History), how, at) })
         };
         let observer = |_| Box::new(Staleness::default()) as Box<dyn Observer>;
         Promise {

@@ -3,7 +3,7 @@
 mod leads_to;
 pub(crate) mod liveness;
 
-use super::blame::blame;
+use super::origin::Origin;
 use crate::base::caught::{Limit, caught_with_limit};
 use crate::base::node::NodeId;
 use crate::base::sorted::Map;
@@ -15,7 +15,7 @@ use std::any::Any;
 use std::fmt;
 use std::sync::Arc;
 
-type Condition<'a> = Box<dyn Fn(&mut Memory, &World) -> Result<(), String> + Send + Sync + 'a>;
+type Condition<'a> = Box<dyn Fn(&mut Memory, &World) -> Result<(), Objection> + Send + Sync + 'a>;
 type Precondition<'a> = Box<dyn Fn(&World) -> Result<(), String> + Send + Sync + 'a>;
 
 /// The answer of a property: `bool`, or a `Result` whose error says why the property is violated.
@@ -56,12 +56,28 @@ impl Answer for Result<(), String> {
     }
 }
 
+/// Why a property does not hold in a state.
+pub(crate) struct Objection {
+    /// Empty if the property gives none.
+    pub(crate) reason: String,
+    /// Only the checks of programs know this. It is boxed because other properties object after most events.
+    pub(crate) origin: Option<Box<Origin>>,
+}
+
+impl Objection {
+    fn of(answer: impl Answer) -> Result<(), Objection> {
+        answer.into_result().map_err(|reason| Objection { reason, origin: None })
+    }
+}
+
 /// When a property must hold.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "lowercase"))]
 pub enum When {
     /// After every event.
     Always,
     /// Eventually: one of the three kinds of [liveness](crate::guide::liveness), or [`Property::eventually_after_heal`].
+    #[cfg_attr(feature = "data", serde(rename = "eventually"))]
     EventuallyAfterHeal,
     /// At some moment of some run. This shows that a sweep covers the interesting states.
     Reachable,
@@ -135,7 +151,7 @@ impl Memory {
 impl<'a> Property<'a> {
     /// Creates a property.
     pub fn new<A: Answer>(when: When, name: &str, holds: impl Fn(&World) -> A + Send + Sync + 'a) -> Self {
-        let holds = Box::new(move |_: &mut Memory, world: &World| holds(world).into_result());
+        let holds = Box::new(move |_: &mut Memory, world: &World| Objection::of(holds(world)));
         Property::of_condition(when, name, Memory::default(), holds)
     }
 
@@ -180,25 +196,23 @@ impl<'a> Property<'a> {
         holds: impl Fn(&mut T, &World) -> A + Send + Sync + 'a,
     ) -> Self {
         let holds =
-            Box::new(move |memory: &mut Memory, world: &World| holds(memory.value(), world).into_result());
+            Box::new(move |memory: &mut Memory, world: &World| Objection::of(holds(memory.value(), world)));
         Property::of_condition(when, name, Memory(Some(Arc::new(start))), holds)
     }
 
-    /// Like [`remembering`](Self::remembering), where a violation has the node that is at fault beside its reason.
+    /// Like [`remembering`](Self::remembering), where a violation has its origin beside its reason.
     #[doc(hidden)]
     pub fn blaming<T: Value>(
         when: When,
         name: &str,
         start: T,
-        holds: impl Fn(&mut T, &World) -> Result<(), (NodeId, String)> + Send + Sync + 'a,
+        holds: impl Fn(&mut T, &World) -> Result<(), (Origin, String)> + Send + Sync + 'a,
     ) -> Self {
-        let own_name = name.to_string();
-        Property::remembering(when, name, start, move |memory, world| {
-            holds(memory, world).map_err(|(node, reason)| {
-                blame(&own_name, node);
-                reason
-            })
-        })
+        let holds = Box::new(move |memory: &mut Memory, world: &World| {
+            let answer = holds(memory.value(), world);
+            answer.map_err(|(origin, reason)| Objection { reason, origin: Some(Box::new(origin)) })
+        });
+        Property::of_condition(when, name, Memory(Some(Arc::new(start))), holds)
     }
 
     /// Creates a property that must hold for each process of type `P` after every event. Only processes that have changed are
@@ -330,7 +344,7 @@ impl<'a> Property<'a> {
     #[cfg(feature = "explorer")]
     pub(crate) fn borrowed(&self) -> Property<'_> {
         let (name, part, start) = (self.name.clone(), self.part.clone(), self.start.clone());
-        let holds = Box::new(|memory: &mut Memory, world: &World| self.ask(memory, world));
+        let holds = Box::new(|memory: &mut Memory, world: &World| self.examine(memory, world));
         Property { name, part, start, holds, needs_types: false, precondition: None, liveness: None, ..*self }
     }
 
@@ -346,6 +360,11 @@ impl<'a> Property<'a> {
 
     /// Returns whether the condition holds in `world`, or the reason why it does not, which may be empty.
     pub(crate) fn ask(&self, memory: &mut Memory, world: &World) -> Result<(), String> {
+        self.examine(memory, world).map_err(|objection| objection.reason)
+    }
+
+    /// Like [`ask`](Self::ask), with all that the property knows about the violation.
+    pub(super) fn examine(&self, memory: &mut Memory, world: &World) -> Result<(), Objection> {
         (self.holds)(memory, world)
     }
 

@@ -2,11 +2,12 @@
 
 use super::naming::Naming;
 use super::phases::{Purpose, Runner};
-use crate::base::caught::caught;
+use crate::base::caught::{Panic, caught};
 use crate::base::sorted::Set;
 use crate::base::time::{Time, format_span};
 use crate::properties::inconclusive::{Inconclusive, Lack};
-use crate::properties::judge::{CUT, Checked, Haste, Judge, NAMES_LIMIT};
+use crate::properties::judge::{Breach, CUT, CheckKind, Checked, Haste, Judge, NAMES_LIMIT};
+use crate::properties::origin::{Origin, ViolationKind};
 use crate::properties::promise::{Ended, Promise};
 use crate::properties::property::{Property, When};
 use crate::run::experiment::{
@@ -132,7 +133,7 @@ struct Ending<'e> {
     sim: &'e Engine,
     /// Whether a violation or an interruption has ended it.
     is_stopped: bool,
-    panic: Option<String>,
+    panic: Option<Panic>,
     /// Describes a thread that spins.
     spinner: Option<String>,
 }
@@ -171,9 +172,11 @@ impl Ending<'_> {
     fn built_in_violations(&self, planned_repair: Time) -> Vec<Checked> {
         let now = self.sim.now();
         let world = self.sim.world();
-        let eventually = When::EventuallyAfterHeal.word();
-        let mut checks =
-            Vec::from_iter(self.spinner.clone().map(|how| Checked::violated(NO_SPIN, eventually, how, now)));
+        let mut checks = Vec::new();
+        if let Some(how) = self.spinner.clone() {
+            let breach = Breach::new(Origin::new(ViolationKind::EndlessLoop), how, now);
+            checks.push(Checked::violated(NO_SPIN, When::EventuallyAfterHeal, breach));
+        }
 
         // Nodes that restart at the last repair need time to start before they can be blamed.
         let is_late = now >= planned_repair + self.sim.start_up_limit();
@@ -184,12 +187,9 @@ impl Ending<'_> {
             && (world.is_whole() || self.sim.stage.is_some())
             && let Some(why) = self.sim.why_not_ready()
         {
-            checks.push(Checked::violated(
-                BECOMES_READY,
-                eventually,
-                format!("not ready at {now}: {why}"),
-                now,
-            ));
+            let how = format!("not ready at {now}: {why}");
+            let breach = Breach::new(Origin::new(ViolationKind::Liveness), how, now);
+            checks.push(Checked::violated(BECOMES_READY, When::EventuallyAfterHeal, breach));
         }
 
         if let Some(panic) = self.panic.clone() {
@@ -199,7 +199,8 @@ impl Ending<'_> {
             let is_of_script = self.sim.stage.as_ref().is_some_and(|stage| stage.is_acting);
             let built_in = if is_of_script { SCRIPT_PASSES } else { NO_PANIC };
             let name = property.map_or(built_in.to_string(), |property| property.name.clone() + PANICS);
-            checks.push(Checked::violated(&name, When::Always.word(), panic, now));
+            let breach = Breach::new(Origin::of_panic(&panic), panic.text, now);
+            checks.push(Checked::violated(&name, When::Always, breach));
         }
         checks
     }
@@ -243,7 +244,7 @@ fn judge_promise(
 ) -> (Checked, Option<Inconclusive>) {
     let (world, now) = (sim.world(), sim.now());
     let judge = |healed| promise.judge(seen, &Ended { world, now, healed, is_hasty });
-    let verdict = |breach| Checked::new(promise.name(), Promise::WHEN, breach);
+    let verdict = |breach| Checked::new(promise.name(), CheckKind::History, breach);
     let unjudged = |why| (Checked { reached: false, ..verdict(None) }, Some(why));
 
     if sim.checking.has_partial_history {

@@ -9,8 +9,8 @@ use crate::base::caught::caught;
 use crate::base::names::Names;
 use crate::base::time::Time;
 use crate::properties::involved::{Reason, unnamed};
-use crate::properties::judge::{Breach, Checked, Judge};
-use crate::properties::promise::{Ended, Promise};
+use crate::properties::judge::{Breach, CheckKind, Checked, Judge};
+use crate::properties::promise::Ended;
 use crate::properties::property::{Memory, Property};
 use crate::run::experiment::{Experiment, Reporting, SCRIPT_PASSES, Trial};
 use crate::simulation::Engine;
@@ -40,7 +40,7 @@ impl Naming<'_> {
 
         let healed = if world.ready_at().is_some() { sim.quiet_from(healed) } else { now };
         let healed = self.experiment.end.for_promises(sim, healed);
-        let of_promises = checks.iter_mut().filter(|check| check.when == Promise::WHEN);
+        let of_promises = checks.iter_mut().filter(|check| check.when == CheckKind::History);
         for ((promise, seen), check) in self.experiment.promises.iter().zip(seen).zip(of_promises) {
             let Some(breach) = check.breach.as_mut().filter(|_| (self.reporting.is_wanted)(&check.name))
             else {
@@ -55,7 +55,7 @@ impl Naming<'_> {
             if let Ok(Ok(Some(named))) = caught(|| Names::of(world).scope(ask))
                 && (named.at, &named.moments) == (breach.at, &breach.moments)
             {
-                *breach = named;
+                **breach = named;
             }
         }
     }
@@ -100,10 +100,10 @@ impl Naming<'_> {
         });
 
         // A script that makes use of printed ids takes another course.
-        if let Err(how) = ended
+        if let Err(panic) = ended
             && sim.now() == breach.at
         {
-            breach.how = how;
+            breach.how = panic.text;
         }
     }
 
@@ -132,8 +132,12 @@ fn wanted<'c>(checks: &'c mut [Checked], reporting: Reporting<'_>) -> impl Itera
 }
 
 /// Returns the breach of a check with names, unless it was violated for another reason.
-fn reworded(check: &Checked, reason: &Reason) -> Option<Breach> {
-    let breach = check.breach.clone()?;
-    let (before, after) = breach.how.rsplit_once(&reason.with_ids)?;
-    Some(Breach { how: format!("{before}{}{after}", reason.with_names), ..breach })
+fn reworded(check: &Checked, reason: &Reason) -> Option<Box<Breach>> {
+    let mut breach = check.breach.clone()?;
+    if breach.reason != reason.with_ids {
+        return None;
+    }
+    breach.how.replace_range(..breach.reason.len(), &reason.with_names);
+    breach.reason.clone_from(&reason.with_names);
+    Some(breach)
 }

@@ -4,7 +4,8 @@ use crate::base::caught::caught;
 use crate::base::time::Time;
 use crate::faults::fault::FaultPlan;
 use crate::faults::nemesis::Drawn;
-use crate::properties::judge::Checked;
+use crate::properties::judge::{Breach, Checked};
+use crate::properties::origin::Origin;
 use crate::properties::property::When;
 use crate::run::experiment::{CASE_FITS, End, Experiment, Faults, Trial};
 use crate::run::faults::Aimed;
@@ -28,9 +29,11 @@ impl Started {
         trial: &Trial<'_>,
         observe: &mut dyn FnMut(&mut Engine),
     ) -> Result<Started, Checked> {
-        let failed = |name, how| Checked::violated(name, When::Always.word(), how, Time::ZERO);
-        let mut sim = caught(|| (experiment.scenario)(trial.seed))
-            .map_err(|panic| failed("the scenario can be set up", format!("it panicked: {panic}")))?;
+        let failed =
+            |name, origin, how| Checked::violated(name, When::Always, Breach::new(origin, how, Time::ZERO));
+        let mut sim = caught(|| (experiment.scenario)(trial.seed)).map_err(|panic| {
+            failed("the scenario can be set up", Origin::of_panic(&panic), format!("it panicked: {panic}"))
+        })?;
         let actual = sim.seed();
         assert!(
             actual == trial.seed,
@@ -53,7 +56,7 @@ impl Started {
                 (plan.clone(), Drawn::default())
             }
             Faults::Case(case) => {
-                case.apply(&mut sim).map_err(|problem| failed(CASE_FITS, problem))?;
+                case.apply(&mut sim).map_err(|problem| failed(CASE_FITS, Origin::default(), problem))?;
                 let later = case
                     .redrawn_from()
                     .map(|(from, seed)| experiment.faults.schedule(&mut sim, from, seed, lasts(seed)));

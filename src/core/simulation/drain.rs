@@ -52,7 +52,10 @@ impl Engine {
 
         let drained: Box<dyn Any> = std::mem::replace(&mut self.observers, others).remove(0);
         let mut metrics: Metrics = *drained.downcast().expect("the metrics are the only observer");
-        metrics.drain = Some(Drain { until: *ran.as_ref().unwrap_or(&self.now), panic: ran.err() });
+        metrics.drain = Some(Drain {
+            until: *ran.as_ref().unwrap_or(&self.now),
+            panic: ran.err().map(|panic| panic.text),
+        });
         metrics
     }
 }

@@ -62,7 +62,7 @@ impl Engine {
         environment.is_rehearsal = true;
         let happened = caught(|| self.world.apply(event, &mut *self.mail, &mut environment, &mut effects));
         self.world.counters_mut(node).draws = environment.draws;
-        happened.map(|()| effects)
+        happened.map(|()| effects).map_err(|panic| panic.text)
     }
 
     pub(crate) fn message(&self, letter: Letter) -> &dyn AnyValue {

@@ -18,7 +18,8 @@ mod sweep;
 mod trace;
 
 pub use crate::observe::trace::{Explanation, Label, Symptom};
-use crate::properties::judge::{CUT, Checked, without_reason};
+use crate::properties::judge::{CUT, Checked};
+use crate::properties::origin::ViolationKind;
 pub use account::{Entry, EntryKind};
 pub use excerpt::Excerpts;
 pub use export::Format;
@@ -168,6 +169,7 @@ impl Run {
         let mut reasons = self.checks.iter().zip(&self.recording.inconclusive);
         let inconclusive =
             reasons.find(|(own, _)| std::ptr::eq(*own, check)).and_then(|(_, why)| why.as_ref());
+        let has_reason = inconclusive.is_some() || breach.origin.kind != ViolationKind::False;
         if let Some(why) = inconclusive {
             breach.how.clone_from(why);
         } else if !check.is_judged() {
@@ -175,13 +177,13 @@ impl Run {
         }
         json.object(&[
             ("name", &|json| json.text(&check.name)),
-            ("when", &|json| json.text(check.when)),
+            ("when", &|json| json.text(check.when.word())),
             ("holds", &|json| json.plain(check.holds())),
             ("judged", &|json| json.plain(check.is_judged() && inconclusive.is_none())),
             ("reached", &|json| json.plain(check.reached)),
             ("at", &|json| json.plain(breach.at.as_nanoseconds())),
             ("how", &|json| json.text(&breach.how)),
-            ("hasReason", &|json| json.plain(breach.how != without_reason(breach.at))),
+            ("hasReason", &|json| json.plain(has_reason)),
             ("drawing", &|json| json.text(&breach.drawing)),
             ("moments", &|json| lesson::write_moments(json, &breach.moments)),
         ]);

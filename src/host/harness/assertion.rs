@@ -2,6 +2,8 @@
 
 use super::json::objects;
 use crate::message::shortened;
+use netsplit::check::shrink::{Origin, Site, ViolationKind};
+use netsplit::simulation::NodeId;
 use serde::Deserialize;
 use serde_json::{Map, Value};
 use std::time::Duration;
@@ -107,11 +109,15 @@ impl Record {
 }
 
 impl Assertion {
-    /// Returns the reason if it fails on the node with this name.
-    pub(super) fn result_on(&self, node: &str) -> Option<Result<(), String>> {
-        let (word, message) = (self.kind.word(), &self.message);
-        let reason = |circumstances| format!("{word} \"{message}\" fails on {node}{circumstances}");
-        self.result.clone().map(|result| result.map_err(reason))
+    /// Returns the origin and the reason if it fails on the node with this name.
+    pub(super) fn result_on(&self, node: NodeId, name: &str) -> Option<Result<(), (Origin, String)>> {
+        let Err(circumstances) = self.result.as_ref()? else { return Some(Ok(())) };
+
+        // The SDKs identify an assertion by its message.
+        let message = &self.message;
+        let site = Site::Reported(message.clone());
+        let origin = Origin::new(ViolationKind::Assertion).at(Some(site)).blaming(node);
+        Some(Err((origin, format!("{} \"{message}\" fails on {name}{circumstances}", self.kind.word()))))
     }
 }
 

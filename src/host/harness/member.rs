@@ -5,8 +5,10 @@ use super::commands::{FINAL_CHECK, LOAD};
 use super::state::{Harness, Order, State, TICK};
 use super::{FinalCheck, Load};
 use crate::colors::without_colors;
+use crate::ending::constant_words;
 use crate::message::shortened;
 use crate::notes::Note;
+use netsplit::check::shrink::{Origin, Site, ViolationKind};
 use netsplit::prelude::*;
 use netsplit::process::Caveat;
 use netsplit::process::sorted::Map;
@@ -58,6 +60,18 @@ impl Started {
             [] => String::new(),
             lines => format!(": {}", lines.join(" / ")),
         }
+    }
+
+    /// Returns how the command has failed on the node with this name, unless its status is zero.
+    fn result(&self, status: i32, node: NodeId, name: &str) -> Result<(), (Origin, String)> {
+        if status == 0 {
+            return Ok(());
+        }
+        let path = &self.path;
+        let error = self.last_lines.back().map_or("", String::as_str);
+        let site = Site::Reported(format!("{path}: {}", constant_words(error)));
+        let origin = Origin::new(ViolationKind::Exit(status)).at(Some(site)).blaming(node);
+        Err((origin, format!("{path} on {name} ended with status {status}{}", self.output(1))))
     }
 }
 
@@ -199,10 +213,7 @@ impl Member {
                 let is_judged = !(status == KILLED && (self.has_ended || state.killed.contains(&id)));
                 state.end(id, is_judged.then_some(status));
 
-                let failure = || {
-                    format!("{path} on {} ended with status {status}{}", ctx.name(node), command.output(1))
-                };
-                let result = if status == 0 { Ok(()) } else { Err((node, failure())) };
+                let result = command.result(status, node, &ctx.name(node));
                 state.record(Kind::Command, path, is_judged.then_some(result), Some(id));
             }
         }
@@ -245,7 +256,7 @@ fn read_record<P: Process>(state: &mut State, process: Option<u64>, record: Reco
 
 fn count<P: Process>(state: &mut State, process: Option<u64>, assertion: &Assertion, ctx: &Context<P>) {
     let node = ctx.id();
-    let result = assertion.result_on(&ctx.name(node)).map(|result| result.map_err(|reason| (node, reason)));
+    let result = assertion.result_on(node, &ctx.name(node));
     state.record(assertion.kind, &assertion.message, result, process);
 }
 

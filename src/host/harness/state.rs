@@ -1,6 +1,7 @@
 //! The state that the nodes of a harness share outside of the simulated network.
 
 use super::assertion::Kind;
+use netsplit::check::shrink::Origin;
 use netsplit::process::sorted::{Map, Set};
 use netsplit::simulation::time::Time;
 use netsplit::simulation::{NodeId, World};
@@ -67,8 +68,8 @@ pub(super) struct State {
     pub(super) disturbed: Set<u64>,
 }
 
-/// The node on which an assertion or a test command has failed, and the reason.
-type Failure = (NodeId, String);
+/// The origin of the failure of an assertion or a test command, and the reason.
+type Failure = (Origin, String);
 
 /// The assertions or test commands that a check is about.
 #[derive(Clone)]

@@ -28,7 +28,7 @@ use crate::node::Host;
 use crate::packet::Packet;
 use crate::streams::{SETUP, Streams};
 use client::Client;
-use netsplit::check::{Promise, Property};
+use netsplit::check::{Promise, Property, When};
 use netsplit::checker::transactions::Isolation;
 use netsplit::distribution::{Decimal, uniform};
 use netsplit::network::Link;
@@ -250,11 +250,10 @@ impl Test {
         };
         let answers = |client: &Client| client.flaw().map_or(Ok(()), |flaw| Err(flaw.to_string()));
         vec![
-            Property::always("no node ends", |world: &World| {
-                let ended = world.ids().find_map(|node| {
-                    Some(format!("{} {}", world.name(node), world.get::<Host>(node)?.ending()?))
-                });
-                ended.map_or(Ok(()), Err)
+            Property::blaming(When::Always, "no node ends", (), |(), world| {
+                let ended = world.ids().find_map(|node| Some((node, world.get::<Host>(node)?.read_exit()?)));
+                let Some((node, exit)) = ended else { return Ok(()) };
+                Err((exit.origin, format!("{} {}", world.name(node), exit.text)))
             }),
             Property::always("nodes print messages only", without(Streams::flaw)),
             Property::always("no node floods the network", without(Streams::flood)),

@@ -1,7 +1,9 @@
 //! The checks of programs that Rust tests and scenario files share.
 
 use super::Host;
+use crate::ending::Exit;
 use crate::harness::{Harness, Selection};
+use netsplit::check::shrink::{Origin, ViolationKind};
 use netsplit::check::{Property, When};
 use netsplit::internal::assertions::{Assertions, CHECK, Seeds};
 use netsplit::simulation::time::seconds;
@@ -16,7 +18,8 @@ pub(super) fn no_program_fails_with(advice: &'static str) -> Property<'static> {
     Property::blaming(When::Always, "no program fails", (), move |(), world| {
         let failed = hosts(world).find(|(_, host)| host.has_failed() && host.supervisor.due.is_none());
         let Some((node, host)) = failed else { return Ok(()) };
-        Err((node, format!("{} {}{advice}", world.name(node), host.ending().unwrap_or_default())))
+        let Exit { text, origin } = host.read_exit().unwrap_or_default();
+        Err((origin.blaming(node), format!("{} {text}{advice}", world.name(node))))
     })
 }
 
@@ -38,13 +41,13 @@ pub fn ends_with_status(nodes: &str, status: i32) -> Property<'static> {
     Property::blaming(When::EventuallyAfterHeal, &name, (), move |(), world| {
         let single = world.ids().filter(|node| world.name(*node) == nodes);
         world.role(&nodes).chain(single).try_for_each(|node| {
-            let state = match world.get::<Host>(node).map(Host::exit_status) {
+            let (kind, state) = match world.get::<Host>(node).map(Host::exit_status) {
                 Some(Some(actual)) if actual == status => return Ok(()),
-                Some(Some(actual)) => format!("ended with status {actual}"),
-                Some(None) => "has not ended".to_string(),
-                None => "is down".to_string(),
+                Some(Some(actual)) => (ViolationKind::Exit(actual), format!("ended with status {actual}")),
+                Some(None) => (ViolationKind::Liveness, "has not ended".to_string()),
+                None => (ViolationKind::Liveness, "is down".to_string()),
             };
-            Err((node, format!("{} {state}", world.name(node))))
+            Err((Origin::new(kind).blaming(node), format!("{} {state}", world.name(node))))
         })
     })
 }

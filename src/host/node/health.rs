@@ -3,6 +3,7 @@
 use super::Host;
 use super::checks::hosts;
 use crate::startup::{Health, Stage};
+use netsplit::check::shrink::{Origin, ViolationKind};
 use netsplit::check::{Property, When};
 use netsplit::simulation::time::Time;
 use netsplit::simulation::{NodeId, World};
@@ -35,9 +36,12 @@ pub fn no_dependency_fails() -> Property<'static> {
         if world.last_fault().is_some() || world.ready_at().is_some() {
             return Ok(());
         }
-        hosts(world)
-            .find_map(|(node, host)| Some((node, why_given_up(world, node, host)?)))
-            .map_or(Ok(()), Err)
+        for (node, host) in hosts(world) {
+            if let Some(why) = why_given_up(world, node, host) {
+                return Err((Origin::new(ViolationKind::Error).blaming(node), why));
+            }
+        }
+        Ok(())
     })
     .exercised_if(none_is_excused)
 }

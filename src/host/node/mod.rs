@@ -21,7 +21,7 @@ pub use account::last_lines;
 pub use health::no_dependency_fails;
 pub use seen::Line;
 
-use crate::ending::describe;
+use crate::ending::Exit;
 use crate::firewall::Firewall;
 use crate::harness::Member;
 use crate::memo::{Machine, Running};
@@ -195,12 +195,12 @@ impl Host {
             self.member.iter().for_each(|member| member.finish(ctx));
         } else if self.has_failed() {
             self.supervisor.failures.push(ctx.true_time());
-            self.supervisor.last_failure = self.ending().unwrap_or_default();
+            self.supervisor.last_failure = self.read_exit().unwrap_or_default();
             // Without its output, which would give a sweep a line for each seed.
-            ctx.caveat(Caveat::Restarted, describe(status, &[]));
+            ctx.caveat(Caveat::Restarted, Exit::new(status, &[]).text);
         } else {
             self.supervisor.failures.clear();
-            ctx.caveat(Caveat::Restarted, describe(status, &[]));
+            ctx.caveat(Caveat::Restarted, Exit::new(status, &[]).text);
         }
     }
 

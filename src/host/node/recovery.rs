@@ -2,6 +2,7 @@
 
 use super::Host;
 use super::checks::hosts;
+use crate::ending::Exit;
 use crate::restart::STABLE;
 use crate::startup::{Health, Ready};
 use netsplit::check::Property;
@@ -133,7 +134,7 @@ impl Host {
         if !self.has_finished() {
             how = format!("{how}; {}", wait_until(deadline(world, quiet), world, quiet)?);
         }
-        Err(Unmet::Violated(node, how))
+        Err(Unmet::overdue(node, how))
     }
 
     pub(super) fn stays_up(&self, node: NodeId, world: &World, quiet: Quiet) -> Result<(), Unmet> {
@@ -141,10 +142,10 @@ impl Host {
         let Some(&last) = failures.last().filter(|_| !self.has_finished()) else { return Ok(()) };
         let count = failures.len() - failures.partition_point(|at| *at <= quiet.since);
         if count > 1 && last > deadline(world, quiet) {
-            let (name, ending) = (world.name(node), &self.supervisor.last_failure);
-            let how =
-                format!("{name} has failed {count} times while no fault was in force, and last {ending}");
-            return Err(Unmet::Violated(node, how));
+            let name = world.name(node);
+            let Exit { text, origin } = self.supervisor.last_failure.clone();
+            let how = format!("{name} has failed {count} times while no fault was in force, and last {text}");
+            return Err(Unmet::Violated(origin.blaming(node), how));
         }
 
         // A loop can be slow, so a program that has failed without a fault must get further than it did then.

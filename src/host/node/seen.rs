@@ -2,7 +2,7 @@
 
 use super::Host;
 use crate::colors::shows;
-use crate::ending::{describe, describe_loop};
+use crate::ending::Exit;
 use crate::harness::Harness;
 use crate::inspection::Snapshot;
 use crate::memo::Running;
@@ -79,13 +79,17 @@ impl Host {
 
     /// Describes how the program has ended, with its panic, exception or signal: `ended with status 1: node.py:12: KeyError: 3`.
     pub fn ending(&self) -> Option<String> {
+        self.read_exit().map(|exit| exit.text)
+    }
+
+    pub(crate) fn read_exit(&self) -> Option<Exit> {
         let status = self.exit_status()?;
         let since = |start: Time| -> Vec<&str> {
             self.seen.lines.iter().filter(|line| line.true_time >= start).map(|line| &*line.text).collect()
         };
         Some(match self.seen.overrun {
-            Some((Overrun::EndlessLoop, at)) => describe_loop(&since(at)),
-            _ => describe(status, &since(Time::ZERO)),
+            Some((Overrun::EndlessLoop, at)) => Exit::of_loop(&since(at)),
+            _ => Exit::new(status, &since(Time::ZERO)),
         })
     }
 

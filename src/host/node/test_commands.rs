@@ -5,6 +5,7 @@ use super::checks::hosts;
 use super::recovery::{all, deadline, hosts_of, wait_until};
 use crate::harness::{Ending, FinalCheck, Harness, Load, Member, Progress, TestCommands};
 use netsplit::check::Property;
+use netsplit::check::shrink::{Origin, ViolationKind};
 use netsplit::internal::ending::{Quiet, Unmet};
 use netsplit::internal::programs::Reach;
 use netsplit::internal::tally::Lack;
@@ -84,7 +85,7 @@ fn have_commands_ended(world: &World, quiet: Quiet) -> Result<(), Unmet> {
 
     Err(match ending {
         Ending::Last(node, path) => {
-            Unmet::Violated(node, after_waiting(format!("{path} on {} has not ended", world.name(node)))?)
+            Unmet::overdue(node, after_waiting(format!("{path} on {} has not ended", world.name(node)))?)
         }
         Ending::Driver(path) => {
             Unmet::Inconclusive(Lack::Time, after_waiting(format!("{path} has not ended"))?)
@@ -111,7 +112,10 @@ pub fn passes_final_check(role: &str) -> Property<'static> {
             let name = world.name(node);
             match &host.final_check().expect("the role has a final check").progress {
                 Progress::Passed => Ok(()),
-                Progress::Failed(how) => Err(Unmet::Violated(node, format!("the command on {name} {how}"))),
+                Progress::Failed(how) => {
+                    let origin = Origin::new(ViolationKind::Error).blaming(node);
+                    Err(Unmet::Violated(origin, format!("the command on {name} {how}")))
+                }
                 _ if host.has_finished() => Err(Unmet::Inconclusive(
                     Lack::Time,
                     format!("it cannot run, since the program of {name} has ended"),

@@ -15,12 +15,13 @@ use crate::file::withheld::Withheld;
 use crate::file::{Matrix, Scenario, read_text, shipped};
 use crate::models::Models;
 use crate::page::{of_case, whole};
-use crate::runner::{Finished, OF_FAULTS, Observe, Runner, check_plan, reason};
+use crate::runner::{Finished, Observe, Runner, check_plan, reason};
 use crate::trust::{Boundary, Refusal, Resource};
 use anyhow::{Context, Result, anyhow, bail};
 use netsplit::check::shrink::{Case, Failure};
 use netsplit::fault::{FaultPlan, NESTS_FROM_ENGINE};
 use netsplit::internal::experiment::{Faults, Trial};
+use netsplit::internal::judge::CheckKind;
 use netsplit::internal::judge::{Checked, first_violated};
 use netsplit::simulation::page::Run;
 use netsplit::simulation::time::Time;
@@ -537,7 +538,7 @@ impl Saved {
             finished.with_context(|| format!("{}, in its scenario", self.name))
         };
         let mut finished = run(self.case.as_ref())?;
-        if self.file.violation().is_some_and(|violation| violation.when == OF_FAULTS) {
+        if self.file.violation().is_some_and(|violation| violation.when == CheckKind::Faults.word()) {
             return Ok(finished.with_inert_faults());
         }
         let Some(case) = &self.case else { return Ok(finished) };
@@ -570,7 +571,8 @@ impl Saved {
             None => {
                 let was_violated =
                     |check: &&Checked| self.file.violations.iter().any(|old| old.check == check.name);
-                first_violated(finished.checks.iter().filter(was_violated)).filter(|it| it.when != OF_FAULTS)
+                first_violated(finished.checks.iter().filter(was_violated))
+                    .filter(|it| it.when != CheckKind::Faults)
             }
         }
     }

@@ -6,7 +6,7 @@ mod redaction;
 mod secret_files;
 
 use crate::page::of_case;
-use crate::runner::{Finished, OF_FAULTS, Observe, Runner};
+use crate::runner::{Finished, Observe, Runner};
 use anyhow::Result;
 use file::{FailureFile, Saved};
 use netsplit::check::Way;
@@ -14,6 +14,7 @@ use netsplit::check::shrink::{Case, Failure, Shrinking};
 use netsplit::internal::experiment::Trial;
 use netsplit::internal::finding::Finding;
 use netsplit::internal::judge::Checked;
+use netsplit::internal::judge::{Breach, CheckKind};
 use netsplit::simulation::page::Run;
 
 /// Stands for the digest of a case if there was no time to run it.
@@ -84,7 +85,7 @@ impl Counterexample {
     /// Shrinks the finding, and adds the result to the file.
     pub fn shrink(&mut self, runner: &Runner, shrinking: &Shrinking<'_>) -> Result<()> {
         let finding = &mut self.finding;
-        if shrinking.options.runs == 0 || finding.violated.when == OF_FAULTS {
+        if shrinking.options.runs == 0 || finding.violated.when == CheckKind::Faults {
             return Ok(());
         }
         // `netsplit shrink` asks for it explicitly, so the model cannot refuse.
@@ -111,8 +112,9 @@ impl Counterexample {
             }
             // The case is worth more than its digest.
             None if is_cancelled => {
-                let failure = shrunk.failure.clone();
-                let violated = Checked::violated(check, finding.violated.when, failure.how, failure.time);
+                let Failure { origin, how, time, .. } = shrunk.failure.clone();
+                let violated =
+                    Checked::violated(check, finding.violated.when, Breach::new(origin, how, time));
                 file.set_shrunk(&shrunk.case, NO_DIGEST, &violated);
             }
             None => finding.set_unrepeatable(&runner.experiment, 1, 0),

@@ -9,11 +9,13 @@ use crate::arguments::PlotOptions;
 use crate::system::terminal::{quoted_path, say_aside};
 use anyhow::{Result, anyhow, bail};
 use netsplit::check::shrink::Case;
+use netsplit::check::shrink::Origin;
 use netsplit::check::{Way, When};
 use netsplit::fault::FaultKind;
 use netsplit::internal::driver::{Event, Remark};
 use netsplit::internal::figures::{Examples, Key, Theory, Wanted};
 use netsplit::internal::finding::Memo;
+use netsplit::internal::judge::Breach;
 use netsplit::internal::judge::Checked;
 use netsplit::internal::search::Found;
 use netsplit::internal::tally::Tally;
@@ -267,7 +269,8 @@ impl Row {
             let Some(seed) = check.lowest_failing else { continue };
             let how =
                 "a part has this violation; if another engine ran it, replay the failure file beside that part".to_string();
-            let violated = Checked::violated(&check.name, When::Always.word(), how, Time::ZERO);
+            let breach = Breach::new(Origin::default(), how, Time::ZERO);
+            let violated = Checked::violated(&check.name, When::Always, breach);
             self.add_failure(Case { seed, ..Case::default() }, violated);
         }
     }

@@ -4,8 +4,8 @@ pub use crate::properties::property::liveness::Quiet;
 
 use crate::base::node::NodeId;
 use crate::nodes::process::Value;
-use crate::properties::blame::blame;
 use crate::properties::inconclusive::Lack;
+use crate::properties::origin::{Origin, ViolationKind};
 use crate::properties::property::liveness::{Decision, Kind};
 use crate::properties::property::{Memory, Property, When};
 use crate::world::World;
@@ -16,9 +16,15 @@ use crate::world::World;
 pub enum Unmet {
     /// The run must go on. A property may answer this only for a limited time.
     Pending,
-    /// With the node that is at fault.
-    Violated(NodeId, String),
+    Violated(Origin, String),
     Inconclusive(Lack, String),
+}
+
+impl Unmet {
+    /// Returns the violation that `node` has not done something in time.
+    pub fn overdue(node: NodeId, how: String) -> Unmet {
+        Unmet::Violated(Origin::new(ViolationKind::Liveness).blaming(node), how)
+    }
 }
 
 impl<'a> Property<'a> {
@@ -29,16 +35,12 @@ impl<'a> Property<'a> {
         start: T,
         holds: impl Fn(&mut T, &World, Quiet) -> Result<(), Unmet> + Send + Sync + 'a,
     ) -> Self {
-        let own_name = name.to_string();
         let decide =
             move |memory: &mut Memory, world: &World, quiet| match holds(memory.value(), world, quiet) {
                 Ok(()) => Some(Decision::Holds),
                 Err(Unmet::Pending) => None,
                 Err(Unmet::Inconclusive(lack, why)) => Some(Decision::Inconclusive(lack.because(why))),
-                Err(Unmet::Violated(node, how)) => {
-                    blame(&own_name, node);
-                    Some(Decision::Violated(how))
-                }
+                Err(Unmet::Violated(origin, how)) => Some(Decision::Violated(origin, how)),
             };
 
         let property = Property::remembering(When::EventuallyAfterHeal, name, start, |_, _| true);

@@ -5,6 +5,7 @@ use crate::base::sorted::Set;
 use crate::base::time::{Duration, Time};
 use crate::nodes::process::{Process, Value};
 use crate::properties::inconclusive::Inconclusive;
+use crate::properties::origin::Origin;
 use crate::world::World;
 use std::sync::OnceLock;
 
@@ -86,7 +87,7 @@ pub(crate) struct Outstanding {
 #[derive(Clone)]
 pub(crate) enum Decision {
     Holds,
-    Violated(String),
+    Violated(Origin, String),
     Inconclusive(Inconclusive),
 }
 
@@ -95,7 +96,7 @@ impl Decision {
     pub(crate) fn is_bad(&self) -> bool {
         match self {
             Decision::Holds => false,
-            Decision::Violated(_) => true,
+            Decision::Violated(..) => true,
             Decision::Inconclusive(inconclusive) => inconclusive.kind.may_hide_violation(),
         }
     }

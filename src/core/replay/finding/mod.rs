@@ -116,7 +116,7 @@ impl Finding {
 
     /// Returns the seed, if its run violates a liveness check without any fault.
     pub fn seed_stuck_without_faults(&self) -> Option<u64> {
-        if self.case.faults.is_empty() && self.violated.when == When::EventuallyAfterHeal.word() {
+        if self.case.faults.is_empty() && self.violated.must_hold(When::EventuallyAfterHeal) {
             self.seed()
         } else {
             None

@@ -1,7 +1,7 @@
 //! Renders a finding for the terminal and for JUnit.
 
 use super::{Finding, Nondeterminism, Trace};
-use crate::properties::judge::without_reason;
+use crate::properties::origin::ViolationKind;
 use crate::replay::report::Document;
 use crate::replay::shrink::{Shrunk, Size};
 use crate::run::case::{Base, Failure};
@@ -101,8 +101,8 @@ pub fn headline(failure: &Failure) -> Document {
 }
 
 /// Like [`headline`], with a `remark` before the name of the check.
-pub(crate) fn headline_with(Failure { property, how, time }: &Failure, remark: &str) -> Document {
-    if *how == without_reason(*time) {
+pub(crate) fn headline_with(Failure { property, how, origin, .. }: &Failure, remark: &str) -> Document {
+    if origin.kind == ViolationKind::False {
         return Document::from(format!("{remark}`{property}` is violated: {how}"));
     }
     let mut lines = how.lines();

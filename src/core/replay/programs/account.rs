@@ -2,7 +2,6 @@
 
 use crate::base::caught::caught;
 use crate::base::node::NodeId;
-use crate::properties::blame::record_blame;
 use crate::properties::involved::needed;
 use crate::properties::judge::{Checked, violation_of};
 use crate::run::experiment::{Experiment, Run, Stop, Trial};
@@ -25,17 +24,16 @@ fn try_account(experiment: &Experiment<'_>, trial: &Trial<'_>, name: &str) -> Op
     let mut observer = Some((programs.observer)(unstarted.world())?);
 
     let mut attached = None;
-    let (run, blamed) = record_blame(name, || {
-        experiment.run(&Trial { stop: Stop::At(name), ..*trial }, &mut |sim| {
-            sim.detach_all();
-            attached = observer.take().map(|observer| sim.observe_any(observer));
-        })
+    let run = experiment.run(&Trial { stop: Stop::At(name), ..*trial }, &mut |sim| {
+        sim.detach_all();
+        attached = observer.take().map(|observer| sim.observe_any(observer));
     });
     let Run { sim, checks, .. } = run.ok()?;
 
     let check = violation_of(&checks, name)?;
     let (world, observer) = (sim.world(), sim.observer_at(attached?));
-    let subject = blamed.or_else(|| subject(experiment, check, world));
+    let culprit = check.breach.as_ref()?.origin.culprit;
+    let subject = culprit.or_else(|| subject(experiment, check, world));
     Some((programs.account)(&Violated { world, observer, check, subject }))
 }
 

@@ -3,7 +3,6 @@
 use crate::base::node::NodeId;
 use crate::base::time::Time;
 use crate::faults::fault::{Fault, Stall, ThreadFault};
-use crate::properties::blame::record_blame;
 use crate::replay::shrink::{Mode, Options, Shrinking, Shrunk, Subject};
 use crate::run::case::{Case, Failure, Spell};
 
@@ -177,8 +176,8 @@ impl Search<'_> {
         self.rest.faults.iter().find_map(restarted).filter(|_| !self.is_stopped())?;
 
         let whole = joined(&self.rest, &self.threads);
-        let ((_, happened), blamed) = record_blame(&self.failure.property, || watch(&whole));
-        let node = blamed?;
+        let (failure, happened) = watch(&whole);
+        let node = failure?.origin.culprit?;
         let own = Vec::from_iter(happened.iter().filter(|(other, _)| *other == node).map(|(_, it)| *it));
         let last_start = own.iter().rposition(|fault| matches!(fault, ThreadFault::Schedule(_)))?;
 

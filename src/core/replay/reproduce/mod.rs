@@ -9,7 +9,7 @@ use crate::base::caught::caught;
 use crate::base::node::NodeId;
 use crate::base::time::{Time, seconds};
 use crate::faults::fault::{Fault, FaultKind};
-use crate::properties::judge::{Checked, Haste, violation_of};
+use crate::properties::judge::{CheckKind, Checked, Haste, violation_of};
 use crate::properties::promise::Promise;
 use crate::properties::property::When;
 use crate::replay::programs::memo::Memo;
@@ -113,7 +113,7 @@ impl<'r> Reproduction<'r> {
             earliest.get_or_init(|| ready.unwrap_or(Time::ZERO));
         };
         // A history is checked at the end of its run, but the liveness phases add nothing to its violation.
-        let is_of_history = violated.when == Promise::WHEN
+        let is_of_history = violated.when == CheckKind::History
             && is_unsafe(experiment, violated)
             && matches!(experiment.end, End::Settled { .. });
         let limit = AtomicU64::new(u64::MAX);

@@ -8,8 +8,7 @@ use super::Reproduction;
 use crate::base::caught::caught;
 use crate::base::time::{Duration, Time};
 use crate::network::{Address, Fate};
-use crate::properties::judge::Checked;
-use crate::properties::promise::Promise;
+use crate::properties::judge::{CheckKind, Checked};
 use crate::properties::property::Phase;
 use crate::replay::regressions::{Bounds, EARLIER, Kept};
 use crate::replay::shrink::{Mode, Options, Ran, Shrinking, Shrunk, Size, Subject, shrink as minimize};
@@ -222,7 +221,7 @@ impl Search<'_> {
     /// Removes whole clients, and returns how many. Only a consistency guarantee is known to hold for every workload.
     fn remove_clients(&mut self) -> usize {
         let Search { experiment, violated, world, .. } = *self;
-        if violated.when != Promise::WHEN {
+        if violated.when != CheckKind::History {
             return 0;
         }
 

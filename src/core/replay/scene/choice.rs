@@ -53,7 +53,7 @@ impl Ending<'_> {
         let case = self.case.filter(|case| case.items() <= MAX_ITEMS);
 
         // The words and the nodes of the violation. A panic cannot be asked again, so its message has ids.
-        let Breach { how, at, moments, .. } = violated.breach.clone().unwrap_or_default();
+        let Breach { how, at, moments, .. } = *violated.breach.clone().unwrap_or_default();
         let property = experiment.properties.iter().find(|property| property.name == violated.name);
         let reason = property.and_then(|property| Reason::of(property, memory, world));
         let ids = if reason.is_none() && moments.is_empty() { unnamed(&how, world) } else { Set::new() };

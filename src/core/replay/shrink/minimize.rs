@@ -14,7 +14,6 @@ use crate::base::sorted::{LargeSet, Map, Set};
 use crate::base::time::{Time, nanoseconds_of};
 use crate::faults::fault::{Change, Edit};
 use crate::network::Address;
-use crate::properties::blame::record_blame;
 use crate::properties::property::Phase;
 use crate::run::case::{Base, Case, Failure, Spell};
 use crate::run::heard::Heard;
@@ -458,7 +457,9 @@ impl Minimizer<'_> {
         // The program that violates the property must stay. The run that names it comes from the memo, if there is one.
         let mut culprit = None;
         if self.subject.is_costly() && !self.is_stopped() {
-            (_, culprit) = record_blame(&self.target.property, || self.listen(&self.best.clone()));
+            self.runs += 1;
+            let ran = self.subject.spend(&self.best, Mode::Listening);
+            culprit = ran.failure.and_then(|failure| failure.origin.culprit);
         }
 
         for &node in heard.clients.iter().chain(&heard.nodes) {

@@ -1,6 +1,7 @@
 //! Tests of the text format, and of the search on functions that stand in for runs.
 
 use super::*;
+use crate::base::caught::caught;
 use crate::base::clock::Offset;
 use crate::base::node::NodeId;
 use crate::base::sorted::{Map, Set};
@@ -8,6 +9,7 @@ use crate::base::test_sizes::sized;
 use crate::base::time::{Duration, Time, milliseconds, seconds};
 use crate::faults::fault::{Edit, Fault, FaultPlan};
 use crate::network::links::Links;
+use crate::properties::origin::{Origin, ViolationKind};
 use crate::run::case::*;
 use crate::run::heard::Heard;
 
@@ -88,26 +90,25 @@ fn a_plan_is_spells_and_back() {
     assert_eq!(Case::new(1, &plan, &[]).plan(), plan);
 }
 
-#[test]
-fn two_panics_are_alike_if_they_are_at_the_same_place() {
-    let failure = |how: &str| Failure { property: "p".to_string(), how: how.to_string(), time: Time::ZERO };
-    let first = failure("two commands, 1 and 2, at models/src/learner.rs:90:9, at 1.5s");
-    assert!(first.is_like(&failure("two commands, 3 and 4, at models/src/learner.rs:90:9, at 2s")));
-    assert!(!first.is_like(&failure("two commands, 3 and 4, at models/src/learner.rs:91:9, at 2s")));
-    assert!(failure("it does not hold").is_like(&failure("it does not hold within 5s")));
+fn failure(origin: Origin, time: Time) -> Failure {
+    Failure { property: "p".to_string(), how: String::new(), time, origin }
 }
 
 #[test]
-fn two_violations_of_a_property_differ_if_their_reasons_do() {
-    let failure = |how: &str| Failure { property: "p".to_string(), how: how.to_string(), time: Time::ZERO };
-    let first = failure("140 operations passed in the second before 3.2s");
-    assert!(first.is_like(&failure("101 operations passed in the second before 1s")));
-    assert!(!first.is_like(&failure("the clients have made no requests at all")));
+fn two_panics_are_alike_if_they_are_at_the_same_site() {
+    let of = |panic| failure(Origin::of_panic(&panic), Time::ZERO);
+    let here = |message: &str| caught(|| assert!(message.is_empty(), "{message}")).unwrap_err();
+    let there = |message: &str| caught(|| assert!(message.is_empty(), "{message}")).unwrap_err();
+    assert!(of(here("two commands")).is_like(&of(here("a gap, see a.rs:1:1"))));
+    assert!(!of(here("two commands")).is_like(&of(there("two commands"))));
+}
 
-    let ended =
-        |cause| failure(&format!("client ended with status 1: {cause} (if that is intended, call it)"));
-    assert!(ended("lost 3 writes").is_like(&ended("lost 1 write")));
-    assert!(!ended("lost 3 writes").is_like(&ended("server unreachable")));
+#[test]
+fn two_violations_of_a_check_differ_by_their_kinds_and_not_by_their_culprits() {
+    let of = |kind, node| failure(Origin::new(kind).blaming(NodeId::new(node)), Time::ZERO);
+    assert!(of(ViolationKind::Exit(1), 0).is_like(&of(ViolationKind::Exit(1), 1)));
+    assert!(!of(ViolationKind::Exit(1), 0).is_like(&of(ViolationKind::Exit(139), 0)));
+    assert!(!of(ViolationKind::Liveness, 0).is_like(&of(ViolationKind::GivenUp, 0)));
 }
 
 /// A stand-in for a scenario that fails if a case contains certain faults and edits.
@@ -128,8 +129,7 @@ impl Needs {
         };
         let has_edit = |place: &usize| case.edits.contains(&given.edits[*place]);
         let fails = faults.iter().all(has_fault) && edits.iter().all(has_edit);
-        let (property, how) = ("p".to_string(), "it does not hold".to_string());
-        fails.then_some(Failure { property, how, time: at(seconds(2_000)) })
+        fails.then_some(failure(Origin::default(), at(seconds(2_000))))
     }
 }
 
@@ -225,8 +225,7 @@ fn costly_runs_are_saved() {
         if !case.faults.iter().any(restarts) || !case.absent.is_empty() {
             return Ran { heard, ..Ran::default() };
         }
-        crate::properties::blame::blame("p", client);
-        let failure = Failure { property: "p".to_string(), how: String::new(), time: at(seconds(9)) };
+        let failure = failure(Origin::default().blaming(client), at(seconds(9)));
         Ran { failure: Some(failure), heard, events: 0 }
     };
 
@@ -260,7 +259,7 @@ fn a_repair_is_never_rounded_into_the_time_for_recovery() {
     let case: Case = "seed 1\ncrash n0 at 0.1s until 0.96s".parse().expect("a case");
     let end = |case: &Case| case.faults.first()?.until;
     let run = |other: &Case, _| {
-        let failure = Failure { property: "p".to_string(), how: String::new(), time: at(seconds(1)) };
+        let failure = failure(Origin::default(), at(seconds(1)));
         Ran { failure: (end(other) >= end(&case)).then_some(failure), ..Ran::default() }
     };
 

@@ -23,7 +23,7 @@ use crate::base::sorted::{Map, Set};
 use crate::base::time::Time;
 use crate::faults::fault::{Edit, Fault, FaultPlan};
 use crate::network::Network;
-use crate::properties::judge::NAMES_LIMIT;
+use crate::properties::origin::Origin;
 use crate::simulation::Engine;
 use crate::world::World;
 use std::time::Duration;
@@ -115,43 +115,18 @@ pub struct Failure {
     pub how: String,
     /// When the violation was detected.
     pub time: Time,
+    /// Its kind and its site.
+    pub origin: Origin,
 }
 
 impl Failure {
-    /// Returns whether two runs failed in the same way: by the same property, for a similar reason, and at the same place if
-    /// there was a panic. Reasons are similar if a third of the words of the shorter one are in the other; numbers do not count.
-    pub fn is_like(&self, other: &Failure) -> bool {
+    /// Returns whether two runs have failed in the same way. The culprit does not count, because the same
+    /// error of another replica is the same bug.
+    pub(crate) fn is_like(&self, other: &Failure) -> bool {
         self.property == other.property
-            && place(&self.how) == place(&other.how)
-            && are_similar(&self.how, &other.how)
+            && self.origin.kind == other.origin.kind
+            && self.origin.site == other.origin.site
     }
-}
-
-fn are_similar(one: &str, other: &str) -> bool {
-    let reasons = [one, other].map(without_common_words);
-    let [one, other] = reasons.each_ref().map(|reason| {
-        reason.split(|c: char| !c.is_alphabetic()).filter(|word| word.len() > 2).collect::<Set<&str>>()
-    });
-    3 * one.iter().filter(|word| other.contains(*word)).count() >= one.len().min(other.len())
-}
-
-/// Removes the advice from a reason, and the words with which any program fails. The node's name goes with them, because
-/// the same error of another replica is the same failure. The tests of `netsplit-host` check that it still uses these words.
-fn without_common_words(reason: &str) -> String {
-    let reason = reason.split_once(" ended with status ").map_or(reason, |(_, cause)| cause);
-    let reason = reason.split_once(" (if that is intended").map_or(reason, |(cause, _)| cause);
-    reason.replace(NAMES_LIMIT, "")
-}
-
-/// Returns the source location, such as `src/a.rs:7:9`, at the end of a panic message.
-fn place(how: &str) -> Option<&str> {
-    let is_number = |part: &str| !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_digit());
-    let mut words = how.split_whitespace().map(|word| word.trim_end_matches(','));
-    words.rfind(|word| {
-        let mut parts = word.rsplitn(3, ':');
-        let (column, line) = (parts.next().unwrap_or(""), parts.next().unwrap_or(""));
-        is_number(column) && is_number(line) && parts.next().is_some()
-    })
 }
 
 impl Spell {

@@ -1,7 +1,7 @@
 //! Decides whether the functions of async clients return. Their last assertions are the test.
 
 use super::clock::{Moment, USUAL_WAIT};
-use super::view::{View, Watcher, inconclusive};
+use super::view::{View, Watcher, inconclusive, violated};
 use crate::base::node::NodeId;
 use crate::faults::nemesis::table;
 use crate::nodes::process::Unfinished;
@@ -42,7 +42,7 @@ impl<'p> Finishing<'p> {
         // A client gets at least `within`, and is not blamed while a fault is in force.
         let is_late = clock.next.since(self.start.time) > within;
         let violation = |how: String, since| match sim.world().is_whole() {
-            true => Break(Decision::Violated(format!("{how}; {}; {ADVICE}", view.waited(since)))),
+            true => Break(violated(format!("{how}; {}; {ADVICE}", view.waited(since)))),
             false => Continue(false),
         };
 

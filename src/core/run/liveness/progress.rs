@@ -7,6 +7,7 @@ use super::clock::Moment;
 use super::view::{View, Watcher, inconclusive};
 use crate::base::time::Time;
 use crate::properties::inconclusive::Lack;
+use crate::properties::origin::ViolationKind;
 use crate::properties::property::Memory;
 use crate::properties::property::liveness::{Count, Decision};
 use crate::simulation::operations::{Operation, Step};
@@ -173,7 +174,7 @@ impl Serving {
         let mut how = format!("no {} succeeds: clients give up after {failures} failures", name_of(kind));
         how += &format!(" since {}{}", demand.since.time.brief(), view.about_errors());
         how.extend(view.lasting_faults().map(|faults| format!("; {faults}")));
-        Some(view.ends_badly(how))
+        Some(view.ends_badly(ViolationKind::Liveness, how))
     }
 
     /// Returns whether clients wait for a kind that has not succeeded yet, or that has since ceased to.
@@ -349,9 +350,10 @@ fn on_starvation(view: &View<'_>) -> Option<Decision> {
     let client = sim.world().name(wait.last.client);
     let operation = view.describe(&wait.last);
     let waited = view.waited(wait.since);
-    Some(view.ends_badly(format!(
-        "{client} is never served, although others are: it last tries {operation}; {waited}"
-    )))
+    Some(view.ends_badly(
+        ViolationKind::Liveness,
+        format!("{client} is never served, although others are: it last tries {operation}; {waited}"),
+    ))
 }
 
 fn name_of(kind: &str) -> String {

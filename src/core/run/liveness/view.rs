@@ -9,6 +9,7 @@ use crate::observe::record::text_up_to;
 use crate::properties::inconclusive::Lack;
 use crate::properties::involved::Reason;
 use crate::properties::judge::NAMES_LIMIT;
+use crate::properties::origin::{Origin, ViolationKind};
 use crate::properties::property::liveness::{Decision, Phase};
 use crate::properties::property::{Memory, Property};
 use crate::simulation::Engine;
@@ -49,6 +50,10 @@ pub(super) struct View<'v> {
 
 pub(super) fn inconclusive(lack: Lack, why: impl Into<String>) -> Decision {
     Decision::Inconclusive(lack.because(why))
+}
+
+pub(super) fn violated(how: String) -> Decision {
+    Decision::Violated(Origin::new(ViolationKind::Liveness), how)
 }
 
 impl View<'_> {
@@ -114,7 +119,7 @@ impl View<'_> {
             Step::TimedOut => "times out",
             _ => "fails",
         };
-        Some(self.ends_badly(format!(
+        Some(self.ends_badly(ViolationKind::GivenUp, format!(
             "{client} gives up: {} of {} {outcome}, although no fault or loss touches it{}; if that is correct, let it retry, or call allow_inconclusive() on the `Property`",
             self.describe(operation),
             operation.invoked.brief(),
@@ -123,8 +128,11 @@ impl View<'_> {
     }
 
     /// Returns the verdict on a run in which one client fares badly. A model under overload does so, and is only inconclusive.
-    pub(super) fn ends_badly(&self, how: String) -> Decision {
-        if self.property.is_optional { inconclusive(Lack::Time, how) } else { Decision::Violated(how) }
+    pub(super) fn ends_badly(&self, kind: ViolationKind, how: String) -> Decision {
+        if self.property.is_optional {
+            return inconclusive(Lack::Time, how);
+        }
+        Decision::Violated(Origin::new(kind), how)
     }
 
     /// Returns the property's own reason, with the names of nodes.
@@ -169,7 +177,7 @@ impl View<'_> {
 
         let clauses =
             [Some(what.to_string()), Some(waited), self.lasting_faults().or_else(|| self.sim.overload())];
-        Decision::Violated(Vec::from_iter(clauses.into_iter().flatten()).join("; "))
+        violated(Vec::from_iter(clauses.into_iter().flatten()).join("; "))
     }
 
     pub(super) fn out_of_time(&self) -> Decision {

@@ -1,9 +1,10 @@
 //! The liveness phases of a run with a fixed end. It is measured up to that end, so each phase runs on a copy.
 
 use super::{Cut, IsOver, Purpose, Runner};
-use crate::base::caught::caught;
+use crate::base::caught::{Panic, caught};
 use crate::base::time::Time;
 use crate::properties::judge::{Haste, Judge};
+use crate::properties::origin::Origin;
 use crate::properties::property::liveness::Decision;
 use crate::run::experiment::{Experiment, Stop, Trial};
 use crate::run::start::Started;
@@ -50,13 +51,13 @@ pub(super) fn watch(runner: &mut Runner<'_, '_>, checks: &[usize]) -> Result<(),
 }
 
 /// The panic of a property violates only that, and the panic of a handler all that are undecided.
-fn blame_panic(sim: &Engine, judge: &mut Judge<'_>, checks: &[usize], panic: &str) {
+fn blame_panic(sim: &Engine, judge: &mut Judge<'_>, checks: &[usize], panic: &Panic) {
     let panics = |index: &&usize| caught(|| judge.property(**index).holds(sim.world())).is_err();
     let culprit = checks.iter().find(panics);
 
     let how = format!("a panic in the liveness phase, at {}: {panic}", sim.now());
     for index in culprit.map_or(checks, std::slice::from_ref) {
-        judge.decide(*index, Decision::Violated(how.clone()), sim.now());
+        judge.decide(*index, Decision::Violated(Origin::of_panic(panic), how.clone()), sim.now());
     }
 }
 

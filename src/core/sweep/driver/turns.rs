@@ -222,5 +222,5 @@ impl<'t> Turns<'t> {
 
 /// Unlike a violation in a history, one in a state cannot be due to an early end of its run.
 fn has_violated_state(tally: &Tally) -> bool {
-    tally.checks.iter().any(|check| check.violated > 0 && check.when == When::Always.word())
+    tally.checks.iter().any(|check| check.violated > 0 && check.when == When::Always.into())
 }

@@ -13,7 +13,8 @@ use crate::base::sorted::Set;
 use crate::base::time::Time;
 use crate::explorer::{Cause, Counterexample, Exploration, Explored, Verdict};
 use crate::faults::fault::{Change, Edit, Fault};
-use crate::properties::judge::Checked;
+use crate::properties::judge::{Breach, Checked};
+use crate::properties::origin::Origin;
 use crate::properties::promise::Promise;
 use crate::properties::property::{Property, When};
 use crate::run::case::{Base, Case};
@@ -153,7 +154,7 @@ impl<'e> Exhaustive<'e> {
         let sim = caught(|| (experiment.scenario)(0)).ok()?;
         let budget = Budget { drops: if sim.loses_messages() { TO_REST.drops } else { 0 }, ..TO_REST };
         let searched = caught(|| exploration(experiment, budget, &sim, states, goes_on).dead_end(&checks));
-        let path = searched.map_err(|why| say(Remark::Unsearchable { why })).ok()??;
+        let path = searched.map_err(|panic| say(Remark::Unsearchable { why: panic.text })).ok()??;
 
         confirm(experiment, &path, &sim, goes_on).map_err(|why| say(why.remark(path))).ok()
     }
@@ -196,7 +197,8 @@ impl<'e> Exhaustive<'e> {
                 }
             });
             self.is_impossible = verdict.is_err();
-            let Verdict::Violated(path) = verdict.map_err(|why| say(Remark::Unsearchable { why })).ok()?
+            let Verdict::Violated(path) =
+                verdict.map_err(|panic| say(Remark::Unsearchable { why: panic.text })).ok()?
             else {
                 continue;
             };
@@ -256,7 +258,8 @@ fn unrepeated(path: &Counterexample) -> Seen {
         _ => &path.property,
     };
     let how = format!("{reason}, after {} steps of exhaustive search", path.steps.len());
-    (Case::default(), Checked::violated(&check_of(path), When::Always.word(), how, Time::ZERO))
+    let breach = Breach::new(Origin::default(), how, Time::ZERO);
+    (Case::default(), Checked::violated(&check_of(path), When::Always, breach))
 }
 
 fn exploration<'e>(

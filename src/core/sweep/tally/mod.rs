@@ -17,9 +17,8 @@ pub use verdicts::{Allowed, Extent, Gap, Status, Verdict, Verdicts};
 
 use crate::base::sorted::{Map, Set};
 use crate::faults::nemesis::Nemesis;
-use crate::properties::judge::Checked;
+use crate::properties::judge::{CheckKind, Checked};
 use crate::properties::programs::assertions::Assertions;
-use crate::properties::promise::Promise;
 use crate::properties::property::When;
 use crate::run::experiment::{Experiment, is_built_in};
 use crate::simulation::Caveats;
@@ -77,7 +76,7 @@ pub struct Tally {
 #[non_exhaustive]
 pub struct CheckTally {
     pub name: String,
-    pub when: String,
+    pub when: CheckKind,
     /// The number of seeds in which it had something to check.
     pub exercised: u64,
     pub violated: u64,
@@ -113,8 +112,8 @@ pub struct Unjudged {
 impl Tally {
     /// Returns the tally of no runs.
     pub fn new(experiment: &Experiment<'_>) -> Tally {
-        let properties = experiment.properties.iter().map(|it| CheckTally::new(&it.name, it.when.word()));
-        let promises = experiment.promises.iter().map(|it| CheckTally::new(it.name(), Promise::WHEN));
+        let properties = experiment.properties.iter().map(|it| CheckTally::new(&it.name, it.when.into()));
+        let promises = experiment.promises.iter().map(|it| CheckTally::new(it.name(), CheckKind::History));
         let checks: Vec<CheckTally> = properties.chain(promises).collect();
 
         let nemesis = &experiment.faults.nemesis;
@@ -135,7 +134,7 @@ impl Tally {
         for (index, check) in other.checks.iter().enumerate() {
             // A part of a simulation may bring a check with the same name as the user's.
             let namesakes = other.checks[..index].iter().filter(|earlier| earlier.name == check.name).count();
-            self.check(&check.name, &check.when, namesakes).merge(check);
+            self.check(&check.name, check.when, namesakes).merge(check);
         }
 
         for (kind, (occurred, had_effect)) in &other.faults {
@@ -179,7 +178,7 @@ impl Tally {
 
     /// Adds why no timed run confirms a violation that exhaustive search has found.
     pub(crate) fn add_unconfirmed(&mut self, check: &str, why: &str) {
-        self.check(check, When::Always.word(), 0).unconfirmed = Some(why.to_string());
+        self.check(check, When::Always.into(), 0).unconfirmed = Some(why.to_string());
     }
 
     /// Adds a violation that a search strategy has found.
@@ -211,7 +210,7 @@ impl Tally {
     }
 
     /// Returns the check that follows so many `namesakes`, and adds it if it is new.
-    fn check(&mut self, name: &str, when: &str, namesakes: usize) -> &mut CheckTally {
+    fn check(&mut self, name: &str, when: CheckKind, namesakes: usize) -> &mut CheckTally {
         let known = (0..self.checks.len()).filter(|index| self.checks[*index].name == name).nth(namesakes);
         let index = known.unwrap_or_else(|| {
             let index = self.planned + self.checks[self.planned..].partition_point(|it| *it.name <= *name);
@@ -223,8 +222,8 @@ impl Tally {
 }
 
 impl CheckTally {
-    fn new(name: &str, when: &str) -> CheckTally {
-        CheckTally { name: name.to_string(), when: when.to_string(), ..CheckTally::default() }
+    fn new(name: &str, when: CheckKind) -> CheckTally {
+        CheckTally { name: name.to_string(), when, ..CheckTally::default() }
     }
 
     fn merge(&mut self, other: &CheckTally) {
@@ -241,6 +240,6 @@ impl CheckTally {
     }
 
     pub fn is_reachable(&self) -> bool {
-        self.when == When::Reachable.word()
+        self.when == When::Reachable.into()
     }
 }

@@ -132,7 +132,7 @@ impl Sweep<'_> {
         Self::assert_repeats(&finding);
 
         let run = self.experiment.run(&finding.up_to_violation(), &mut Engine::detach_all);
-        let Failure { property, how, time } = finding.failure();
+        let Failure { property, how, time, .. } = finding.failure();
         Violation {
             property,
             how,

@@ -1,7 +1,6 @@
 //! The checks that programs bring into a sweep, their accounts, and the records that they read.
 
 use super::*;
-use netsplit::check::shrink::Failure;
 use netsplit::check::{Property, Sweep};
 use netsplit::internal::experiment::{End, Experiment, Trial};
 use netsplit::internal::finding::Trace;
@@ -35,21 +34,6 @@ fn a_program_that_panics_fails_the_sweep() {
     for part in ["`no program fails`", "status 101", "may_fail", "node  prints"] {
         assert!(report.contains(part), "{report}");
     }
-}
-
-#[test]
-#[ignore = "takes seconds; `.ci/run slow` runs it"]
-fn two_programs_fail_alike_only_if_their_errors_are_alike() {
-    need_namespaces!();
-    let failure = |error: &str| {
-        let script = format!("echo {error} >&2; exit 1");
-        let violation = sweep(|| shell(&script)).report().violation.unwrap();
-        Failure { property: violation.property, how: violation.how, time: violation.time }
-    };
-
-    let lost = failure("lost 3 writes");
-    assert!(lost.is_like(&failure("lost 1 write")));
-    assert!(!lost.is_like(&failure("server unreachable")), "{}", lost.how);
 }
 
 #[test]

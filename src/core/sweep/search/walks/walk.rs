@@ -11,8 +11,8 @@ use crate::faults::nemesis::table::Use;
 use crate::faults::nemesis::{AllowedFaults, Drawn, Mishaps, Reactive, SLOWEST, Style};
 use crate::network::links::Links;
 use crate::observe::impact::Impact;
-use crate::properties::judge::{Checked, Haste, Judge, first_violated};
-use crate::properties::promise::Promise;
+use crate::properties::judge::{Breach, CheckKind, Checked, Haste, Judge, first_violated};
+use crate::properties::origin::Origin;
 use crate::properties::property::{Phase, When};
 use crate::run::case::{Case, Spell};
 use crate::run::experiment::{NO_PANIC, OnEvent, Stop, Trial};
@@ -141,7 +141,10 @@ impl Walks<'_> {
         case.edits = walk.sim.checking.mishaps.take()?.edits;
 
         let checks = match walked {
-            Err(panic) => vec![Checked::violated(NO_PANIC, When::Always.word(), panic, walk.sim.now())],
+            Err(panic) => {
+                let breach = Breach::new(Origin::of_panic(&panic), panic.text, walk.sim.now());
+                vec![Checked::violated(NO_PANIC, When::Always, breach)]
+            }
             Ok(_) => {
                 let healed = case.faults.iter().map(|it| it.until.unwrap_or(it.at)).fold(end, Time::max);
                 let is_whole = watchdog.events() * style.liveness / 100 >= price_of_phases;
@@ -283,7 +286,7 @@ impl Walk<'_> {
 
         // Some guarantees need the rest of the run.
         if is_cut.load(Relaxed) {
-            checks.retain(|check| check.when != Promise::WHEN || is_unsafe(experiment, check));
+            checks.retain(|check| check.when != CheckKind::History || is_unsafe(experiment, check));
         }
         checks
     }
