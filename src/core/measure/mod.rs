@@ -16,11 +16,8 @@ pub(crate) mod quantity;
 mod ratio;
 pub(crate) mod runs;
 mod shift;
+#[cfg(feature = "data")]
+mod stored;
 pub(crate) mod theory;
 mod trend;
 pub(crate) mod windows;
-
-/// Returns the kind of fault that a label names.
-pub(crate) fn fault_kind(label: &str) -> &str {
-    label.split_whitespace().next().unwrap_or_default()
-}

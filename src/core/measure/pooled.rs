@@ -7,7 +7,6 @@ use super::ratio::Ratio;
 use super::trend::Trend;
 use crate::base::sorted::Map;
 use crate::base::time::{Duration, Time};
-use crate::measure::fault_kind;
 use crate::measure::grouping::{Grouping, LATENCY, STAGES};
 use crate::measure::quantity::Measure;
 use crate::observe::metrics::{Attempts, Metrics};
@@ -93,7 +92,7 @@ impl Pooled {
             faults: metrics.bands().len() as u64,
             ignored_calls: metrics.ignored_calls,
             panic: metrics.drain.as_ref().and_then(|drain| drain.panic.clone()),
-            hidden_fault: metrics.hidden_fault().map(|band| (band.from, fault_kind(&band.label).to_string())),
+            hidden_fault: metrics.hidden_fault().map(|band| (band.from, band.kind.to_string())),
             has_unscheduled_faults: metrics.has_unscheduled_faults(),
             ..Pooled::default()
         };

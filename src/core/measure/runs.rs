@@ -11,11 +11,11 @@ use crate::base::sort::ColdSort;
 use crate::base::sorted::Map;
 use crate::base::time::{Duration, Time, nanoseconds_of};
 use crate::base::variables::Variables;
-use crate::measure::fault_kind;
+use crate::faults::fault::FaultKind;
 use crate::measure::grouping::{Grouping, LATENCY, STAGES};
 use crate::measure::quantity::Measure;
 use crate::measure::windows::widened;
-use crate::observe::metrics::{Band, Deadlines, Outcomes, Side, Words};
+use crate::observe::metrics::{Band, BandKind, BandTarget, Deadlines, Outcomes, Side, Words};
 use crate::tables::csv::csv_cell;
 
 const ZERO: OverSeeds = OverSeeds { billionths: 0, band: None };
@@ -55,6 +55,7 @@ pub struct Runs {
     pub(super) stale: Counts,
     gauges: Map<String, GaugeCounts>,
     /// The faults that occurred at the same time in every run.
+    #[cfg_attr(feature = "data", serde(default, deserialize_with = "super::stored::bands"))]
     bands: Option<Vec<Band>>,
     /// The deadline of the runs that were saved without `deadlines`.
     deadline: Option<Duration>,
@@ -340,7 +341,8 @@ impl Runs {
     }
 
     fn has_same_partition(&self) -> bool {
-        self.bands().iter().any(|band| band.label.starts_with("partition "))
+        let partition = BandKind::Fault(FaultKind::Partition);
+        self.bands().iter().any(|band| band.kind == partition && band.target != BandTarget::Unspecified)
     }
 
     /// Returns whether the model has this gauge, but no run has set it.
@@ -546,18 +548,21 @@ pub(super) fn merge_windows(windows: &mut Map<u64, Counts>, others: &Map<u64, Co
     others.iter().for_each(|(index, counts)| windows.entry(*index).or_default().merge(counts));
 }
 
-/// Returns the faults that began at the same time in two sorted lists, up to the first repair. If they hit different nodes, the label
-/// is the kind of fault.
+/// Returns the faults that began at the same time in two sorted lists, up to the first repair. If they hit
+/// different nodes, only their kind is left.
 pub(crate) fn shared(bands: &[Band], others: &[Band]) -> Vec<Band> {
-    let shared = |band: &Band| {
-        let later = &others[others.partition_point(|other| other.from < band.from)..];
-        let at_once = || later.iter().take_while(|other| other.from == band.from);
-        let is_alike = |other: &&Band| fault_kind(&other.label) == fault_kind(&band.label);
-        let same = at_once().find(|other| other.label == band.label);
-        let label = if same.is_some() { &*band.label } else { fault_kind(&band.label) };
-        let other = same.or_else(|| at_once().find(is_alike))?;
-        let to = band.to.into_iter().chain(other.to).min();
-        Some(Band { from: band.from, to, label: label.to_string() })
+    bands.iter().filter_map(|band| shared_part(band, others)).collect()
+}
+
+fn shared_part(band: &Band, others: &[Band]) -> Option<Band> {
+    let first = others.partition_point(|other| other.from < band.from);
+    let at_once = others[first..].iter().take_while(|other| other.from == band.from);
+    let mut alike = at_once.filter(|other| other.kind == band.kind);
+
+    let (other, shared) = match alike.clone().find(|other| other.label == band.label) {
+        Some(same) => (same, band.clone()),
+        None => (alike.next()?, Band::of_kind(band.kind, band.from, band.to)),
     };
-    bands.iter().filter_map(shared).collect()
+    let to = band.to.into_iter().chain(other.to).min();
+    Some(Band { to, ..shared })
 }

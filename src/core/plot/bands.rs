@@ -6,7 +6,7 @@
 use super::text::{shorten, text_width};
 use crate::base::sort::ColdSort;
 use crate::base::sorted::Map;
-use crate::measure::fault_kind;
+use crate::observe::metrics::{BandKind, BandTarget};
 
 /// With more rows than this, bands are labelled by kind.
 const ROWS: usize = 6;
@@ -18,11 +18,21 @@ const GAP: i32 = 10;
 /// The first and the last pixel of a band, horizontally.
 pub(super) type Span = (i32, i32);
 
+/// A band at its place in a figure.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Bar {
+    pub label: String,
+    pub span: Span,
+    pub kind: BandKind,
+    pub target: BandTarget,
+    /// The name of its kind, for a figure without room for the label.
+    pub short_label: String,
+}
+
 /// All bands that share a label.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Lane {
-    /// The kind of fault, which is the first word of the label: `crash`.
-    pub kind: String,
+    pub kind: BandKind,
     pub label: String,
     /// The bands in ascending order, merged where they overlap.
     pub spans: Vec<Span>,
@@ -32,57 +42,62 @@ pub(super) struct Lane {
     pub row: usize,
 }
 
-/// Groups bands, given by their labels and pixels, by kind of fault.
-pub(super) fn by_kind(bands: &[(&str, Span)], room: Span) -> Vec<Lane> {
-    lanes(bands.iter().map(|(label, span)| (fault_kind(label), *span)).collect(), room)
+/// Groups bars by kind of fault.
+pub(super) fn by_kind(bars: &[Bar], room: Span) -> Vec<Lane> {
+    let shortened = bars.iter().map(|bar| Bar { label: bar.short_label.clone(), ..bar.clone() });
+    lanes(shortened.collect(), room)
 }
 
-/// Groups bands by label, or by kind if there are too many labels. Labels stay inside `room`.
-pub(super) fn by_label(bands: &[(&str, Span)], room: Span) -> Vec<Lane> {
-    let mut joined = joined(bands);
+/// Groups bars by label, or by kind if there are too many labels. Labels stay inside `room`.
+pub(super) fn by_label(bars: &[Bar], room: Span) -> Vec<Lane> {
+    let mut joined = joined(bars);
     shorten_partition(&mut joined);
-    let lanes = lanes(joined.iter().map(|(label, span)| (label.as_str(), *span)).collect(), room);
-    if lanes.iter().any(|lane| lane.row >= ROWS) { by_kind(bands, room) } else { lanes }
+    let lanes = lanes(joined, room);
+    if lanes.iter().any(|lane| lane.row >= ROWS) { by_kind(bars, room) } else { lanes }
 }
 
-/// Leaves out the sides of a partition if they are longer than its bands, and no other partition must be told from it.
-fn shorten_partition(bands: &mut [(String, Span)]) {
-    let has_sides = |label: &str| fault_kind(label) == "partition" && label.contains(" | ");
-    let partitions = Vec::from_iter(bands.iter_mut().filter(|(label, _)| has_sides(label)));
+/// Leaves out the sides of a partition if they are longer than its bars, and no other partition must be told
+/// from it.
+fn shorten_partition(bars: &mut [Bar]) {
+    let partitions = Vec::from_iter(bars.iter_mut().filter(|bar| bar.target == BandTarget::Sides));
 
-    let is_single = partitions.windows(2).all(|pair| pair[0].0 == pair[1].0);
-    let fits = partitions.iter().any(|(label, (from, to))| text_width(label, LABEL_SIZE) <= to - from);
+    let is_single = partitions.windows(2).all(|pair| pair[0].label == pair[1].label);
+    let fits = partitions.iter().any(|bar| text_width(&bar.label, LABEL_SIZE) <= bar.span.1 - bar.span.0);
     if is_single && !fits {
-        partitions.into_iter().for_each(|(label, _)| *label = fault_kind(label).to_string());
+        for bar in partitions {
+            bar.label.clone_from(&bar.short_label);
+        }
     }
 }
 
-/// Joins the labels of nodes that have the same fault at the same time, if their names differ only in their numbers:
-/// `crash replica-0 … replica-4`.
-fn joined(bands: &[(&str, Span)]) -> Vec<(String, Span)> {
-    let mut groups: Map<(&str, Span), Vec<(u64, &str)>> = Map::new();
-    let mut alone = Vec::new();
-    for &(label, span) in bands {
-        match label.rsplit_once('-').map(|(stem, number)| (stem, number.parse())) {
-            Some((stem, Ok(number))) if stem.split_whitespace().count() == 2 => {
-                groups.entry((stem, span)).or_default().push((number, label));
-            }
-            _ => alone.push((label.to_string(), span)),
+/// Joins the labels of nodes that have the same fault at the same time, if their names differ only in their
+/// numbers: `crash replica-0 … replica-4`.
+fn joined(bars: &[Bar]) -> Vec<Bar> {
+    let mut groups: Map<(&str, Span), Vec<(u64, &Bar)>> = Map::new();
+    let mut joined = Vec::new();
+    for bar in bars {
+        if bar.target == BandTarget::Node
+            && let Some((stem, number)) = bar.label.rsplit_once('-')
+            && let Ok(number) = number.parse()
+        {
+            groups.entry((stem, bar.span)).or_default().push((number, bar));
+        } else {
+            joined.push(bar.clone());
         }
     }
-    for ((_, span), mut labels) in groups {
-        labels.cold_sort();
-        labels.dedup();
-        match labels[..] {
-            [(_, first), .., (_, last)] => {
-                let last = last.split_whitespace().last().unwrap_or(last);
-                let dots = if labels.len() > 2 { " …" } else { "" };
-                alone.push((format!("{first}{dots} {last}"), span));
-            }
-            _ => alone.extend(labels.iter().map(|(_, label)| (label.to_string(), span))),
+
+    for (_, mut group) in groups {
+        group.cold_sort();
+        group.dedup();
+        let mut bar = group[0].1.clone();
+        if let [_, between @ .., (_, last)] = &group[..] {
+            let node = last.label.rsplit(' ').next().unwrap_or_default();
+            let dots = if between.is_empty() { "" } else { " …" };
+            bar.label = format!("{}{dots} {node}", bar.label);
         }
+        joined.push(bar);
     }
-    alone
+    joined
 }
 
 /// Returns the parts of the spans of each lane that no lane before it covers, so that their colours do not mix.
@@ -100,10 +115,10 @@ pub(super) fn uncovered(lanes: &[Lane]) -> Vec<(&Lane, Span)> {
     parts
 }
 
-fn lanes(mut bands: Vec<(&str, Span)>, room: Span) -> Vec<Lane> {
-    bands.cold_sort();
+fn lanes(mut bars: Vec<Bar>, room: Span) -> Vec<Lane> {
+    bars.cold_sort();
     let mut lanes: Vec<Lane> =
-        bands.chunk_by(|one, other| one.0 == other.0).map(|bands| Lane::new(bands, room)).collect();
+        bars.chunk_by(|one, other| one.label == other.label).map(|bars| Lane::new(bars, room)).collect();
     lanes.cold_sort_by_key(|lane| lane.extent().0);
     place(&mut lanes);
     lanes
@@ -123,10 +138,10 @@ fn place(lanes: &mut [Lane]) {
 }
 
 impl Lane {
-    /// Creates a lane from sorted bands with the same label.
-    fn new(bands: &[(&str, Span)], (left, right): Span) -> Lane {
-        let kind = fault_kind(bands[0].0).to_string();
-        let (label, spans) = (shorten(bands[0].0, LABEL_SIZE, right - left), merge(bands));
+    /// Creates a lane from sorted bars with the same label.
+    fn new(bars: &[Bar], (left, right): Span) -> Lane {
+        let label = shorten(&bars[0].label, LABEL_SIZE, right - left);
+        let spans = merge(bars);
         let width = text_width(&label, LABEL_SIZE);
         let mut label_starts: Vec<i32> = Vec::new();
         for (from, _) in &spans {
@@ -135,7 +150,7 @@ impl Lane {
                 label_starts.push(begin);
             }
         }
-        Lane { kind, label, spans, label_starts, row: 0 }
+        Lane { kind: bars[0].kind, label, spans, label_starts, row: 0 }
     }
 
     /// Returns the first and the last pixel of the bands and their labels.
@@ -148,10 +163,10 @@ impl Lane {
     }
 }
 
-/// Merges the bands that overlap.
-fn merge(bands: &[(&str, Span)]) -> Vec<Span> {
+/// Merges the bars that overlap.
+fn merge(bars: &[Bar]) -> Vec<Span> {
     let mut apart: Vec<Span> = Vec::new();
-    for &(_, (from, to)) in bands {
+    for &Bar { span: (from, to), .. } in bars {
         match apart.last_mut() {
             Some(last) if from <= last.1 => last.1 = last.1.max(to),
             _ => apart.push((from, to)),
@@ -163,65 +178,75 @@ fn merge(bands: &[(&str, Span)]) -> Vec<Span> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::faults::fault::FaultKind::{self, Crash, Partition, Pause};
 
     const ROOM: Span = (100, 960);
 
+    fn bar(kind: FaultKind, nodes: &str, span: Span) -> Bar {
+        let target = if kind == Partition { BandTarget::Sides } else { BandTarget::Node };
+        let label = format!("{kind} {nodes}");
+        Bar { label, span, kind: BandKind::Fault(kind), target, short_label: kind.to_string() }
+    }
+
+    fn labels(bars: &[Bar]) -> Vec<String> {
+        by_label(bars, ROOM).into_iter().map(|lane| lane.label).collect()
+    }
+
+    fn shades(bars: &[Bar]) -> Vec<(String, Span)> {
+        uncovered(&by_kind(bars, ROOM)).into_iter().map(|(lane, part)| (lane.label.clone(), part)).collect()
+    }
+
     #[test]
     fn a_single_partition_loses_sides_that_do_not_fit() {
-        let labels = |bands| Vec::from_iter(by_label(bands, (0, 900)).into_iter().map(|lane| lane.label));
-        let [one, other] = ["partition a | the rest", "partition b | the rest"];
-        let bands = [(one, (0, 400)), (one, (500, 550)), (other, (800, 850))];
-        assert_eq!(labels(&bands[..2]), [one]);
-        assert_eq!(labels(&bands[1..2]), ["partition"]);
-        assert_eq!(labels(&bands[1..]), [one, other]);
+        let bars = [
+            bar(Partition, "a | the rest", (100, 400)),
+            bar(Partition, "a | the rest", (500, 550)),
+            bar(Partition, "b | the rest", (800, 850)),
+        ];
+        assert_eq!(labels(&bars[..2]), ["partition a | the rest"]);
+        assert_eq!(labels(&bars[1..2]), ["partition"]);
+        assert_eq!(labels(&bars[1..]), ["partition a | the rest", "partition b | the rest"]);
     }
 
     #[test]
     fn overlapping_labels_are_in_different_rows() {
-        let bands = [("crash a", (200, 300)), ("partition", (250, 400)), ("crash a", (700, 800))];
-        let lanes = by_label(&bands, ROOM);
+        let bars = [bar(Crash, "a", (200, 300)), bar(Pause, "b", (250, 400)), bar(Crash, "a", (700, 800))];
+        let lanes = by_label(&bars, ROOM);
         assert_eq!(lanes[0].spans, [(200, 300), (700, 800)]);
         assert_eq!(lanes[0].label_starts, [200, 700]);
         assert_eq!((lanes[0].row, lanes[1].row), (0, 1));
-        let apart = by_label(&[("crash a", (200, 300)), ("pause b", (500, 600))], ROOM);
+        let apart = by_label(&[bar(Crash, "a", (200, 300)), bar(Pause, "b", (500, 600))], ROOM);
         assert!(apart.iter().all(|lane| lane.row == 0));
     }
 
     #[test]
     fn a_label_at_the_right_edge_is_moved_to_the_left() {
-        let lanes = by_label(&[("crash replica-0", (ROOM.1 - 5, ROOM.1))], ROOM);
+        let lanes = by_label(&[bar(Crash, "replica-0", (ROOM.1 - 5, ROOM.1))], ROOM);
         assert_eq!(lanes[0].label_starts, [ROOM.1 - text_width("crash replica-0", LABEL_SIZE)]);
     }
 
     #[test]
     fn nodes_that_fail_together_share_a_label() {
-        let clients: Vec<String> = (0..12).map(|client| format!("pause client-{client}")).collect();
-        let mut bands: Vec<(&str, Span)> = clients.iter().map(|label| (label.as_str(), (200, 600))).collect();
-        bands.extend([("crash broker-0", (200, 300)), ("crash broker-1", (200, 300))]);
-        bands.push(("crash broker-2", (700, 800)));
-        let labels: Vec<String> = by_label(&bands, ROOM).into_iter().map(|lane| lane.label).collect();
-        assert_eq!(labels, ["crash broker-0 broker-1", "pause client-0 … client-11", "crash broker-2"]);
+        let mut bars =
+            Vec::from_iter((0..12).map(|index| bar(Pause, &format!("client-{index}"), (200, 600))));
+        bars.extend([bar(Crash, "broker-0", (200, 300)), bar(Crash, "broker-1", (200, 300))]);
+        bars.push(bar(Crash, "broker-2", (700, 800)));
+        assert_eq!(
+            labels(&bars),
+            ["crash broker-0 broker-1", "pause client-0 … client-11", "crash broker-2"]
+        );
     }
 
     #[test]
     fn the_shades_of_two_kinds_do_not_overlap() {
-        let lanes =
-            by_kind(&[("crash a", (200, 300)), ("pause b", (200, 500)), ("pause c", (100, 150))], ROOM);
-        let mut parts: Vec<(&str, Span)> =
-            uncovered(&lanes).into_iter().map(|(lane, part)| (lane.kind.as_str(), part)).collect();
-        parts.sort_unstable();
-        assert_eq!(parts, [("pause", (100, 150)), ("pause", (200, 500))]);
-        let lanes = by_kind(&[("crash a", (200, 300)), ("pause b", (200, 500))], ROOM);
-        let parts = uncovered(&lanes).into_iter().map(|(lane, part)| (lane.kind.as_str(), part));
-        assert_eq!(parts.collect::<Vec<_>>(), [("crash", (200, 300)), ("pause", (300, 500))]);
+        let bars = [bar(Crash, "a", (200, 300)), bar(Pause, "b", (200, 500)), bar(Pause, "c", (100, 150))];
+        assert_eq!(shades(&bars), [("pause".into(), (100, 150)), ("pause".into(), (200, 500))]);
+        assert_eq!(shades(&bars[..2]), [("crash".into(), (200, 300)), ("pause".into(), (300, 500))]);
     }
 
     #[test]
     fn many_labels_are_shown_by_kind() {
-        let labels: Vec<String> = (0..20).map(|node| format!("crash n{node}")).collect();
-        let bands: Vec<(&str, Span)> = labels.iter().map(|label| (label.as_str(), (200, 300))).collect();
-        let lanes = by_label(&bands, ROOM);
-        assert_eq!(lanes.len(), 1);
-        assert_eq!(lanes[0].label, "crash");
+        let bars = Vec::from_iter((0..20).map(|node| bar(Crash, &format!("n{node}"), (200, 300))));
+        assert_eq!(labels(&bars), ["crash"]);
     }
 }

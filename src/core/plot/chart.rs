@@ -5,12 +5,13 @@ use super::colour::{BLACK, Colour};
 use super::empty::Missing;
 use super::spot::Datum;
 use super::values::Unit;
+use crate::base::sorted::Map;
 use crate::base::time::Time;
 use crate::base::units::{TimeUnit, significant};
 use crate::base::variables::Variables;
 use crate::measure::counts::OverSeeds;
 use crate::measure::quantity::Measure;
-use crate::observe::metrics::{Band, Words};
+use crate::observe::metrics::{Band, BandKind, Words};
 
 /// The width of a line.
 pub(super) const LINE: i32 = 3;
@@ -307,6 +308,8 @@ pub(super) struct Chart {
     pub panels: Vec<Panel>,
     /// The faults and the leaders that are named above the plot. The horizontal axis is time.
     pub lanes: Vec<Band>,
+    /// The names of their kinds, where there is no room for their labels.
+    pub kind_names: Map<BandKind, String>,
     pub captions: Vec<Caption>,
     /// At least one.
     pub scopes: Vec<Scope>,
@@ -330,6 +333,7 @@ impl Chart {
             theory: Vec::new(),
             panels: vec![Panel::default()],
             lanes: Vec::new(),
+            kind_names: Map::new(),
             captions: Vec::new(),
             scopes: vec![Scope::default()],
             heading: String::new(),

@@ -196,10 +196,11 @@ pub(super) fn new_names(chart: &Chart, plot: &Plot) -> Result<Vec<(String, Strin
 
 /// Applies the keys that replace names.
 fn rename(chart: &mut Chart, plot: &Plot) -> Result<(), String> {
+    chart.kind_names = chart.lanes.iter().map(|lane| (lane.kind, lane.kind.to_string())).collect();
     for (old, new) in new_names(chart, plot)? {
         let panels = chart.panels.iter_mut().map(|panel| &mut panel.name);
         let series = chart.series.iter_mut().map(|series| &mut series.name);
-        let faults = chart.lanes.iter_mut().map(|lane| &mut lane.label);
+        let faults = chart.lanes.iter_mut().map(|lane| &mut lane.label).chain(chart.kind_names.values_mut());
         for name in panels.chain(series).chain(faults).chain(&mut chart.x.names) {
             *name = with_parts_replaced(name, &old, &new);
         }

@@ -1,7 +1,7 @@
 //! Divides a canvas among the title, the faults, the axes, the data, the legend and the captions, and paints them.
 
 use super::axis::{Axis, Keys};
-use super::bands::{self, LABEL_SIZE, Span};
+use super::bands::{self, Bar, LABEL_SIZE};
 use super::canvas::{Anchor, Canvas, Shape};
 use super::chart::{Caption, Chart, Mark, Point, Series};
 use super::colour::{BLACK, Colour, GREEN, GREY, ORANGE, PALE, PURPLE, SKY, VERMILLION, YELLOW};
@@ -11,7 +11,8 @@ use super::legend::{Block, Legend};
 use super::marks::Area;
 use super::spot::Spot;
 use super::text::{EM, shorten, text_width, wrap};
-use crate::observe::metrics::Band;
+use crate::faults::fault::FaultKind;
+use crate::observe::metrics::{Band, BandKind};
 
 const MARGIN: i32 = 10;
 const TITLE: i32 = 24;
@@ -138,7 +139,7 @@ impl Layout<'_> {
         let last = x_ticks.last().and_then(|lines| lines.first()).filter(|_| chart.x.names.is_empty());
         let right = width - MARGIN - last.map_or(0, |text| text_width(text, tick_size) / 2);
         let area = Area { x, y: &y, rect: ((left, top), (right, bottom)) };
-        top = draw_lanes(canvas, &chart.lanes, &area) + self.headroom();
+        top = draw_lanes(canvas, chart, &area) + self.headroom();
 
         for ((value, _), lines) in x.ticks.iter().zip(&x_ticks) {
             let at = area.pixel((x.share(*value), 0.0)).0;
@@ -277,25 +278,35 @@ fn hidden(all: &[Series], area: &Area) -> Vec<String> {
     warnings
 }
 
-/// Returns the label and the horizontal pixels of each band inside the axis. Short faults get two pixels.
-fn spans<'b>(bands: &'b [Band], area: &Area) -> Vec<(&'b str, Span)> {
-    let span = |band: &'b Band| {
-        let (from, to) =
-            (area.x.share(band.from.as_seconds()), band.to.map_or(1.0, |to| area.x.share(to.as_seconds())));
-        let left = area.pixel((from, 0.0)).0.min(area.rect.1.0 - 2);
-        (from <= 1.0 && to >= 0.0).then(|| (&*band.label, (left, area.pixel((to, 0.0)).0.max(left + 2))))
-    };
-    bands.iter().filter_map(span).collect()
+/// Places a band, if it is inside the axis. Short faults get two pixels.
+fn bar(band: &Band, area: &Area) -> Option<Bar> {
+    let from = area.x.share(band.from.as_seconds());
+    let to = band.to.map_or(1.0, |to| area.x.share(to.as_seconds()));
+    if !(from <= 1.0 && to >= 0.0) {
+        return None;
+    }
+
+    let left = area.pixel((from, 0.0)).0.min(area.rect.1.0 - 2);
+    let right = area.pixel((to, 0.0)).0.max(left + 2);
+    let Band { label, kind, target, .. } = band.clone();
+    Some(Bar { label, span: (left, right), kind, target, short_label: kind.to_string() })
 }
 
 /// Draws the names of faults and leaders at the top of an area, and returns where they end.
-fn draw_lanes(canvas: &mut Canvas, bands: &[Band], area: &Area) -> i32 {
+fn draw_lanes(canvas: &mut Canvas, chart: &Chart, area: &Area) -> i32 {
     let ((left, top), (right, _)) = area.rect;
-    let lanes = bands::by_label(&spans(bands, area), (left, right));
+    let mut bars = Vec::from_iter(chart.lanes.iter().filter_map(|band| bar(band, area)));
+    for bar in &mut bars {
+        if let Some(name) = chart.kind_names.get(&bar.kind) {
+            bar.short_label.clone_from(name);
+        }
+    }
+
+    let lanes = bands::by_label(&bars, (left, right));
     for lane in &lanes {
         let bottom = top + ROW * (lane.row as i32 + 1);
         for &(from, to) in &lane.spans {
-            canvas.draw(Shape::rectangle((from, bottom - 5), (to, bottom)), fault_colour(&lane.kind));
+            canvas.draw(Shape::rectangle((from, bottom - 5), (to, bottom)), fault_colour(lane.kind));
         }
         for &start in &lane.label_starts {
             canvas.write(&lane.label, LABEL_SIZE, (start, bottom - 16), Anchor::Start);
@@ -307,10 +318,11 @@ fn draw_lanes(canvas: &mut Canvas, bands: &[Band], area: &Area) -> i32 {
 /// Draws the shades of faults, and returns them.
 fn draw_shades(canvas: &mut Canvas, area: &Area, shaded: &[Band]) -> Vec<(Shape, bool)> {
     let ((left, top), (right, bottom)) = area.rect;
+    let bars = Vec::from_iter(shaded.iter().filter_map(|band| bar(band, area)));
     let mut shades = Vec::new();
-    for (lane, (from, to)) in bands::uncovered(&bands::by_kind(&spans(shaded, area), (left, right))) {
+    for (lane, (from, to)) in bands::uncovered(&bands::by_kind(&bars, (left, right))) {
         let shade = Shape::rectangle((from, top), (to, bottom));
-        canvas.shapes.push((shade.clone(), fault_colour(&lane.kind), 0.22));
+        canvas.shapes.push((shade.clone(), fault_colour(lane.kind), 0.22));
         shades.push((shade, true));
     }
     shades
@@ -339,13 +351,16 @@ fn draw_axes(canvas: &mut Canvas, area: &Area, chart: &Chart, widest: i32) {
     canvas.draw(Shape::line(vec![(left, top), (left, bottom), (right, bottom)], 2), BLACK);
 }
 
-fn fault_colour(kind: &str) -> Colour {
+fn fault_colour(kind: BandKind) -> Colour {
+    use FaultKind::{
+        Clock, Crash, Duplication, Kill, Loss, Partition, Pause, SlowLinks, Terminate, Throttle, Wipe,
+    };
     match kind {
-        "crash" | "kill" | "terminate" | "wipe" => ORANGE,
-        "partition" | "isolate" => PURPLE,
-        "pause" => GREEN,
-        "clock" => SKY,
-        "slow" | "throttle" | "loss" | "duplication" => YELLOW,
+        BandKind::Fault(Crash | Kill | Terminate | Wipe) => ORANGE,
+        BandKind::Fault(Partition) | BandKind::Isolate => PURPLE,
+        BandKind::Fault(Pause) => GREEN,
+        BandKind::Fault(Clock) => SKY,
+        BandKind::Fault(SlowLinks | Throttle | Loss | Duplication) => YELLOW,
         _ => GREY,
     }
 }

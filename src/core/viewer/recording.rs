@@ -12,7 +12,7 @@ use crate::nodes::client::RequestId;
 use crate::nodes::process::{AnyValue, Mark};
 use crate::nodes::station::Snapshot;
 use crate::observe::cause::Cause;
-use crate::observe::metrics::{Band, Metrics};
+use crate::observe::metrics::{Band, BandKind, BandTarget, Metrics};
 use crate::observe::record::{Observer, Record, What};
 use crate::observe::trace::{Detail, Explanation, Kind, LONGEST, Symptom, Trace, shortened};
 use std::fmt;
@@ -154,7 +154,8 @@ impl Recording {
         {
             let band = ending.remove(&index).unwrap_or_else(|| {
                 let label = format!("leader {}", trace.nodes[row.node.index()].name);
-                leaders.push(Band { label, from: row.time, to: None });
+                let kind = BandKind::Leader;
+                leaders.push(Band { from: row.time, to: None, label, kind, target: BandTarget::Node });
                 leaders.len() - 1
             });
             leaders[band].to = row.end.map(|end| trace.rows[end].time);

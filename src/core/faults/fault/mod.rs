@@ -121,6 +121,7 @@ pub enum Fault {
 
 /// The kind of a fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
 #[non_exhaustive]
 pub enum FaultKind {
     /// Cut links.
@@ -132,6 +133,7 @@ pub enum FaultKind {
     /// A wrong clock.
     Clock,
     /// Slow links.
+    #[cfg_attr(feature = "data", serde(rename = "slow"))]
     SlowLinks,
     /// A killed process.
     Kill,
@@ -152,6 +154,7 @@ pub enum FaultKind {
     /// A manual request.
     Request,
     /// A timer that fires before it is due.
+    #[cfg_attr(feature = "data", serde(rename = "fire"))]
     EarlyTimer,
     /// Lookups that fail or are slow.
     Dns,

@@ -4,6 +4,7 @@
 //! An operation takes about 100 bytes.
 
 mod attempts;
+mod band;
 mod deadline;
 mod durations;
 mod gauge;
@@ -28,6 +29,7 @@ mod windows;
 mod words;
 
 pub(crate) use attempts::Attempts;
+pub use band::{Band, BandKind, BandTarget};
 pub use deadline::Deadlines;
 pub(crate) use gauge::GAUGE_LABELS;
 pub use gauge::{Gauge, Level, gauge_label};
@@ -81,18 +83,6 @@ impl Operation {
             _ => None,
         }
     }
-}
-
-/// The span of a fault, from its beginning to its repair.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
-pub struct Band {
-    /// When the fault began.
-    pub from: Time,
-    /// When it was repaired; `None` if it was not.
-    pub to: Option<Time>,
-    /// A description of the fault, such as `crash replica-0`.
-    pub label: String,
 }
 
 /// The number of operations by outcome, in a whole run or in one window.
@@ -417,6 +407,20 @@ impl Metrics {
         self.label(fault).unwrap_or_else(|| fault.to_string())
     }
 
+    /// Returns the band that a fault begins, or `None` for a repair.
+    fn band(&self, from: Time, fault: &Fault) -> Option<Band> {
+        let kind = BandKind::Fault(fault.kind()?);
+        let (kind, target) = match fault {
+            Fault::Partition(links) if self.isolated(links).is_some() => {
+                (BandKind::Isolate, BandTarget::Node)
+            }
+            Fault::Partition(links) if !links.one_way => (kind, BandTarget::Sides),
+            _ if fault.node().is_some() => (kind, BandTarget::Node),
+            _ => (kind, BandTarget::Links),
+        };
+        Some(Band { from, to: None, label: self.label(fault)?, kind, target })
+    }
+
     /// Returns the description of a fault, or `None` for a repair.
     fn label(&self, fault: &Fault) -> Option<String> {
         let name = |node: &NodeId| &self.names[node];
@@ -554,7 +558,7 @@ impl Metrics {
         if let Fault::Crash(node) | Fault::Kill(node) | Fault::Pause(node) = fault {
             self.halts.entry(*node).or_default().push(time);
         }
-        let begins = fault.kind().and_then(|_| self.label(fault));
+        let begins = self.band(time, fault);
         let ended = self.in_force.happen(fault, self.bands.len());
         if let Some(node) = fault.node() {
             self.messages.set_under_fault(node, self.in_force.of(Some(node)).next().is_some());
@@ -565,7 +569,7 @@ impl Metrics {
         {
             self.partitions.push((self.bands.len(), links.clone()));
         }
-        self.bands.extend(begins.map(|label| Band { label, from: time, to: None }));
+        self.bands.extend(begins);
         ended.into_iter().for_each(|band| self.bands[band].to = Some(time));
     }
 }

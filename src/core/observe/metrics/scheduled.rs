@@ -1,7 +1,8 @@
 //! Tells the faults that a scenario has scheduled from random ones, and finds those that the warm-up hides.
 
-use super::{Band, Metrics};
+use super::{Band, BandKind, Metrics};
 use crate::base::time::Time;
+use crate::faults::fault::FaultKind;
 
 impl Metrics {
     /// Says when the scheduled faults of the run begin.
@@ -24,7 +25,7 @@ impl Metrics {
     pub(crate) fn hidden_fault(&self) -> Option<&Band> {
         // A request, as for a new member, takes no time but has a lasting effect.
         let is_over = |fault: &Band| {
-            fault.to.is_some_and(|to| to <= self.start) && !fault.label.starts_with("request ")
+            fault.to.is_some_and(|to| to <= self.start) && fault.kind != BandKind::Fault(FaultKind::Request)
         };
 
         // Simultaneous faults, such as a crash and the wipe of its disk, count as one.

@@ -3,10 +3,9 @@
 use super::data::SweepData;
 use crate::base::time::Time;
 use crate::measure::counts::estimate_cells;
-use crate::measure::fault_kind;
 use crate::measure::quantity::Measure;
 use crate::measure::runs::{Runs, Step, shared};
-use crate::observe::metrics::Band;
+use crate::observe::metrics::{Band, BandKind, BandTarget};
 use crate::plot::chart::{Chart, Mark, Panel, Quantity, Series, steps};
 use crate::plot::colour::{BLACK, GREY, line_colour};
 use crate::plot::drawing::PlotError;
@@ -148,7 +147,7 @@ fn warm_up(sweep: &SweepData) -> Option<Band> {
     if length.is_zero() || has_start_up {
         return None;
     }
-    Some(Band { from: Time::ZERO, to: Some(Time::ZERO + length), label: "warm-up".to_string() })
+    Some(Band::of_kind(BandKind::WarmUp, Time::ZERO, Some(Time::ZERO + length)))
 }
 
 /// Returns the faults to name above the plot, and the time that they have in common in all settings. A fault whose time depends on
@@ -158,9 +157,7 @@ fn faults(sweep: &SweepData) -> (Vec<Band>, Vec<Band>) {
     let first = settings.first().map_or(Vec::new(), |runs| runs.bands().to_vec());
     let common = settings.iter().fold(first, |bands, runs| shared(&bands, runs.bands()));
     let is_in = |band: &Band, runs: &Runs| {
-        runs.bands().iter().any(|it| {
-            (it.from, it.to, fault_kind(&it.label)) == (band.from, band.to, fault_kind(&band.label))
-        })
+        runs.bands().iter().any(|it| (it.from, it.to, it.kind) == (band.from, band.to, band.kind))
     };
     let is_everywhere = |band: &&Band| settings.iter().all(|runs| is_in(band, runs));
     // A fault that hits different nodes in different runs is named by its target, such as `leader`.
@@ -169,7 +166,7 @@ fn faults(sweep: &SweepData) -> (Vec<Band>, Vec<Band>) {
             runs.iter().flat_map(|runs| &runs.victims).filter(|it| it.0 == band.from).map(|it| &it.1);
         let victim = victims
             .next()
-            .filter(|first| victims.all(|it| it == *first) && fault_kind(&band.label) == band.label);
+            .filter(|first| victims.all(|it| it == *first) && band.target == BandTarget::Unspecified);
         let victim = victim.map(|victim| format!(" {victim}")).unwrap_or_default();
         Band { label: format!("{}{victim}{setting}", band.label), ..band.clone() }
     };
