@@ -1,11 +1,14 @@
-//! Distributions and fault plans as TOML. Among the unit tests, their parsers would be optimized, which takes long.
+//! Distributions, fault plans and bands as data. Among the unit tests, their parsers would be optimized, which takes long.
 
 use netsplit::distribution::*;
-use netsplit::fault::{DiskFault, Fault, FaultPlan};
+use netsplit::fault::{DiskFault, Fault, FaultKind, FaultPlan, LinkFault};
 use netsplit::network::links::Links;
+use netsplit::observe::metrics::{BandKind, BandTarget, Metrics};
+use netsplit::plot::Runs;
 use netsplit::prelude::*;
 use netsplit::simulation::clock::Offset;
 use netsplit::simulation::time::Time;
+use serde_json::json;
 
 #[derive(Debug, PartialEq, serde::Serialize, serde::Deserialize)]
 struct Data {
@@ -90,4 +93,39 @@ fn a_plan_survives_serialization() {
     plan.add(Time::ZERO, Fault::Heal);
     let text = toml::to_string(&plan).expect("a plan can be serialized");
     assert_eq!(toml::from_str(&text), Ok(plan), "{text}");
+}
+
+fn between(from: Vec<NodeId>, to: Vec<NodeId>) -> Links {
+    Links { from, to, one_way: false }
+}
+
+#[test]
+fn saved_bands_without_a_kind_get_it_from_their_label() {
+    let mut sim: Simulation<u8> = Simulation::new(1);
+    let [a, b, c, d] = ["a", "b", "c", "d"].map(|name| sim.add_mailbox(name).id());
+    let metrics = sim.observe(Metrics::default());
+    for fault in [
+        Fault::Partition(between(vec![a], vec![b, c, d])),
+        Fault::Partition(between(vec![a, b], vec![c, d])),
+        Fault::Partition(Links { from: vec![a], to: vec![b], one_way: true }),
+        Fault::SlowLinks { links: between(vec![a], vec![b]), by: seconds(1) },
+        Fault::Link { links: between(vec![a], vec![b]), fault: LinkFault::loss(0.5) },
+        Fault::Disk { node: a, fault: DiskFault::Slow(seconds(1)) },
+        Fault::FireEarly { node: a, timer: "Tick".to_string() },
+        Fault::Pause(c),
+        Fault::Crash(b),
+    ] {
+        sim.schedule(seconds(1), fault);
+    }
+    sim.run_for(seconds(2));
+    let bands = sim.observer(metrics).bands();
+    assert_eq!((bands[0].kind, bands[0].target), (BandKind::Isolate, BandTarget::Node));
+    assert_eq!((bands[1].kind, bands[1].target), (BandKind::Fault(FaultKind::Partition), BandTarget::Sides));
+
+    let labelled = bands.iter().map(|band| json!({"from": band.from, "to": band.to, "label": band.label}));
+    for saved_bands in [json!(bands), labelled.collect()] {
+        let mut saved = json!(Runs::default());
+        saved["bands"] = saved_bands;
+        assert_eq!(serde_json::from_value::<Runs>(saved).unwrap().bands(), bands);
+    }
 }

@@ -1,165 +1,128 @@
-//! The fields of a value, taken from the output of its derived `Debug` implementation.
+//! The fields of a state, with those of nested structs in one flat list.
+//!
+//! The fields of a nested struct are named `outer.inner`, and the value of `outer` is then the name of the
+//! struct or variant. A state that is no struct has one field, whose name is empty.
 
-/// Names and values.
-pub(crate) type Fields = Vec<(String, String)>;
+use super::tree::{Shape, Tree, find_comma, split};
 
-/// Returns the fields of a struct with their values; see [`visit_fields`].
-pub(crate) fn fields(text: &str) -> Fields {
-    let mut fields = Vec::new();
-    visit_fields(text, &mut |name, value| fields.push((name.to_string(), value.to_string())));
-    fields
+/// The parsed `Debug` text of a state.
+#[derive(PartialEq)]
+pub(crate) struct Fields<'t>(Vec<Field<'t>>);
+
+#[derive(PartialEq)]
+pub(crate) struct Field<'t> {
+    pub(crate) name: String,
+    pub(crate) value: Tree<'t>,
 }
 
-/// Calls `visit` with the name and the value of each field of a struct. The fields of a nested struct are named `outer.inner`,
-/// and the value of `outer` is then the name of the struct or variant.
-pub(crate) fn visit_fields(text: &str, visit: &mut dyn FnMut(&str, &str)) {
-    visit_inside(text, &mut String::new(), visit);
+impl<'t> Fields<'t> {
+    pub(crate) fn parse(text: &'t str) -> Fields<'t> {
+        let mut fields = Vec::new();
+        visit_fields(text, &mut |name, value| fields.push(Field { name: name.to_string(), value }));
+        Fields(fields)
+    }
+
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &Field<'t>> {
+        self.0.iter()
+    }
+
+    pub(crate) fn get(&self, name: &str) -> Option<&Tree<'t>> {
+        self.iter().find(|field| field.name == name).map(|field| &field.value)
+    }
+
+    /// Returns whether it has this field with this value.
+    pub(crate) fn contains(&self, field: &Field<'t>) -> bool {
+        self.0.contains(field)
+    }
+
+    /// Returns the fields that `other` lacks, or has with another value.
+    pub(crate) fn not_in(&self, other: &Fields<'t>) -> impl Iterator<Item = &Field<'t>> {
+        self.iter().filter(|field| !other.contains(field))
+    }
 }
 
-/// Like [`visit_fields`], but skips the top-level fields that are as in the `previous` text. `lengths` has those of its fields, or
-/// none, and gets those of `text`.
-pub(crate) fn visit_changed(
-    text: &str,
+/// Receives the name and the value of a field.
+type Visit<'v, 't> = &'v mut dyn FnMut(&str, Tree<'t>);
+
+/// Calls `visit` for each field, without collecting them.
+pub(crate) fn visit_fields<'t>(text: &'t str, visit: Visit<'_, 't>) {
+    visit_value(Tree::new(text), &mut String::new(), visit);
+}
+
+/// Like [`visit_fields`], but skips the top-level fields that are as in the `previous` text. `lengths` has
+/// those of its fields, or none, and gets those of `text`.
+pub(crate) fn visit_changed<'t>(
+    text: &'t str,
     previous: &str,
     lengths: &mut Vec<usize>,
-    visit: &mut dyn FnMut(&str, &str),
+    visit: Visit<'_, 't>,
 ) {
-    let count = lengths.len();
-    let Some((_, mut rest)) = as_struct(text) else {
+    let (Shape::Struct(_), mut rest) = Tree::new(text).open() else {
         lengths.clear();
         return visit_fields(text, visit);
     };
 
-    let mut before = as_struct(previous).map_or("", |(_, fields)| fields);
+    // The new lengths follow the old ones until the end, which saves an allocation for each state.
+    let known = lengths.len();
+    let (_, mut before) = Tree::new(previous).open();
     let mut path = String::new();
     while !rest.is_empty() {
         // Each field includes the comma after it.
+        let index = lengths.len() - known;
         let earlier;
-        (earlier, before) =
-            before.split_at(lengths[..count].get(lengths.len() - count).copied().unwrap_or(0));
+        (earlier, before) = before.split_at(lengths[..known].get(index).copied().unwrap_or(0));
+
         let is_same = rest == earlier || earlier.ends_with(',') && rest.starts_with(earlier);
-        let length = if is_same { earlier.len() } else { comma(rest).map_or(rest.len(), |comma| comma + 1) };
+        let length = if is_same { earlier.len() } else { find_comma(rest).map_or(rest.len(), |at| at + 1) };
+        lengths.push(length);
 
         let field;
         (field, rest) = rest.split_at(length);
-        lengths.push(length);
         if !is_same {
             visit_field(field.trim_end_matches(',').trim(), &mut path, visit);
         }
     }
-    lengths.drain(..count);
-}
-
-/// `path` is the name of the field that has this text.
-fn visit_inside(text: &str, path: &mut String, visit: &mut dyn FnMut(&str, &str)) {
-    // `Leader(Leadership { .. })` is a variant that holds a struct.
-    let variant = after_name(text, "(").and_then(|(name, rest)| Some((name, rest.strip_suffix(')')?)));
-    let variant = variant.filter(|(name, inside)| {
-        *name != "Some" && as_struct(inside).is_some() && split(inside).nth(1).is_none()
-    });
-    let Some((name, inner)) = as_struct(variant.map_or(text, |(_, inside)| inside)) else {
-        return visit(path, text);
-    };
-    let outer = path.len();
-    if outer > 0 {
-        visit(path, variant.map_or(name, |(name, _)| name));
-        path.push('.');
-    }
-    split(inner).for_each(|field| visit_field(field, path, visit));
-    path.truncate(outer);
+    lengths.drain(..known);
 }
 
 /// Visits `name: value`, where `path` has the names of the structs around it.
-fn visit_field(field: &str, path: &mut String, visit: &mut dyn FnMut(&str, &str)) {
-    let (name, value) = after_name(field, ": ").or_else(|| field.split_once(": ")).unwrap_or(("", field));
+fn visit_field<'t>(field: &'t str, path: &mut String, visit: Visit<'_, 't>) {
+    let mut value = Tree::with_key(field);
     let length = path.len();
-    path.push_str(name);
-    visit_inside(value, path, visit);
+    path.push_str(value.key.take().unwrap_or_default());
+    visit_value(value, path, visit);
     path.truncate(length);
 }
 
-/// Returns the name and the fields of a struct.
-fn as_struct(text: &str) -> Option<(&str, &str)> {
-    after_name(text.strip_suffix(" }")?, " { ")
-}
+/// Visits the value of the field `path`.
+fn visit_value<'t>(value: Tree<'t>, path: &mut String, visit: Visit<'_, 't>) {
+    let Some((name, fields)) = open_struct(&value) else {
+        return visit(path, value);
+    };
 
-/// Returns the name at the start of a text and the rest, if `separator` is between them.
-fn after_name<'t>(text: &'t str, separator: &str) -> Option<(&'t str, &'t str)> {
-    let end =
-        text.bytes().position(|byte| byte.is_ascii() && !byte.is_ascii_alphanumeric() && byte != b'_')?;
-    let (name, rest) = text.split_at(end);
-    (!name.is_empty()).then_some((name, rest.strip_prefix(separator)?))
-}
-
-/// Returns the elements of a list, a set or a map.
-pub(crate) fn elements(text: &str) -> Option<Vec<&str>> {
-    let inside = text.strip_prefix('[').and_then(|text| text.strip_suffix(']'));
-    let inside = inside.or_else(|| text.strip_prefix('{').and_then(|text| text.strip_suffix('}')))?;
-    Some(split(inside).collect())
-}
-
-/// Returns the name of a struct or a variant, and its fields as `name: value`.
-pub(crate) fn members(text: &str) -> Option<(&str, Vec<&str>)> {
-    let (name, inside) = as_struct(text)?;
-    Some((name, split(inside).collect()))
-}
-
-/// Splits the entry of a map into its key and its value.
-pub(crate) fn entry(text: &str) -> Option<(&str, &str)> {
-    // A comma after a whole key is outside of all brackets and strings.
-    let is_whole = |key: &str| comma(&format!("{key},")) == Some(key.len());
-    let (end, _) = text.match_indices(": ").find(|(end, _)| is_whole(&text[..*end]))?;
-    Some((&text[..end], &text[end + 2..]))
-}
-
-/// Returns the elements of a tuple.
-pub(crate) fn tuple(text: &str) -> Option<Vec<&str>> {
-    Some(split(text.strip_prefix('(')?.strip_suffix(')')?).collect())
-}
-
-/// Splits a text at its commas outside of brackets and strings.
-fn split(text: &str) -> impl Iterator<Item = &str> {
-    let mut rest = Some(text);
-    let parts = std::iter::from_fn(move || {
-        let text = rest?;
-        let end = comma(text);
-        rest = end.map(|end| &text[end + 1..]);
-        Some(text[..end.unwrap_or(text.len())].trim())
-    });
-    parts.filter(|part| !part.is_empty())
-}
-
-/// Finds the first comma outside of brackets and strings.
-fn comma(text: &str) -> Option<usize> {
-    // Bytes suffice: in UTF-8, an ASCII byte is never part of another character.
-    let mut bytes = text.bytes().enumerate();
-    let mut depth = 0i32;
-    while let Some((at, byte)) = bytes.find(|(_, byte)| IS_SYNTAX[usize::from(*byte)]) {
-        match byte {
-            b'(' | b'[' | b'{' => depth += 1,
-            b')' | b']' | b'}' => depth -= 1,
-            b',' if depth == 0 => return Some(at),
-            b',' => {}
-            quote => {
-                while bytes.find(|(_, byte)| [quote, b'\\'].contains(byte))?.1 != quote {
-                    bytes.next();
-                }
-            }
-        }
+    let length = path.len();
+    if length > 0 {
+        visit(path, Tree::new(name));
+        path.push('.');
     }
-    None
+    for field in split(fields) {
+        visit_field(field, path, visit);
+    }
+    path.truncate(length);
 }
 
-/// Whether a byte is a bracket, a quote or a comma. A recording scans each state, and a table skips the other bytes fastest.
-static IS_SYNTAX: [bool; 256] = {
-    let mut table = [false; 256];
-    let mut rest: &[u8] = b"()[]{},\"'";
-    while let [byte, others @ ..] = rest {
-        table[*byte as usize] = true;
-        rest = others;
+/// Returns the name and the text of the fields of a struct, or of a variant that holds only a struct, such as
+/// `Leader(Leadership { .. })`.
+fn open_struct<'t>(value: &Tree<'t>) -> Option<(&'t str, &'t str)> {
+    match value.open() {
+        (Shape::Struct(name), fields) => Some((name, fields)),
+        (Shape::Tuple(name), inside) if !name.is_empty() => match Tree::new(inside).open() {
+            (Shape::Struct(_), fields) if find_comma(inside).is_none() => Some((name, fields)),
+            _ => None,
+        },
+        _ => None,
     }
-    table
-};
+}
 
 #[cfg(test)]
 mod tests {

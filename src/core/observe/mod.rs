@@ -17,3 +17,4 @@ pub mod staleness;
 pub(crate) mod state;
 pub mod story;
 pub(crate) mod trace;
+pub(crate) mod tree;

@@ -6,7 +6,8 @@ use crate::base::names::Names;
 use crate::base::node::NodeId;
 use crate::base::sorted::Set;
 use crate::observe::cause::Topic;
-use crate::observe::state;
+use crate::observe::fields::{Field, Fields};
+use crate::observe::state::{self, Evolution};
 use crate::world::World;
 
 /// The error of a violated property.
@@ -78,49 +79,59 @@ pub(crate) fn summarize_nodes(
     is_vague: bool,
     involved: &Set<NodeId>,
 ) -> Vec<(String, Vec<String>)> {
-    let all: Vec<&str> = nodes.iter().filter_map(|seen| seen.after).collect();
-    let matters = |name: &str, value: &str| name.is_empty() || topic.has_field(name) || topic.is_in(value);
-    let summary = |seen: &Seen<'_>| {
-        let Some(after) = seen.after else { return vec!["is down".to_string()] };
-        let initial = world.initial_state(seen.node);
-        if !involved.contains(&seen.node) {
-            return state::summary(&initial, after, &all, matters, is_vague);
+    let initial = Vec::from_iter(nodes.iter().map(|seen| world.initial_state(seen.node)));
+    let states = parse_states(nodes, &initial);
+    let all = Vec::from_iter(states.iter().flatten());
+
+    let mut summaries = Vec::new();
+    for (seen, state) in nodes.iter().zip(&states).filter(|(seen, _)| !world.is_workload(seen.node)) {
+        let is_involved = involved.contains(&seen.node);
+        let mut fields = match state {
+            None => vec!["is down".to_string()],
+            Some(state) => state.summarize(&all, |field| {
+                is_involved || is_about(field, topic) || is_vague && state::is_short(field)
+            }),
+        };
+        if is_involved && fields.is_empty() {
+            fields.push(state::UNCHANGED.to_string());
         }
+        if !fields.is_empty() {
+            summaries.push((world.name(seen.node).to_string(), fields));
+        }
+    }
+    summaries
+}
 
-        let fields = state::summary(&initial, after, &all, |_, _| true, true);
-        if fields.is_empty() { vec![state::UNCHANGED.to_string()] } else { fields }
-    };
-
-    let nodes = nodes.iter().filter(|seen| !world.is_workload(seen.node));
-    nodes
-        .map(|seen| (world.name(seen.node).to_string(), summary(seen)))
-        .filter(|(_, fields)| !fields.is_empty())
-        .collect()
+fn is_about(field: &Field<'_>, topic: &Topic<'_>) -> bool {
+    field.name.is_empty() || topic.has_field(&field.name) || topic.is_in(field.value.text)
 }
 
 /// Describes the states of nodes after an event, with what the event changed.
 pub(crate) fn describe_nodes(world: &World, nodes: &[Seen<'_>]) -> String {
-    let initial: Vec<String> = nodes.iter().map(|seen| world.initial_state(seen.node)).collect();
-    let describe = |seen: &Seen<'_>| {
-        let others = nodes.iter().zip(&initial).filter(|(other, _)| other.node != seen.node);
-        let others = others.filter_map(|(other, initial)| Some([&**initial, other.after?]));
-        describe_node(world, seen, &others.collect::<Vec<_>>())
-    };
-    nodes.iter().map(describe).collect::<Vec<_>>().join("\n")
+    let initial = Vec::from_iter(nodes.iter().map(|seen| world.initial_state(seen.node)));
+    let states = parse_states(nodes, &initial);
+
+    let mut descriptions = Vec::new();
+    for (index, seen) in nodes.iter().enumerate() {
+        let others = Vec::from_iter(states[..index].iter().chain(&states[index + 1..]).flatten());
+        let lines = match (seen.before, &states[index]) {
+            (_, None) => vec!["is down".to_string()],
+            (Some(before), Some(state)) => state.describe(&Fields::parse(before), &others),
+            (None, Some(state)) => {
+                let mut lines = state.describe(&state.current, &others);
+                lines[0].insert_str(0, "has restarted; ");
+                lines
+            }
+        };
+
+        let name = format!("    {}  ", world.name(seen.node));
+        let separator = format!("\n{}", " ".repeat(name.len()));
+        descriptions.push(name + &lines.join(&separator));
+    }
+    descriptions.join("\n")
 }
 
-fn describe_node(world: &World, seen: &Seen<'_>, others: &[[&str; 2]]) -> String {
-    let node = seen.node;
-    let initial = world.initial_state(node);
-    let lines = match (seen.before, seen.after) {
-        (_, None) => vec!["is down".to_string()],
-        (Some(before), Some(after)) => state::describe(&initial, before, after, others),
-        (None, Some(after)) => {
-            let mut lines = state::describe(&initial, after, after, others);
-            lines[0].insert_str(0, "has restarted; ");
-            lines
-        }
-    };
-    let name = format!("    {}  ", world.name(node));
-    format!("{name}{}", lines.join(&format!("\n{}", " ".repeat(name.len()))))
+/// Parses the `initial` and the last state of each node that is up.
+fn parse_states<'s>(nodes: &[Seen<'s>], initial: &'s [String]) -> Vec<Option<Evolution<'s>>> {
+    nodes.iter().zip(initial).map(|(seen, initial)| Some(Evolution::parse(initial, seen.after?))).collect()
 }

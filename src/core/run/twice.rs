@@ -6,6 +6,7 @@ use crate::base::caught::caught;
 use crate::base::names::Names;
 use crate::base::node::NodeId;
 use crate::base::time::Time;
+use crate::observe::fields::Fields;
 use crate::observe::state;
 use crate::observe::trace::{Kind, Trace};
 use crate::properties::judge::{Checked, Judge};
@@ -101,7 +102,9 @@ impl Difference {
 
         let runs = match found.map(|entry| entry.map(|entry| (&entry.content, entry.time))) {
             [Some((Content::State(one), _)), Some((Content::State(other), _))] => {
-                state::differences(one, other)
+                let one = Fields::parse(one);
+                let other = Fields::parse(other);
+                [state::differences(&one, &other), state::differences(&other, &one)]
             }
             found => found.map(|entry| match entry {
                 Some((Content::Event(text) | Content::Effect(text), time)) => format!("{text}, at {time}"),

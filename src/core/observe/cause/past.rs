@@ -49,7 +49,7 @@ impl Lines<'_> {
         let effects = |first: usize, last: usize| {
             let node = self.handler(last).filter(|node| !(moment.is_opaque)(*node));
             let changes = node.map(|node| self.trace.changes(node, first..=last)).unwrap_or_default();
-            self.trace.describe_loss(last).into_iter().chain(changes.into_iter().map(|it| it.text)).collect()
+            self.trace.describe_loss(last).into_iter().chain(changes).collect()
         };
         let mut diagram = self.draw(&drawn, &alike, &moment.named, &effects);
         self.add_messages_in_flight(moment, &mut diagram);

@@ -5,9 +5,10 @@ use crate::base::node::NodeId;
 use crate::base::sorted::abridged::Abridged;
 use crate::base::sorted::{Map, Set};
 use crate::nodes::process::Status;
-use crate::observe::fields::{fields, visit_changed, visit_fields};
+use crate::observe::fields::{Fields, visit_changed, visit_fields};
 use crate::observe::print::print;
-use crate::observe::state::{self, Change, Trend};
+use crate::observe::state::{self, Trend};
+use crate::observe::tree::Tree;
 use std::collections::VecDeque;
 use std::fmt::Debug;
 use std::ops::RangeInclusive;
@@ -46,52 +47,53 @@ impl Trace {
         self.rows[event].event == event && self.state_before(node, event) != self.state_after(node, event)
     }
 
-    /// Returns how some events have changed a node.
-    pub(crate) fn changes(&self, node: NodeId, events: RangeInclusive<usize>) -> Vec<Change> {
-        match (self.state_before(node, *events.start()), self.state_after(node, *events.end())) {
-            (Some(before), Some(after)) if before != after => state::changes(before, after),
-            _ => Vec::new(),
+    /// Returns the states of a node before and after some events, if they differ.
+    fn states_around(&self, node: NodeId, events: RangeInclusive<usize>) -> Option<[Fields<'_>; 2]> {
+        let before = self.state_before(node, *events.start())?;
+        let after = self.state_after(node, *events.end())?;
+        if before == after {
+            return None;
         }
+        Some([before, after].map(Fields::parse))
+    }
+
+    /// Describes how some events have changed a node.
+    pub(crate) fn changes(&self, node: NodeId, events: RangeInclusive<usize>) -> Vec<String> {
+        let Some([before, after]) = self.states_around(node, events) else { return Vec::new() };
+        state::changes(&before, &after).map(|change| change.describe()).collect()
     }
 
     /// Returns the fields that an event has changed, with their directions. This is much faster than [`changes`](Self::changes).
     pub(crate) fn trends(&self, node: NodeId, event: usize) -> Vec<(String, Trend)> {
-        match (self.state_before(node, event), self.state_after(node, event)) {
-            (Some(before), Some(after)) if before != after => state::trends(before, after),
-            _ => Vec::new(),
-        }
+        let Some([before, after]) = self.states_around(node, event..=event) else { return Vec::new() };
+        state::changes(&before, &after).map(|change| (change.name.to_string(), change.trend())).collect()
     }
 
     /// Lists the fields that an event has changed, with their new values.
     pub(crate) fn new_values(&self, event: usize) -> String {
-        let node = self.rows[event].node;
-        let states = self.state_before(node, event).zip(self.state_after(node, event));
-        match states {
-            Some((before, after)) if self.has_changed(event) => {
-                let before = fields(before);
-                let changed = fields(after).into_iter().filter(|field| !before.contains(field));
-                Vec::from_iter(changed.map(|(name, value)| state::labelled(&name, &value))).join(", ")
-            }
-            _ => String::new(),
+        if !self.has_changed(event) {
+            return String::new();
         }
+        let node = self.rows[event].node;
+        let Some([before, after]) = self.states_around(node, event..=event) else { return String::new() };
+        let values = after.not_in(&before).map(|field| state::labelled(&field.name, field.value.text));
+        Vec::from_iter(values).join(", ")
     }
 
     /// Says what a node has lost that restarts in this event, and which values it has recovered beyond those that it had.
     pub(crate) fn describe_loss(&self, event: usize) -> Vec<String> {
-        let Some((before, after)) = self.states_around_restart(event) else { return Vec::new() };
-        let gains =
-            state::changes(before, after).into_iter().filter(|it| state::is_gain(&it.removed, &it.added));
-
-        let lost = state::lost(before, after).into_iter().map(|it| format!("lost {it}"));
-        gains.map(|gain| gain.text).chain(lost).collect()
+        let Some([before, after]) = self.states_around_restart(event) else { return Vec::new() };
+        let gains = state::changes(&before, &after).filter(|change| change.is_gain());
+        let losses = state::losses(&before, &after).into_iter().map(|loss| format!("lost {loss}"));
+        gains.map(|gain| gain.describe()).chain(losses).collect()
     }
 
-    fn states_around_restart(&self, event: usize) -> Option<(&str, &str)> {
+    fn states_around_restart(&self, event: usize) -> Option<[Fields<'_>; 2]> {
         let node = self.faults.get(&event)?.node()?;
         let states = &self.nodes[node.index()].states.whole;
         let mut earlier = states.iter().rev().skip_while(|(rows, _)| *rows > event);
         let ((_, None), (_, Some(before))) = (earlier.next()?, earlier.next()?) else { return None };
-        Some((before, self.state_after(node, event)?))
+        Some([before, self.state_after(node, event)?].map(Fields::parse))
     }
 
     /// Returns whether the oldest states have given way to later ones.
@@ -154,14 +156,14 @@ impl Trace {
         let texts = &mut self.texts;
         let mut changed = Vec::new();
         let mut shown = Set::new();
-        let mut visit = |name: &str, value: &str| {
+        let mut visit = |name: &str, value: Tree<'_>| {
             // The name of the last field can be cut off, too.
             if !is_whole && name.is_empty() && !shown.is_empty() {
                 return;
             }
             let name = texts.number(name);
             let before = fields.get(&name).copied();
-            let value = texts.number_near(before, &shortened(value, LONGEST_FIELD));
+            let value = texts.number_near(before, &shortened(value.text, LONGEST_FIELD));
             if before != Some(value) {
                 changed.push((name, value));
             }

@@ -2,9 +2,10 @@
 
 use crate::base::time::Time;
 use crate::base::units::TimeUnit;
-use crate::observe::fields::{fields, tuple};
+use crate::observe::fields::Fields;
 use crate::observe::record::kind_of;
 use crate::observe::trace::COPY;
+use crate::observe::tree::{Shape, Tree};
 use crate::plot::text::{EM, shorten, text_width};
 use crate::viewer::sequence::{Message, When};
 
@@ -33,9 +34,11 @@ pub(super) fn wording(message: &Message<'_>) -> Wording {
     let text = message.text;
     let whole = format!("{copy}{text}");
     let kind = kind_of(&format_args!("{text}"));
-    let values: Vec<String> = match &text[kind.len()..] {
-        rest if rest.starts_with(" { ") => fields(text).into_iter().map(|(_, value)| value).collect(),
-        rest => tuple(rest).into_iter().flatten().map(str::to_string).collect(),
+    let tree = Tree::new(text);
+    let values: Vec<&str> = match tree.shape() {
+        Shape::Struct(_) => Fields::parse(text).iter().map(|field| field.value.text).collect(),
+        Shape::Tuple(_) | Shape::Some => tree.children().iter().map(|value| value.text).collect(),
+        _ => Vec::new(),
     };
 
     let mut shorter = (1..=values.len()).rev().map(|count| {

@@ -103,7 +103,7 @@ impl Printer {
     }
 
     fn changes(&self, node: NodeId, event: usize) {
-        let changes = self.trace.changes(node, event..=event).into_iter().map(|change| change.text);
+        let changes = self.trace.changes(node, event..=event);
         let changes = Vec::from_iter(self.trace.describe_loss(event).into_iter().chain(changes));
         if !changes.is_empty() {
             eprintln!("{:MARGIN$}=> {}", "", changes.join(", "));
