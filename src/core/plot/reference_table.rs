@@ -5,8 +5,9 @@ use super::values::Unit;
 use crate::base::number::percentage;
 use crate::base::sort::ColdSort;
 use crate::tables::cells::{self, Placeholders, is_date, is_text, is_value, normalize};
-use crate::tables::names::{self, stem, symbol, unit_of_name, words};
+use crate::tables::names::{self, stem, words};
 use crate::tables::times::{Clock, Times};
+use crate::tables::units::{self, symbol, unit_of_name};
 use crate::tables::{Flaw, Keys, Range, Reading, Table, Values, doubts};
 use std::time::Duration;
 
@@ -80,7 +81,7 @@ impl Wanted {
         if self.own_columns.as_ref().is_some_and(|[own, _]| own == name) {
             return true;
         }
-        let fits_unit = self.is_time() || !matches!(unit_of_name(name), Some(names::Unit::Time(_)));
+        let fits_unit = self.is_time() || !matches!(unit_of_name(name), Some(units::Unit::Time(_)));
         // `network.delay` is named `delay`.
         let last = name.rsplit('.').next().unwrap_or(name);
         fits_unit && (self.has_words(&stem(name)) || self.has_words(&stem(last)))
@@ -281,10 +282,10 @@ impl ReferenceTable {
             return Ok(None);
         };
         match unit {
-            names::Unit::Percent => return Ok(Some(0.01)),
+            units::Unit::Percent => return Ok(Some(0.01)),
             // The axis has the same unit, as for a variable `jobs_per_hour`.
             _ if axis.has_words(&words(&text)) => {}
-            names::Unit::Rate(nanoseconds) => return Ok(Some(1e9 / nanoseconds as f64)),
+            units::Unit::Rate(nanoseconds) => return Ok(Some(1e9 / nanoseconds as f64)),
             _ => self.warn(format!(
                 "the unit of `{text}` is ignored: its numbers are drawn in the unit of the {} axis",
                 axis.letter

@@ -2,8 +2,8 @@
 
 use super::calendar::{self, DAY, Order};
 use super::keys::{Keys, as_list};
-use super::names::time_unit;
 use super::reading::Reading;
+use super::units::time_unit;
 use crate::base::time::parse_span;
 use std::borrow::Cow;
 use std::net::{IpAddr, SocketAddr};

@@ -4,12 +4,10 @@ use super::calendar::{self, Origin, SECOND};
 use super::cells::{as_suffix, is_date, is_missing, is_text};
 use super::keys::Keys;
 use super::layout::{Table, unknown_unit};
-use super::names::{
-    JOIN, Unit, find, has_word, has_zone, is_duration, is_end, stem, symbol, unit_of_corner, unit_of_name,
-    words,
-};
+use super::names::{JOIN, find, has_word, has_zone, is_duration, is_end, stem, words};
 use super::reading::Reading;
 use super::split::SAMPLE;
+use super::units::{Unit, symbol, unit_of_corner, unit_of_name};
 
 /// The names of columns that count requests, without the spaces between their words.
 const COUNTS: &str = "count requests requestcount numrequests totalrequests hits total sum rps qps";

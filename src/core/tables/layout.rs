@@ -4,11 +4,10 @@ use super::cells::{
     as_suffix, duration, has_decimal_comma, is_address, is_date, is_grouped, is_missing, is_text, is_value,
 };
 use super::keys::{Condition, Keys, as_list};
-use super::names::{
-    self, JOIN, Unit, is_total, is_unit, stem, symbol, unit_of_name, unit_of_title, unit_of_word,
-};
+use super::names::{self, JOIN, is_total, stem};
 use super::reading::{Flaw, Reading};
 use super::split::{Row, SAMPLE, rows_and_separator};
+use super::units::{Unit, is_unit, symbol, unit_of_name, unit_of_title, unit_of_word};
 use std::collections::BTreeSet;
 
 /// The max number of values that an error lists.

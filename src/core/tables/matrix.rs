@@ -4,7 +4,8 @@ use super::keys::as_list;
 use super::pairs::{self, DESTINATIONS, NO_ROUND_TRIPS, SOURCES, names_destinations, names_sources};
 use crate::base::time::nanoseconds_of;
 use crate::tables::cells::{self, Placeholders, is_missing, is_text, is_value, normalize, not_a_time};
-use crate::tables::names::{self, Unit, has_word, symbol, unit_of_corner};
+use crate::tables::names::{self, has_word};
+use crate::tables::units::{Unit, symbol, unit_of_corner};
 use crate::tables::{Flaw, Keys, Range, Reading, Row, Table, Values, doubts};
 use std::time::Duration;
 

@@ -19,6 +19,7 @@ mod reading;
 mod split;
 #[cfg(any(feature = "data", feature = "plot"))]
 pub mod times;
+pub(crate) mod units;
 
 pub use keys::{Condition, Keys};
 pub use layout::Table;

@@ -1,7 +1,8 @@
 //! Finds the regions and the round-trip times among the columns of a list of pairs.
 
 use crate::tables::cells::{is_text, is_value};
-use crate::tables::names::{self, LATENCY, TYPICAL, Unit, has_word, unit_of_name};
+use crate::tables::names::{self, LATENCY, TYPICAL, has_word};
+use crate::tables::units::{Unit, unit_of_name};
 use crate::tables::{Flaw, Table};
 
 /// Words for the ends of a link.
@@ -40,7 +41,7 @@ pub(super) fn columns(table: &Table) -> Result<Option<[usize; 3]>, Flaw> {
     let mut times = Vec::from_iter(table.columns(3).filter(|column| ![from, to].contains(column)));
     prefer(&mut times, |column| table.cells(*column).any(is_value));
     prefer(&mut times, |column| can_name_round_trips(header.cell(*column)));
-    prefer(&mut times, |column| has_word(header.cell(*column), &TYPICAL));
+    prefer(&mut times, |column| has_word(header.cell(*column), TYPICAL));
 
     let [time] = times[..] else {
         if header.cells.is_empty() {
@@ -103,7 +104,7 @@ pub(super) fn names_sources(name: &str) -> bool {
 
 /// `city-to-city` and `Target latency` name no destinations.
 pub(super) fn names_destinations(name: &str) -> bool {
-    begins_with(name, &DESTINATIONS) && !has_word(name, &LATENCY)
+    begins_with(name, &DESTINATIONS) && !has_word(name, LATENCY)
 }
 
 fn begins_with(name: &str, words: &[&str]) -> bool {
@@ -121,7 +122,7 @@ fn can_name_round_trips(name: &str) -> bool {
     if has_word(name, &NO_ROUND_TRIPS) {
         return false;
     }
-    has_word(name, &LATENCY)
+    has_word(name, LATENCY)
         || TYPICAL.contains(&name.to_lowercase().as_str())
         || matches!(unit_of_name(name), Some(Unit::Time(_)))
 }

@@ -7,8 +7,9 @@ use super::cells::{self, Placeholders, is_date, is_missing, normalize, not_a_tim
 use super::doubts;
 use super::keys::Keys;
 use super::layout::Table;
-use super::names::{self, is_duration, symbol};
+use super::names::{self, is_duration};
 use super::reading::{Flaw, Range, Reading, Values};
+use super::units::symbol;
 use crate::base::time::{Duration, LONGEST, format_span, nanoseconds_of};
 use std::borrow::Cow;
 
