@@ -36,6 +36,10 @@ pub struct Cell {
     pub with_band: String,
     /// The value as data.
     pub datum: Datum,
+    /// Whether it is a latency that leaves out many failed requests.
+    pub(super) is_partial: bool,
+    /// Whether the data gives no upper bound.
+    pub(super) is_open: bool,
 }
 
 impl Column {

@@ -4,6 +4,7 @@
 //! its digest. The output is the same for any number of threads, and of [parts](part).
 
 mod cases;
+mod cell;
 mod choice;
 mod comparison;
 mod drawable;

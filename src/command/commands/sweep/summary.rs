@@ -1,10 +1,11 @@
 //! The output of `netsplit sweep`: summary, JSON and CSV.
 
+use super::cell::Cell;
 use super::plotted;
 use super::row::{Failure, Row, models};
 use super::state::SweepResults;
 use super::table;
-use super::values::{Stated, billionths, latency, ok_per_second, with_band};
+use super::values::{Stated, billionths, latency, ok_per_second};
 use super::verdicts;
 use crate::commands::run::{NO_MESSAGES, RANKS};
 use crate::results::failure::say_finding;
@@ -385,14 +386,12 @@ fn print_metrics(sweep: &SweepResults, row: &Row, is_verbose: bool) {
     say_under("latency", latencies(runs));
     let mut estimates = estimates(row, is_verbose);
     for (name, [_, above_zero]) in runs.gauges() {
-        let name = gauge_label(name);
-        estimates.extend(
-            with_band(above_zero, latency).map(|text| format!("{name} (time above zero) median {text}")),
-        );
+        let label = format!("{} (time above zero) median", gauge_label(name));
+        estimates.extend(above_zero.map(|time| (label, Cell::of_estimate(time, latency))));
     }
     // One by one, since a long list would be cut.
-    for (index, line) in estimates.iter().enumerate() {
-        say_under(if index == 0 { "measures" } else { "" }, [line.clone()]);
+    for (index, (label, cell)) in estimates.iter().enumerate() {
+        say_under(if index == 0 { "measures" } else { "" }, [format!("{label} {cell}")]);
     }
     let note = if measured.sent == 0 { NO_MESSAGES } else { "" };
     say_under("messages", [format!("{} between nodes{note}; {} dropped", measured.sent, measured.dropped)]);
@@ -410,7 +409,7 @@ fn print_metrics(sweep: &SweepResults, row: &Row, is_verbose: bool) {
     let absent: Vec<&str> = absent.iter().map(|(kind, _)| kind.as_str()).collect();
     let absent = (!absent.is_empty()).then(|| format!("in no seed: {}", absent.join(", ")));
     say_under("faults", faults.into_iter().map(line).chain(absent));
-    table::explain(std::slice::from_ref(row), estimates.iter());
+    table::explain(std::slice::from_ref(row), estimates.iter().map(|(_, cell)| cell));
 }
 
 /// Returns the percentiles of the latency. Those of a queue's processing come first.
@@ -427,8 +426,8 @@ fn latencies(runs: &Runs) -> Vec<String> {
     processing.into_iter().chain(line(&|rank| runs.latency(rank))).collect()
 }
 
-/// Returns a line for each measure of a row. Unless `is_verbose`, it leaves out those that other lines have, or that are zero.
-fn estimates(row: &Row, is_verbose: bool) -> Vec<String> {
+/// Returns the measures of a row with their labels. Unless `is_verbose`, it leaves out those that other lines have, or that are zero.
+fn estimates(row: &Row, is_verbose: bool) -> Vec<(String, Cell)> {
     let runs = &row.measured.runs;
     let line = |stated: Stated| {
         let value = stated.value(runs)?;
@@ -445,8 +444,8 @@ fn estimates(row: &Row, is_verbose: bool) -> Vec<String> {
         if !is_brief && !is_verbose {
             return None;
         }
-        let text = with_band(Some(value), |value| stated.text(value))?;
-        Some(format!("{} {text}", stated.label))
+        let cell = Cell::of_estimate(value, |value| stated.text(value));
+        Some((stated.label, cell))
     };
     Stated::for_readers(std::slice::from_ref(row)).into_iter().filter_map(line).collect()
 }

@@ -1,8 +1,8 @@
 //! The table that `netsplit sweep` prints: a line for each row of the sweep, and the columns in which the rows differ.
 
+use super::cell::{Cell, Interval};
 use super::row::Row;
-use super::values::{DETAIL, PROCESSING, SERVED, Stated, basis, latency, method, with_band};
-use crate::results::operations::percent;
+use super::values::{DETAIL, PROCESSING, SERVED, Stated, basis, latency, method};
 use crate::results::received::Per;
 use crate::system::terminal::{WIDTH, say, say_fitted, say_wrapped};
 use netsplit::observe::metrics::gauge_label;
@@ -15,18 +15,20 @@ const LINES: usize = 24;
 /// A column with a cell for each line, which is empty if there is no value.
 struct Column {
     name: String,
-    cells: Vec<String>,
+    cells: Vec<Cell>,
     /// A part of the names of the figures that show this measure, [`VERDICT`] or [`DETAIL`].
     figure: &'static str,
+    /// Whether it has an availability that is not 100 % in every line.
+    has_unserved: bool,
 }
 
 /// Marks a column that comes first in the brief table.
 const VERDICT: &str = "(verdict)";
 
 impl Column {
-    fn new<T>(name: &str, lines: &[T], cell: impl Fn(&T) -> Option<String>) -> Column {
-        let cells = lines.iter().map(|line| cell(line).unwrap_or_default()).collect();
-        Column { name: name.to_string(), cells, figure: DETAIL }
+    fn new<T, C: Into<Cell>>(name: &str, lines: &[T], cell: impl Fn(&T) -> Option<C>) -> Column {
+        let cells = lines.iter().map(|line| cell(line).map(Into::into).unwrap_or_default()).collect();
+        Column { name: name.to_string(), cells, figure: DETAIL, has_unserved: false }
     }
 
     fn of(self, figure: &'static str) -> Column {
@@ -34,17 +36,18 @@ impl Column {
     }
 
     fn is_empty(&self) -> bool {
-        self.cells.iter().all(String::is_empty)
+        self.cells.iter().all(Cell::is_empty)
     }
 
     /// Returns the value of all cells, if there are several and they are equal.
-    fn common(&self) -> Option<&String> {
+    fn common(&self) -> Option<&Cell> {
         let (first, others) = self.cells.split_first()?;
         (!others.is_empty() && others.iter().all(|cell| cell == first)).then_some(first)
     }
 
     fn width(&self) -> usize {
-        self.cells.iter().chain([&self.name]).map(|cell| cell.chars().count()).max().unwrap_or_default()
+        let widths = self.cells.iter().map(|cell| cell.to_string().chars().count());
+        widths.fold(self.name.chars().count(), usize::max)
     }
 }
 
@@ -57,12 +60,10 @@ pub(crate) fn print_brief(rows: &[Row]) {
     let (keys, mut columns) = (keys(rows, |row| row), measured(rows));
     columns.retain(|column| !column.is_empty() && column.figure != DETAIL);
     for cell in columns.iter_mut().flat_map(|column| &mut column.cells) {
-        let mark = if cell.ends_with("open]") { "*" } else { "" };
-        cell.replace_range(cell.find(" [").unwrap_or(cell.len()).., mark);
+        cell.omit_interval();
     }
     let has_errors = columns.iter().any(|column| column.figure == "errors");
-    let is_below_all = |column: &Column| column.cells.iter().any(|cell| *cell != percent(1.0));
-    let has_unserved = columns.iter().any(|column| column.figure == SERVED && is_below_all(column));
+    let has_unserved = columns.iter().any(|column| column.has_unserved);
     let has_outage = |column: &Column| match column.figure {
         // Without the second, the fractions would not add up.
         "errors" | "unanswered" => has_errors,
@@ -105,15 +106,19 @@ pub(crate) fn print(rows: &[Row]) {
 }
 
 /// Says how to read these cells.
-pub(super) fn explain<'c>(rows: &[Row], cells: impl Iterator<Item = &'c String> + Clone) {
+pub(super) fn explain<'c>(rows: &[Row], cells: impl Iterator<Item = &'c Cell> + Clone) {
     method(rows).iter().for_each(|method| say_fitted(&format!("  {method}")));
+
+    let intervals = cells.map(|cell| &cell.interval);
+    if intervals.clone().any(|interval| matches!(interval, Interval::Closed(..) | Interval::Open(_))) {
+        say("  in brackets: 95 % confidence interval");
+    }
     let open = "the data gives no upper bound; run longer, or more seeds";
-    for (end, sign, meaning) in
-        [("]", "in brackets", "95 % confidence interval"), ("open]", "open", open), ("*", "*", open)]
-    {
-        if cells.clone().any(|cell| cell.ends_with(end)) {
-            say(&format!("  {sign}: {meaning}"));
-        }
+    if intervals.clone().any(|interval| matches!(interval, Interval::Open(_))) {
+        say(&format!("  open: {open}"));
+    }
+    if intervals.clone().any(|interval| *interval == Interval::Marked) {
+        say(&format!("  *: {open}"));
     }
 }
 
@@ -147,8 +152,7 @@ fn measured(rows: &[Row]) -> Vec<Column> {
         of_operations("open", &|row| Some(row.measured.operations.open.to_string())),
     ];
     for stated in Stated::for_readers(rows) {
-        let cell = |row: &Row| with_band(stated.value(&row.measured.runs), |value| stated.text(value));
-        columns.push(column(&stated.label, &cell).of(stated.figure));
+        columns.push(column_of(&stated, rows));
     }
     if basis(rows).is_uneven {
         columns.push(column("answered", &|row| Some(row.measured.runs.deadlines()?.to_string())).of(VERDICT));
@@ -158,9 +162,8 @@ fn measured(rows: &[Row]) -> Vec<Column> {
     for name in gauges {
         let gauge =
             |row: &Row| row.measured.runs.gauges().find(|(other, _)| *other == name).map(|(_, it)| it);
-        columns.push(column(&format!("{} (median time above zero)", gauge_label(name)), &|row| {
-            with_band(gauge(row)?[1], latency)
-        }));
+        let label = format!("{} (median time above zero)", gauge_label(name));
+        columns.push(Column::new(&label, rows, |row| Some(Cell::of_estimate(gauge(row)?[1]?, latency))));
     }
     let counted: BTreeSet<&str> =
         rows.iter().flat_map(|row| row.measured.counts.keys()).map(String::as_str).collect();
@@ -170,6 +173,16 @@ fn measured(rows: &[Row]) -> Vec<Column> {
     columns.push(of_seeds("all messages", |row| row.measured.sent).of("messages"));
     columns.push(of_seeds("dropped", |row| row.measured.dropped));
     columns
+}
+
+fn column_of(stated: &Stated, rows: &[Row]) -> Column {
+    let values = Vec::from_iter(rows.iter().map(|row| stated.value(&row.measured.runs)));
+    let column = Column::new(&stated.label, &values, |value| {
+        Some(Cell::of_estimate((*value)?, |number| stated.text(number)))
+    });
+
+    let are_all_served = values.iter().all(|value| value.is_some_and(|value| value.value() >= 1.0));
+    Column { figure: stated.figure, has_unserved: stated.figure == SERVED && !are_all_served, ..column }
 }
 
 /// Prints how many messages each node has received, of the most frequent kinds in which the rows differ.
@@ -219,8 +232,8 @@ fn say_columns(keys: &[Column], columns: &[Column]) {
         let lines = keys.first().map_or(0, |key| key.cells.len());
         for line in 0..=lines {
             let cell = |column: &Column| {
-                let text = if line == 0 { &column.name } else { &column.cells[line - 1] };
-                let text = if text.is_empty() { "-" } else { text };
+                let text = if line == 0 { column.name.clone() } else { column.cells[line - 1].to_string() };
+                let text = if text.is_empty() { "-" } else { &text };
                 format!("{text:<width$}", width = column.width())
             };
             let cells: Vec<String> = keys.iter().chain(block).map(cell).collect();

@@ -177,14 +177,6 @@ pub(super) fn text_of(measure: &Measure) -> fn(u64) -> String {
     }
 }
 
-/// Returns a value with its confidence band in brackets.
-pub(super) fn with_band(value: Option<OverSeeds>, text: impl Fn(u64) -> String) -> Option<String> {
-    let estimate = value?;
-    let text = |value: f64| if value.is_finite() { text(billionths(value)) } else { "open".to_string() };
-    let band = estimate.band().map(|[low, high]| format!(" [{}, {}]", text(low), text(high)));
-    Some(text(estimate.value()) + &band.unwrap_or_default())
-}
-
 /// Converts a value to the whole numbers from which tables are printed, so that they have no rounding errors.
 pub(super) fn billionths(value: f64) -> u64 {
     (value * 1e9).round() as u64

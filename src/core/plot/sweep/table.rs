@@ -15,11 +15,9 @@ use crate::plot::spot::Datum;
 use crate::plot::table::{Cell, Column, Table};
 use crate::plot::values::Kind;
 
-/// The signs in cells, with their meanings.
-const SIGNS: [(char, &str); 2] = [
-    ('(', "In parentheses: under 99 % available; only successful requests have a latency."),
-    ('*', "* The data gives no upper bound; run longer, or more seeds."),
-];
+/// The meanings of the signs in cells.
+const PARTIAL: &str = "In parentheses: under 99 % available; only successful requests have a latency.";
+const OPEN: &str = "* The data gives no upper bound; run longer, or more seeds.";
 
 /// A group of operations, or `None` for all, with its runs in each setting.
 type Part<'r> = (Option<(Grouping, String)>, Vec<&'r Runs>);
@@ -53,8 +51,12 @@ impl Table {
         all.warnings.dedup();
 
         let cells = || all.columns.iter().flat_map(|column| column.cells.iter().flatten());
-        let signs = SIGNS.iter().filter(|(sign, _)| cells().any(|cell| cell.text.contains(*sign)));
-        all.notes.extend(signs.map(|(_, meaning)| meaning.to_string()));
+        if cells().any(|cell| cell.is_partial) {
+            all.notes.push(PARTIAL.to_string());
+        }
+        if cells().any(|cell| cell.is_open) {
+            all.notes.push(OPEN.to_string());
+        }
         if all.columns.iter().any(|column| column.cells.contains(&None)) {
             all.notes
                 .push("No value: nothing to measure, such as no request, or none that succeeds.".to_string());
@@ -222,7 +224,8 @@ fn cells((group, settings): &Part, measure: &Measure, unit: f64) -> Vec<Option<C
     let cell = |(setting, runs): (usize, &&Runs)| {
         let value = runs.value(measure)?;
         let mut text = in_unit(value.billionths);
-        if measure.quantity() == "latency" && lacks_latencies(runs) {
+        let is_partial = measure.quantity() == "latency" && lacks_latencies(runs);
+        if is_partial {
             text = format!("({text})");
         }
 
@@ -231,14 +234,15 @@ fn cells((group, settings): &Part, measure: &Measure, unit: f64) -> Vec<Option<C
             Some((low, high)) => format!("{text} [{}, {}]", in_unit(low), in_unit(high)),
             None => text.clone(),
         };
-        if Value::from(value).is_open() && *measure != Measure::MAX {
+        let is_open = Value::from(value).is_open() && *measure != Measure::MAX;
+        if is_open {
             text.push('*');
         }
 
         let types = runs.pooled.method.types.clone();
         let datum =
             Datum { group: group.clone(), types, ..Datum::new(setting, measure.clone(), value.billionths) };
-        Some(Cell { text, with_band, datum })
+        Some(Cell { text, with_band, datum, is_partial, is_open })
     };
     settings.iter().enumerate().map(cell).collect()
 }

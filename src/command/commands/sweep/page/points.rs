@@ -1,10 +1,11 @@
 //! The points of a sweep's figures and the cells of its table, each with its example.
 
+use crate::commands::sweep::cell;
 use crate::commands::sweep::meanings::meaning;
 use crate::commands::sweep::plan::Plan;
 use crate::commands::sweep::plotted;
 use crate::commands::sweep::row::Row;
-use crate::commands::sweep::values::{Stated, billionths, text_of, with_band};
+use crate::commands::sweep::values::{Stated, billionths, text_of};
 use crate::results::operations::rate;
 use netsplit::internal::figures::{Cell, Column, Datum, Example, Examples, Table};
 use netsplit::internal::viewer::Explanation;
@@ -210,7 +211,8 @@ impl Points<'_> {
             }
             _ => {
                 let estimate = stated.value(&measured.runs)?;
-                (billionths(estimate.value()), with_band(Some(estimate), |value| stated.text(value))?)
+                let cell = cell::Cell::of_estimate(estimate, |value| stated.text(value));
+                (billionths(estimate.value()), cell.to_string())
             }
         };
 
