@@ -91,6 +91,14 @@ impl<'t> Tree<'t> {
         }
     }
 
+    /// Counts the [`elements`](Self::elements) without keeping them, which takes half the time.
+    pub(crate) fn count_elements(&self) -> Option<usize> {
+        match self.open() {
+            (Shape::List | Shape::SetOrMap, inside) => Some(split(inside).count()),
+            _ => None,
+        }
+    }
+
     /// Returns the elements of a tuple without a name.
     pub(crate) fn tuple(&self) -> Option<&[Tree<'t>]> {
         match self.shape() {

@@ -30,8 +30,8 @@ impl Trend {
 /// Returns the value of a number, or the length of a collection.
 fn size(value: &Tree<'_>) -> Option<i128> {
     let value = value.some().unwrap_or(value);
-    match value.elements() {
-        Some(elements) => Some(elements.len() as i128),
+    match value.count_elements() {
+        Some(count) => Some(count as i128),
         None => value.integer(),
     }
 }
