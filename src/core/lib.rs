@@ -154,8 +154,9 @@ pub mod check {
         //!
         //! Then delta debugging (Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input", TSE 2002) removes
         //! faults, edits, clients, operations and nodes, and rounds times and delays, as long as the run still fails in the
-        //! same way: it violates the same check, with the same [kind and site](Origin). In the result, no single item can be
-        //! removed, except perhaps the program that violates the property, which always stays.
+        //! same way: it violates the same check, with the same [kind and site](Origin).
+        //! In the result, no single item can be removed, except perhaps the program that violates the
+        //! property, which always stays.
         //! A fault that must hit a short window is moved along with the events, so that it does not pin the operations before it.
         //! If more than a few faults and edits remain, small subsets of the original ones are tried, too.
         //!

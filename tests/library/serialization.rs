@@ -1,4 +1,5 @@
-//! Distributions, fault plans and bands as data. Among the unit tests, their parsers would be optimized, which takes long.
+//! Distributions, fault plans and bands as data. Among the unit tests, their parsers would be optimized,
+//! which takes long.
 
 use netsplit::distribution::*;
 use netsplit::fault::{DiskFault, Fault, FaultKind, FaultPlan, LinkFault};

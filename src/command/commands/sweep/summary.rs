@@ -426,7 +426,8 @@ fn latencies(runs: &Runs) -> Vec<String> {
     processing.into_iter().chain(line(&|rank| runs.latency(rank))).collect()
 }
 
-/// Returns the measures of a row with their labels. Unless `is_verbose`, it leaves out those that other lines have, or that are zero.
+/// Returns the measures of a row with their labels. Unless `is_verbose`, it leaves out those that other lines
+/// have, or that are zero.
 fn estimates(row: &Row, is_verbose: bool) -> Vec<(String, Cell)> {
     let runs = &row.measured.runs;
     let line = |stated: Stated| {
