@@ -13,9 +13,8 @@ use netsplit_scenario::internal::file::{Scenario, format_long};
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::io::{self, Write};
-use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Mutex, OnceLock, PoisonError};
 
 #[cfg(target_family = "wasm")]
 use super::no_terminal::{ProgressBar, ProgressDrawTarget, ProgressStyle};

@@ -1,8 +1,7 @@
 //! Node ids, typed handles, and the keys under which nodes draw random numbers.
 
-use crate::base::InvalidValue;
 use crate::base::fingerprint::Fingerprinter;
-use crate::base::names;
+use crate::base::{InvalidValue, names};
 use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::fmt;

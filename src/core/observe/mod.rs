@@ -18,3 +18,4 @@ pub mod staleness;
 pub(crate) mod state;
 pub mod story;
 pub(crate) mod trace;
+pub(crate) mod tree;

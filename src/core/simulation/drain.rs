@@ -52,6 +52,7 @@ pub fn drain_unless(sim: &mut Engine, mut metrics: Metrics, is_stopped: &dyn Fn(
 
     let drained: Box<dyn Any> = std::mem::replace(&mut sim.observers, others).remove(0);
     let mut metrics: Metrics = *drained.downcast().expect("the metrics are the only observer");
-    metrics.drain = Some(Drain { until: *ran.as_ref().unwrap_or(&sim.now), panic: ran.err() });
+    let until = *ran.as_ref().unwrap_or(&sim.now);
+    metrics.drain = Some(Drain { until, panic: ran.err().map(|panic| panic.text) });
     metrics
 }

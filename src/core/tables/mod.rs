@@ -20,6 +20,7 @@ mod split;
 #[cfg(any(feature = "data", feature = "plot"))]
 pub mod times;
 mod topology;
+pub(crate) mod units;
 
 pub use keys::{Condition, Keys};
 pub use layout::Table;

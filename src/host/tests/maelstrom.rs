@@ -7,9 +7,7 @@ use netsplit::checker::transactions::Isolation;
 use netsplit::prelude::*;
 use netsplit_host::maelstrom::{Test, Topology, Workload};
 use netsplit_host::{Host, Packet};
-use netsplit_tests::root;
-use netsplit_tests::skip;
-use netsplit_tests::{is_full, sample, sized};
+use netsplit_tests::{is_full, root, sample, sized, skip};
 
 /// Returns a program of `examples/maelstrom`, or the example `store`, which Cargo builds with the tests.
 fn program(name: &str, arguments: &[&str]) -> Host {

@@ -7,8 +7,7 @@ use super::entries::{
 use super::failures::FailuresEntry;
 use super::figures::FiguresEntry;
 use super::grade::GradeEntry;
-use super::keys::Scalar;
-use super::keys::{Key, section, some_span, span_or_none};
+use super::keys::{Key, Scalar, section, some_span, span_or_none};
 use super::nodes::{FileEntry, NodeEntry, PROGRAMS};
 use super::readiness::ReadyEntry;
 use super::requests::RequestsEntry;

@@ -4,7 +4,7 @@ use super::content::TopologyEntry;
 use super::{Scenario, tables};
 use crate::did_you_mean::unknown;
 use anyhow::Result;
-use netsplit::internal::tables::{read_topology, Reading};
+use netsplit::internal::tables::{Reading, read_topology};
 use netsplit::network::topology::Topology;
 use std::borrow::Cow;
 use std::collections::BTreeSet;

@@ -2,8 +2,7 @@
 
 use super::checks::{READ, Told, WRITTEN, stays_stored};
 use super::{AfterRead, Contact, Message, Mistake, Numbers, Options, Requests};
-use crate::key_value;
-use crate::majority;
+use crate::{key_value, majority};
 use netsplit::check::{Promise, Property};
 use netsplit::checker::specifications::Store;
 use netsplit::client::{ClientOptions, KeyValueOptions};

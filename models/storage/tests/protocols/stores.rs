@@ -1,7 +1,8 @@
 //! The consistent and the available store: scripted runs, partitions, and every order of events.
 
-use netsplit::client::{Arrivals, ClientOptions, Keys, RequestId};
-use netsplit::client::{KeyValueOperation, KeyValueOptions, KeyValueResponse};
+use netsplit::client::{
+    Arrivals, ClientOptions, KeyValueOperation, KeyValueOptions, KeyValueResponse, Keys, RequestId,
+};
 use netsplit::distribution::Decimal;
 use netsplit::explorer::{Explored, Verdict};
 use netsplit::fault::Edit;
@@ -13,8 +14,10 @@ use netsplit::process::Outcome;
 use netsplit::simulation::time::Duration;
 use netsplit_models_common::key_value;
 use netsplit_models_consensus::multi_paxos::{self, MultiPaxos};
-use netsplit_models_storage::store::{Abd, AbdParameters, AfterRead, Dynamo, DynamoParameters, Message};
-use netsplit_models_storage::store::{Numbered, Options, Replica, Requests, add_replicas, converged};
+use netsplit_models_storage::store::{
+    Abd, AbdParameters, AfterRead, Dynamo, DynamoParameters, Message, Numbered, Options, Replica, Requests,
+    add_replicas, converged,
+};
 use netsplit_scenario::model::{Model, Setup};
 
 mod sweeps;

@@ -9,11 +9,10 @@
 mod directory;
 
 use crate::Exit;
-use crate::system::foreign;
 use crate::system::output::PartialFile;
 use crate::system::terminal::{self, quoted_path, say, say_aside};
 use crate::system::unfinished::leave;
-use crate::system::{interrupt, progress};
+use crate::system::{foreign, interrupt, progress};
 use anyhow::{Result, anyhow, bail};
 use directory::find;
 use netsplit::checker::files::{

@@ -17,11 +17,11 @@ use super::measured::Measured;
 use super::row_input::{RowInput, Values};
 use super::row_run::{Needs, RowRun};
 use crate::system::terminal::say_aside;
-use netsplit::check::shrink::Case;
+use netsplit::check::shrink::{Case, Origin};
 use netsplit::check::{Way, When};
 use netsplit::internal::driver::{Event, Remark};
 use netsplit::internal::figures::{Examples, Theory, Wanted};
-use netsplit::internal::judge::Checked;
+use netsplit::internal::judge::{Breach, Checked};
 use netsplit::internal::search::Found;
 use netsplit::internal::tally::Tally;
 use netsplit::plot::Runs;
@@ -144,7 +144,8 @@ impl Row {
             let Some(seed) = check.lowest_failing else { continue };
             let how =
                 "a part has this violation; if another engine ran it, replay the failure file beside that part".to_string();
-            let violated = Checked::violated(&check.name, When::Always.word(), how, Time::ZERO);
+            let breach = Breach::new(Origin::default(), how, Time::ZERO);
+            let violated = Checked::violated(&check.name, When::Always, breach);
             self.add_failure(Case { seed, ..Case::default() }, violated);
         }
     }

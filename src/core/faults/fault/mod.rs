@@ -119,6 +119,7 @@ pub enum Fault {
 
 /// The kind of a fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
 #[non_exhaustive]
 pub enum FaultKind {
     /// Cut links.
@@ -130,6 +131,7 @@ pub enum FaultKind {
     /// A wrong clock.
     Clock,
     /// Slow links.
+    #[cfg_attr(feature = "data", serde(rename = "slow"))]
     SlowLinks,
     /// A killed process.
     Kill,
@@ -150,6 +152,7 @@ pub enum FaultKind {
     /// A manual request.
     Request,
     /// A timer that fires before it is due.
+    #[cfg_attr(feature = "data", serde(rename = "fire"))]
     EarlyTimer,
     /// Lookups that fail or are slow.
     Dns,

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::faults::fault::FaultKind;
+use crate::faults::fault::FaultPlan;
 use std::collections::{BTreeMap, BTreeSet};
 
 fn nodes(count: usize) -> Vec<NodeId> {

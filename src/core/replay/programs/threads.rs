@@ -3,7 +3,6 @@
 use crate::base::node::NodeId;
 use crate::base::time::Time;
 use crate::faults::fault::{Fault, Stall, ThreadFault};
-use crate::properties::blame::record_blame;
 use crate::replay::shrink::{Mode, Options, Shrinking, Shrunk, Subject};
 use crate::run::case::{Case, Failure, Spell};
 
@@ -171,9 +170,8 @@ impl Search<'_> {
         self.rest.faults.iter().find_map(restarted).filter(|_| !self.is_stopped())?;
 
         let whole = joined(&self.rest, &self.threads);
-        let (ran, blamed) =
-            record_blame(&self.failure.property, || (self.subject.run)(&whole, Mode::Listening));
-        let node = blamed?;
+        let ran = (self.subject.run)(&whole, Mode::Listening);
+        let node = ran.failure?.origin.culprit?;
         let own =
             Vec::from_iter(ran.heard.threads.iter().filter(|(other, _)| *other == node).map(|(_, it)| *it));
         let last_start = own.iter().rposition(|fault| matches!(fault, ThreadFault::Schedule(_)))?;
