@@ -78,7 +78,7 @@ fn events(cluster: Cluster, case: &Case) -> Events {
     let events = sim.observe(Events::default());
 
     // The faults of a sweep end after ten seconds. Some bugs end in a panic.
-    let last = case.faults.iter().map(|spell| spell.until.unwrap_or(spell.at)).max();
+    let last = case.faults.iter().map(|interval| interval.until.unwrap_or(interval.at)).max();
     let length = seconds(12).max(last.map_or(seconds(0), |last| last.since(Time::ZERO) + seconds(2)));
     _ = catch_unwind(AssertUnwindSafe(|| sim.run_for(length)));
     sim.observer(events).clone()

@@ -354,12 +354,12 @@ fn the_page_of_a_failure_has_the_rows_of_its_report_with_each_named_node_and_eac
 
         let case: Case = run["case"].as_str().expect("a case").parse().expect("a case");
         let node = |node: netsplit::simulation::NodeId| &names[node.index()];
-        for spell in &case.faults {
-            let sentence = run["caseSentences"][spell.fault.to_string()].as_str().expect("a sentence");
+        for interval in &case.faults {
+            let sentence = run["caseSentences"][interval.fault.to_string()].as_str().expect("a sentence");
             let is_it = |row: &String| {
                 row.starts_with(sentence) || *row == sentence.replace("crashes", "is down from the start")
             };
-            assert!(rows.iter().any(is_it), "{name}: no row for {spell}\n{report}");
+            assert!(rows.iter().any(is_it), "{name}: no row for {interval}\n{report}");
         }
         for edit in &case.edits {
             let kind = edit.kind.clone().unwrap_or_default();

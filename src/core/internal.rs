@@ -21,15 +21,17 @@ pub use crate::testing::budgets::Budgets;
 pub use crate::testing::sweep::expected::MustRun;
 
 /// Faults that an event triggers.
-pub mod cues {
-    pub use crate::simulation::cues::{Cue, Reaction};
+pub mod event_triggers {
+    pub use crate::simulation::event_triggers::{EventTrigger, Reaction};
 }
 
 /// Sets up and inspects an [`Engine`](crate::simulation::Engine) for scenarios, the lab and netsplit's own tests.
 pub mod engine {
-    pub use crate::simulation::cues::{cues, declare_cue, describe_cues};
     pub use crate::simulation::drain::drain_unless;
     pub use crate::simulation::engine::try_use_nearest_servers;
+    pub use crate::simulation::event_triggers::{
+        declare_event_trigger, describe_event_triggers, event_triggers,
+    };
     pub use crate::simulation::explicit::add_periodic_message;
     pub use crate::simulation::failures::declare_failures;
     pub use crate::simulation::manual::{can_act, manual_requests, running_timers};
@@ -101,7 +103,7 @@ pub mod viewer {
     pub use crate::plot::spacetime::screen::{add_sketch, is_short};
     pub use crate::run::case::describe_case;
     pub use crate::viewer::{Annotations, Simulator, annotations, events, explain, has_station};
-    pub use crate::viewer::{Caption, Moment, Point, Price, Task, TaskControls};
+    pub use crate::viewer::{Anomaly, Caption, Moment, Point, Task, TaskControls};
     pub use crate::viewer::{Excerpts, Explanation, Label, Reading, Stop, Symptom};
     #[cfg(feature = "plot")]
     pub use crate::viewer::{base64, packed_run, sweep_page};

@@ -150,8 +150,9 @@ pub mod check {
         //! Shrinking: reducing a failing run to a small [`Case`].
         //!
         //! The run is first made *explicit*. Every lost or duplicated message becomes an [`Edit`](crate::fault::Edit), and so does every
-        //! delay if necessary. Every fault is paired with its repair, as a [`Spell`]. The workload becomes a list of
-        //! operations with their times. The rest of the network is described by a [`Base`], ideally a constant delay.
+        //! delay if necessary. Every fault is paired with its repair, as a [`FaultInterval`]. The workload
+        //! becomes a list of operations with their times. The rest of the network is described by a [`Base`],
+        //! ideally a constant delay.
         //!
         //! Then delta debugging (Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input", TSE 2002) removes
         //! faults, edits, clients, operations and nodes, and rounds times and delays, as long as the run still fails in the
@@ -167,7 +168,7 @@ pub mod check {
         pub use crate::base::site::Site;
         pub use crate::properties::origin::{Origin, ViolationKind};
         pub use crate::replay::shrink::{Options, Shrunk, Size};
-        pub use crate::run::case::{Base, Case, Drawn, Failure, ParseCaseError, Redraw, Spell};
+        pub use crate::run::case::{Base, Case, Drawn, Failure, FaultInterval, ParseCaseError, Redraw};
     }
 }
 

@@ -25,7 +25,7 @@ impl Effects {
 
     /// Returns the entries of `[[faults]]`, at their times in a run.
     pub(crate) fn entries(&self, sim: &Engine) -> Vec<FileFault> {
-        place(&self.faults, sim.world().ready_at().unwrap_or(sim.now()), engine::cues(sim))
+        place(&self.faults, sim.world().ready_at().unwrap_or(sim.now()), engine::event_triggers(sim))
     }
 
     /// Adds the effects to the tally of a run. Returns the faults that must have one, and have had none.
@@ -46,14 +46,14 @@ impl Effects {
             let Some(name) = &entry.counted_as else { continue };
             let (has_occurred, had_effect) = entry.effect(&run.plan, impact);
             // Unlike a kind of the nemesis, an event has its chance under every seed.
-            tally.add_fault(name, (has_occurred || entry.cue.is_some(), had_effect));
+            tally.add_fault(name, (has_occurred || entry.trigger.is_some(), had_effect));
 
             if !is_allowed && !entry.may_be_inert && !entry.is_empty() {
                 let why = entry.missed.as_deref().unwrap_or("it touches nothing");
                 if !entry.is_zero {
                     tally.add_key(&entry.label, (!had_effect).then(|| why.to_string()));
                 }
-                if entry.cue.is_some() {
+                if entry.trigger.is_some() {
                     tally.add_event(&entry.label, entry.missed.is_none());
                 }
                 if !had_effect {

@@ -113,9 +113,9 @@ pub trait Model: Clone + Send + Sync + 'static {
         Vec::new()
     }
 
-    /// Returns the gauges that show what a run costs although it breaks no promise: those that count what goes wrong, such as
-    /// lost messages, and the lengths of queues. The page of a run says so if they rise, or do not stop growing.
-    fn prices(&self) -> Vec<&'static str> {
+    /// Returns the gauges that show allowed anomalies: counters of what goes wrong, such as lost messages,
+    /// and queue lengths. The trace viewer reports them if they rise, or do not stop growing.
+    fn anomaly_gauges(&self) -> Vec<&'static str> {
         Vec::new()
     }
 

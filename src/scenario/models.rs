@@ -107,7 +107,7 @@ pub trait AnyModel: Send + Sync {
     fn counts(&self) -> Vec<Count> {
         Vec::new()
     }
-    fn prices(&self) -> Vec<&'static str> {
+    fn anomaly_gauges(&self) -> Vec<&'static str> {
         Vec::new()
     }
     /// Returns [`Model::words`], and its title as the words for `model=NAME`.
@@ -385,8 +385,8 @@ impl<M: Model> AnyModel for M {
     fn counts(&self) -> Vec<Count> {
         Model::counts(self)
     }
-    fn prices(&self) -> Vec<&'static str> {
-        Model::prices(self)
+    fn anomaly_gauges(&self) -> Vec<&'static str> {
+        Model::anomaly_gauges(self)
     }
     fn words(&self) -> Vec<(String, String)> {
         let own = Model::words(self).into_iter().map(|(typed, words)| (typed.to_string(), words.to_string()));

@@ -121,8 +121,8 @@ pub struct Finished {
     pub checks: Vec<Checked>,
     /// The checks of the model that the scenario does not ask for. Empty without [`Observe::recording`].
     pub others: Vec<Checked>,
-    /// The gauges of [`Model::prices`](crate::model::Model::prices).
-    pub prices: Vec<&'static str>,
+    /// The gauges of [`Model::anomaly_gauges`](crate::model::Model::anomaly_gauges).
+    pub anomaly_gauges: Vec<&'static str>,
     /// The entries of `[[faults]]`, at their times in this run.
     entries: Vec<FileFault>,
     /// The faults of the file without any effect, unless the file allows that.
@@ -246,8 +246,8 @@ impl Runner {
         let (replaying, times) = (clients.clone(), scenario.requests.clone());
         let failures = scenario.failures(sim.world(), &mut faults.plan)?;
         let duration = scenario.content.duration;
-        let (cues, file) =
-            (Vec::from_iter(file_faults.iter().filter_map(|it| it.cue.clone())), scenario.clone());
+        let (event_triggers, file) =
+            (Vec::from_iter(file_faults.iter().filter_map(|it| it.trigger.clone())), scenario.clone());
         let label = model.label();
         let simulation = move |seed| {
             let mut sim = make(seed).expect("the parameters are in range for every seed");
@@ -258,7 +258,7 @@ impl Runner {
                 engine::declare_failures(&mut sim, name, failures, duration);
             }
             targets.iter().for_each(|(name, find)| sim.add_target(name, find.clone()));
-            cues.iter().for_each(|cue| engine::declare_cue(&mut sim, cue));
+            event_triggers.iter().for_each(|trigger| engine::declare_event_trigger(&mut sim, trigger));
             file.configure_links(&mut sim);
             engine::label_messages(&mut sim, label);
             // A run with captions is short, and its readers add writes of their own.
@@ -273,7 +273,7 @@ impl Runner {
         let mut metrics = Metrics::default()
             .with_warm_up(content.warm_up)
             .with_overload(content.overload)
-            .with_prices(model.prices())
+            .with_anomaly_gauges(model.anomaly_gauges())
             .with_words(model.words().into_iter().collect())
             .with_latency_label(model.latency(scenario));
         if let Some(deadline) = content.deadline {
@@ -527,7 +527,7 @@ impl Runner {
             plan,
             checks,
             others,
-            prices: self.model.prices(),
+            anomaly_gauges: self.model.anomaly_gauges(),
             stale,
             heard: listener.map(|listener| sim.observer(listener).heard(&sim)).unwrap_or_default(),
             recording,

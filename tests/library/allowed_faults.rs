@@ -81,7 +81,7 @@ fn experiment(
 /// Returns what a case does to each node and each link.
 fn effects(case: &Case) -> BTreeSet<(&'static str, BTreeSet<NodeId>)> {
     let mut effects = BTreeSet::new();
-    for fault in case.faults.iter().map(|spell| &spell.fault) {
+    for fault in case.faults.iter().map(|interval| &interval.fault) {
         let (what, one, other) = match fault.clone() {
             Fault::Partition(links) => ("loss", links.from, links.to),
             Fault::SlowLinks { links, .. } => ("delay", links.from, links.to),

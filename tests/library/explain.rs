@@ -177,7 +177,7 @@ fn of_many_faults_the_one_that_matters_is_the_cause_and_the_difference_begins_wi
     let Explained { causes, difference, .. } = explained(&check());
     let first = &causes.causes[0];
     assert!(
-        matches!(&first.what, Suspect::Fault(spell) if spell.fault.to_string() == "crash n0"),
+        matches!(&first.what, Suspect::Fault(interval) if interval.fault.to_string() == "crash n0"),
         "{causes}"
     );
     let difference = difference.expect("there is a run without the crash");

@@ -1,6 +1,6 @@
 //! Overlapping faults of a node, compared with the union of their intervals.
 
-use netsplit::check::shrink::{Case, Spell};
+use netsplit::check::shrink::{Case, FaultInterval};
 use netsplit::fault::{Fault, FaultPlan};
 use netsplit::prelude::*;
 use netsplit::simulation::time::Time;
@@ -39,17 +39,18 @@ fn at(second: u64) -> Time {
 }
 
 fn cases() -> impl Strategy<Value = Case> {
-    let spells = proptest::collection::vec((0..10_u64, proptest::option::of(1..8_u64), any::<bool>()), 1..6);
-    (spells, any::<bool>()).prop_map(|(spells, pauses)| {
-        let spell = |(start, length, kills): (u64, Option<u64>, bool)| {
+    let intervals =
+        proptest::collection::vec((0..10_u64, proptest::option::of(1..8_u64), any::<bool>()), 1..6);
+    (intervals, any::<bool>()).prop_map(|(intervals, pauses)| {
+        let interval = |(start, length, kills): (u64, Option<u64>, bool)| {
             let kind = if pauses { Fault::Pause } else { [Fault::Crash, Fault::Kill][usize::from(kills)] };
-            Spell {
+            FaultInterval {
                 at: at(start),
                 until: length.map(|length| at(start + length)),
                 fault: kind(NodeId::new(0)),
             }
         };
-        Case { faults: spells.into_iter().map(spell).collect(), ..Case::default() }
+        Case { faults: intervals.into_iter().map(interval).collect(), ..Case::default() }
     })
 }
 

@@ -1,6 +1,6 @@
 //! The faults that only random walks have, and the limits that they keep.
 
-use netsplit::check::shrink::{Case, Spell};
+use netsplit::check::shrink::{Case, FaultInterval};
 use netsplit::check::{Property, Sweep, Way};
 use netsplit::fault::{Change, Fault, FaultKind};
 use netsplit::internal::experiment::{End, Experiment};
@@ -187,7 +187,7 @@ fn only_all_delays_the_messages_of_a_process_with_a_clock_for_long() {
 fn rounds_mostly_cut_off_the_largest_minority() {
     let cases = walks(7, nemesis::partitions(), is_early());
     let minorities =
-        Vec::from_iter(cases.iter().flat_map(|case| &case.faults).map(|spell| match &spell.fault {
+        Vec::from_iter(cases.iter().flat_map(|case| &case.faults).map(|interval| match &interval.fault {
             Fault::Partition(links) => links.from.len().min(links.to.len()),
             other => panic!("{other:?} is no partition"),
         }));
@@ -197,7 +197,7 @@ fn rounds_mostly_cut_off_the_largest_minority() {
 
 #[test]
 fn the_only_server_in_two_successive_majorities_restarts_between_them() {
-    let is_at_overlap = |faults: &[Spell], crash: &Spell| {
+    let is_at_overlap = |faults: &[FaultInterval], crash: &FaultInterval| {
         let Fault::Crash(node) = crash.fault else { return false };
         let adjacent = faults.iter().filter(|cut| cut.at == crash.at || cut.until == Some(crash.at));
         let minorities = adjacent.filter_map(|cut| match &cut.fault {
@@ -239,13 +239,13 @@ fn rounds_and_restarts_keep_the_nodes_and_durations_of_the_nemesis() {
     let mut kinds = BTreeSet::new();
     for case in walks(3, nemesis, is_early()) {
         assert_eq!(case.edits, []);
-        for spell in &case.faults {
-            assert!(lasting.contains(&(spell.until.expect("a repair") - spell.at)), "{spell}");
+        for interval in &case.faults {
+            assert!(lasting.contains(&(interval.until.expect("a repair") - interval.at)), "{interval}");
             assert!(
-                spell.fault == Fault::Crash(nodes[0]) || matches!(spell.fault, Fault::Partition(_)),
-                "{spell}"
+                interval.fault == Fault::Crash(nodes[0]) || matches!(interval.fault, Fault::Partition(_)),
+                "{interval}"
             );
-            kinds.extend(spell.fault.kind());
+            kinds.extend(interval.fault.kind());
         }
 
         for (one, next) in case.faults.iter().zip(case.faults.iter().skip(1)) {

@@ -89,7 +89,7 @@ export const OF_FEEDBACK = {
     }
     assert.deepEqual(seen.slice(-3), ["90\u00a0ms", "80\u00a0ms", "ran out"]);
     await shows(page, ".caption", "a timer of coordinator runs out after 100 ms, so coordinator has aborted T1");
-    assert.equal(await page.locator("#sketch polygon[fill*=price]").count(), 1);
+    assert.equal(await page.locator("#sketch polygon[fill*=anomaly]").count(), 1);
   },
 
   async "each ballot has its colour, on arrows and on states"(page) {

@@ -242,7 +242,7 @@ impl Model for LogicalClocks {
         Ok(sim)
     }
 
-    fn prices(&self) -> Vec<&'static str> {
+    fn anomaly_gauges(&self) -> Vec<&'static str> {
         vec![TOO_EARLY]
     }
 

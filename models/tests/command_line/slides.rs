@@ -173,7 +173,7 @@ fn no_model_measure_or_key_has_a_raw_identifier() {
             assert_is_english(&sweep.title_of(&Plot::new(key.name.as_str(), Measure::Mean), system).unwrap());
         }
 
-        let own = model.prices().into_iter().map(|name| Measure::Gauge(name.to_string()));
+        let own = model.anomaly_gauges().into_iter().map(|name| Measure::Gauge(name.to_string()));
         let sweep = SweepData { title: "", keys: &keys[..1], settings: vec![&runs] };
         for measure in measures.iter().cloned().chain(own) {
             assert_is_english(&measure.label_in(&words));

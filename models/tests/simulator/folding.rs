@@ -19,7 +19,8 @@ fn wanted(duration: Duration) -> Wanted {
 
 /// Returns the result of a run, and the number of operations that it has kept.
 fn fold(sim: &mut Engine, duration: Duration, is_early: bool) -> (Option<Folded>, usize) {
-    let metrics = Metrics::default().with_warm_up(seconds(1)).with_prices(vec!["queue length", "line"]);
+    let metrics =
+        Metrics::default().with_warm_up(seconds(1)).with_anomaly_gauges(vec!["queue length", "line"]);
     sim.detach_all();
     let observed = Folding::attach(sim, metrics, is_early.then(|| wanted(duration)), Default::default());
     sim.run_for(duration);

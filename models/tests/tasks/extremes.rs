@@ -38,7 +38,7 @@ fn extreme_cases(own: &Case, control: &str, names: &[&str]) -> Vec<(String, Case
         (what.to_string(), case)
     };
     let ending = |what: &str, until: fn(Time) -> Option<Time>| {
-        changed(what, &|case| case.faults.iter_mut().for_each(|spell| spell.until = until(spell.at)))
+        changed(what, &|case| case.faults.iter_mut().for_each(|interval| interval.until = until(interval.at)))
     };
     let Some(role) = control.strip_prefix("faults of ") else {
         return match control {

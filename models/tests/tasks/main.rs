@@ -193,9 +193,9 @@ fn clients_also_wait_for_operations_that_time_out_or_never_end() {
 }
 
 #[test]
-fn work_that_is_under_way_at_the_end_is_a_price_only_if_the_system_is_stuck() {
-    assert_eq!(annotations_of(lesson("two_phase_commit_blocking")).prices, []);
-    assert_eq!(annotations_of(lesson("election_split_votes")).prices.len(), 3);
+fn work_that_is_under_way_at_the_end_is_an_anomaly_only_if_the_system_is_stuck() {
+    assert_eq!(annotations_of(lesson("two_phase_commit_blocking")).anomalies, []);
+    assert_eq!(annotations_of(lesson("election_split_votes")).anomalies.len(), 3);
 }
 
 #[test]

@@ -160,8 +160,8 @@ pub(crate) fn explain(models: &Models, options: &Options) -> Result<Exit> {
         say_fitted(&format!("  inconclusive {}: {} ({})", check.when, check.name, finished.reason(check)));
     }
     gaps::warn_of_unused_keys(&[(&runner, &finished.tally)]);
-    for cue in engine::describe_cues(&(runner.experiment.scenario)(seed)) {
-        say_fitted(&format!("  {cue}"));
+    for trigger in engine::describe_event_triggers(&(runner.experiment.scenario)(seed)) {
+        say_fitted(&format!("  {trigger}"));
     }
     say_fitted(&runner.names.show(&explanation));
     if !options.against.is_empty() {

@@ -415,7 +415,7 @@ impl<'a> Exploration<'a> {
                 }
 
                 let (world, now, healed) = (&World::new(), Time::ZERO, Time::ZERO);
-                promise.judge(&*observer, &Ended { world, now, healed, is_hasty: true }) == Ok(None)
+                promise.judge(&*observer, &Ended { world, now, healed, skips_minimizing: true }) == Ok(None)
             });
         }
         self

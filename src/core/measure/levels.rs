@@ -44,15 +44,22 @@ pub(super) struct Levels {
     /// The time that is added so far.
     until: Time,
     empty_total: Total,
-    empty_price: Integral,
+    empty_anomaly: Integral,
     pub totals: Map<&'static str, Total>,
-    /// Each with whether it is the length of a queue. Other prices are counters, which never fall gradually.
-    prices: Map<(&'static str, NodeId), (Integral, bool)>,
+    /// Each with whether it is the length of a queue. Other anomaly gauges are counters, which never fall
+    /// gradually.
+    anomaly_gauges: Map<(&'static str, NodeId), (Integral, bool)>,
 }
 
 impl Levels {
-    pub fn new(empty_total: Total, empty_price: Integral) -> Levels {
-        Levels { until: Time::ZERO, empty_total, empty_price, totals: Map::new(), prices: Map::new() }
+    pub fn new(empty_total: Total, empty_anomaly: Integral) -> Levels {
+        Levels {
+            until: Time::ZERO,
+            empty_total,
+            empty_anomaly,
+            totals: Map::new(),
+            anomaly_gauges: Map::new(),
+        }
     }
 
     /// Adds the time before `until`.
@@ -69,9 +76,11 @@ impl Levels {
             *rise = rise.or(above_zero.map(|(time, _)| *time));
         }
 
-        for (key, gauge) in metrics.gauges.iter().filter(|((name, _), _)| metrics.prices.contains(name)) {
+        for (key, gauge) in
+            metrics.gauges.iter().filter(|((name, _), _)| metrics.anomaly_gauges.contains(name))
+        {
             let (integral, is_queue) =
-                self.prices.entry(key).or_insert_with(|| (self.empty_price.clone(), false));
+                self.anomaly_gauges.entry(key).or_insert_with(|| (self.empty_anomaly.clone(), false));
             integral.add(gauge, &part);
             *is_queue |=
                 gauge.steps().windows(2).any(|pair| pair[1].0 < until && (1..pair[0].1).contains(&pair[1].1));
@@ -79,7 +88,7 @@ impl Levels {
     }
 
     pub fn queues(&self) -> impl Iterator<Item = &Integral> {
-        self.prices.values().filter(|(_, is_queue)| *is_queue).map(|(integral, _)| integral)
+        self.anomaly_gauges.values().filter(|(_, is_queue)| *is_queue).map(|(integral, _)| integral)
     }
 }
 

@@ -21,7 +21,8 @@ pub(crate) struct Method {
     /// The selected types of operation.
     pub types: Option<Vec<String>>,
     /// The gauges that are zero if no node sets them.
-    pub prices: Vec<String>,
+    #[cfg_attr(feature = "data", serde(rename = "prices"))]
+    pub anomaly_gauges: Vec<String>,
     /// Whether the runs are meant to have no steady state.
     #[cfg_attr(feature = "data", serde(default, skip_serializing_if = "std::ops::Not::not"))]
     pub shows_overload: bool,
@@ -74,7 +75,7 @@ pub(crate) struct Pooled {
 impl Pooled {
     /// Returns the sums of a run, without its groups and its trends.
     pub fn of_run(all: Pool, metrics: &Metrics) -> Pooled {
-        let prices = metrics.prices.iter().map(|name| name.to_string()).collect();
+        let anomaly_gauges = metrics.anomaly_gauges.iter().map(|name| name.to_string()).collect();
         let types = metrics.selected_types().map(<[String]>::to_vec);
         let mut pooled = Pooled {
             runs: 1,
@@ -83,7 +84,7 @@ impl Pooled {
                 warm_up: metrics.start() - Time::ZERO,
                 latency: metrics.latency_label().to_string(),
                 types,
-                prices,
+                anomaly_gauges,
                 shows_overload: metrics.shows_overload,
                 deadline_of_durations: Some(metrics.deadline_of_durations()),
             },

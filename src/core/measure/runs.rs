@@ -347,7 +347,7 @@ impl Runs {
 
     /// Returns whether the model has this gauge, but no run has set it.
     fn is_unset(&self, gauge: &String) -> bool {
-        self.pooled.method.prices.contains(gauge) && !self.gauges.contains_key(gauge)
+        self.pooled.method.anomaly_gauges.contains(gauge) && !self.gauges.contains_key(gauge)
     }
 
     pub(crate) fn has_random_faults(&self) -> bool {

@@ -43,8 +43,8 @@ impl<'a> Promise<'a> {
                 without_modules(&format!("{calls:?}"))
             ),
             has_enough: of_history(move |history, _| observed.is_observed(history)),
-            ..Self::of_every_moment("the calls are linearizable", move |it, is_hasty| {
-                calls.linearizable(it, is_hasty)
+            ..Self::of_every_moment("the calls are linearizable", move |it, skips_minimizing| {
+                calls.linearizable(it, skips_minimizing)
             })
         }
     }
@@ -65,8 +65,8 @@ impl<'a> Promise<'a> {
         let shared = specification.clone();
         Promise {
             has_enough: of_history(move |history, _| has_observation(&*shared, history)),
-            ..Self::of_every_moment(name, move |history, is_hasty| {
-                check_run(&*specification, history, order, is_hasty)
+            ..Self::of_every_moment(name, move |history, skips_minimizing| {
+                check_run(&*specification, history, order, skips_minimizing)
             })
         }
     }
@@ -176,7 +176,7 @@ impl<'a> Promise<'a> {
         }
     }
 
-    /// `judge` is also told whether the run [is hasty](Ended::is_hasty).
+    /// `judge` is also told whether to [skip minimizing](Ended::skips_minimizing) a witness.
     fn of_every_moment<O: Value, R: Value>(
         name: &str,
         judge: impl Fn(&History<O, R>, bool) -> Verdict + Send + Sync + 'a,
@@ -186,7 +186,7 @@ impl<'a> Promise<'a> {
             type_name::<O>(),
             type_name::<R>()
         );
-        let promise = Self::of_named(name, move |history, ended| Ok(judge(history, ended.is_hasty)));
+        let promise = Self::of_named(name, move |history, ended| Ok(judge(history, ended.skips_minimizing)));
         Promise { holds_before: true, watch: Duration::ZERO, needs, ..promise }
     }
 }

@@ -34,26 +34,26 @@ pub(crate) struct Judge<'j> {
     /// Whether the properties are evaluated next time, even if they are sampled.
     is_due: bool,
     /// Whether all nodes but clients have been down since time zero.
-    is_deserted: bool,
-    pub(crate) haste: Haste,
+    servers_never_ran: bool,
+    pub(crate) early_verdict: EarlyVerdict,
     on_violation: Option<OnViolation<'j>>,
 }
 
-/// Which verdicts liveness checks give after a shorter wait than usual.
+/// When liveness checks give their verdict after a shorter wait than usual.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Haste {
-    None,
+pub(crate) enum EarlyVerdict {
+    Never,
     /// They hold sooner, because a search only looks for violations.
-    ToHold,
+    IfHolds,
     /// They are also violated sooner, because shrinking confirms its result.
-    ToAnyVerdict,
+    Always,
 }
 
-impl Haste {
+impl EarlyVerdict {
     /// Returns how much of a wait for a violation is left.
     pub(crate) fn shorten(self, wait: Duration) -> Duration {
         const BRIEF_WAIT: Duration = Duration::from_secs(5);
-        if self == Haste::ToAnyVerdict { wait.min(BRIEF_WAIT) } else { wait }
+        if self == EarlyVerdict::Always { wait.min(BRIEF_WAIT) } else { wait }
     }
 }
 
@@ -122,8 +122,8 @@ impl<'j> Judge<'j> {
             settled: false,
             events: 0,
             is_due: false,
-            is_deserted: false,
-            haste: Haste::None,
+            servers_never_ran: false,
+            early_verdict: EarlyVerdict::Never,
             on_violation: None,
         }
     }
@@ -160,8 +160,8 @@ impl<'j> Judge<'j> {
     pub(crate) fn ask(&mut self, world: &World, now: Time) -> bool {
         self.events += 1;
         let is_due = std::mem::take(&mut self.is_due);
-        if now == Time::ZERO || self.is_deserted {
-            self.is_deserted = !world.is_whole() && are_servers_down(world);
+        if now == Time::ZERO || self.servers_never_ran {
+            self.servers_never_ran = !world.is_whole() && are_servers_down(world);
         }
 
         let asks_eventual = !self.settled && now >= self.healed && world.is_whole();
@@ -317,8 +317,8 @@ impl<'j> Judge<'j> {
     }
 
     /// Returns whether all nodes but clients have been down since time zero.
-    pub(crate) fn is_deserted(&self) -> bool {
-        self.is_deserted
+    pub(crate) fn servers_never_ran(&self) -> bool {
+        self.servers_never_ran
     }
 
     /// Returns the lookups of each property.

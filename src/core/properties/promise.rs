@@ -26,7 +26,7 @@ pub(crate) struct Ended<'e> {
     /// When all faults were repaired.
     pub(crate) healed: Time,
     /// Whether a rough reason for a violation will do. Reducing a witness may take much longer than the run.
-    pub(crate) is_hasty: bool,
+    pub(crate) skips_minimizing: bool,
 }
 
 /// A condition on the history of a run, judged when the run is over.

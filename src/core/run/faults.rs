@@ -1,6 +1,6 @@
 //! The faults of a scenario: planned, aimed, and drawn by a nemesis.
 
-use super::case::{Case, Spell};
+use super::case::{Case, FaultInterval};
 use crate::base::node::NodeId;
 use crate::base::random::Random;
 use crate::base::sort::ColdSort;
@@ -72,7 +72,7 @@ fn outnumbered(world: &World, servers: &[NodeId]) -> Vec<NodeId> {
 /// Returns the faults that begin at `from` or later, with their repairs.
 fn beginning_from(from: Time, plan: &FaultPlan) -> FaultPlan {
     let mut later = Case::new(0, plan, &[]);
-    later.faults.retain(|spell| spell.at >= from);
+    later.faults.retain(|interval| interval.at >= from);
     later.plan()
 }
 
@@ -140,19 +140,25 @@ impl FaultSchedule {
     }
 
     /// Draws the faults of a seed, with their repairs. Those that are aimed at a target hit `target`.
-    pub(crate) fn draw_spells(&self, world: &World, seed: u64, target: Option<NodeId>) -> Vec<Spell> {
+    pub(crate) fn draw_intervals(
+        &self,
+        world: &World,
+        seed: u64,
+        target: Option<NodeId>,
+    ) -> Vec<FaultInterval> {
         if self.nemesis.is_none() {
             return Vec::new();
         }
 
         let drawn = self.draw(world, seed);
-        let mut spells = Spell::of(&drawn.plan);
+        let mut intervals = FaultInterval::of(&drawn.plan);
         for aimed in &drawn.aimed {
-            let hits = |node| Spell { at: aimed.at, until: Some(aimed.until), fault: aimed.hitting(node) };
-            spells.extend(target.map(hits));
+            let hits =
+                |node| FaultInterval { at: aimed.at, until: Some(aimed.until), fault: aimed.hitting(node) };
+            intervals.extend(target.map(hits));
         }
-        spells.cold_sort_by_key(|spell| spell.at);
-        spells
+        intervals.cold_sort_by_key(|interval| interval.at);
+        intervals
     }
 
     /// Schedules all faults that begin at `from` or later, and draws those of the nemesis from `seed`. Returns the plan
@@ -178,7 +184,7 @@ impl FaultSchedule {
         let is_starting = sim.world().ready_at().is_none() && from == Time::ZERO;
         let strikes_start_up = is_starting && !sim.spares_start_up() && drawn.strike_start_up(seed);
         if from == Time::ZERO && !strikes_start_up && sim.programs().have_kernel {
-            sim.set_ambushes(drawn.take_ambushes());
+            sim.set_adaptive_faults(drawn.take_adaptive_faults());
         }
 
         let mut plan = self.plan.clone();
@@ -203,7 +209,7 @@ impl FaultSchedule {
             sim.schedule_aimed(at - Time::ZERO, lasting, move |world| find(world));
         }
         sim.schedule_at_targets(&drawn.aimed);
-        sim.arm_cues(from);
+        sim.arm_event_triggers(from);
         (plan, drawn)
     }
 }

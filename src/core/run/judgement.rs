@@ -6,7 +6,7 @@ use crate::base::caught::{Panic, caught};
 use crate::base::sorted::Set;
 use crate::base::time::{Time, format_span};
 use crate::properties::inconclusive::{Inconclusive, Lack};
-use crate::properties::judge::{Breach, CUT, CheckKind, Checked, Haste, Judge, NAMES_LIMIT};
+use crate::properties::judge::{Breach, CUT, CheckKind, Checked, EarlyVerdict, Judge, NAMES_LIMIT};
 use crate::properties::origin::{Origin, ViolationKind};
 use crate::properties::promise::{Ended, Promise};
 use crate::properties::property::{Property, When};
@@ -142,27 +142,28 @@ impl Ending<'_> {
     fn conclude(&self, judge: Judge<'_>, planned_repair: Time, seen: &[usize]) -> (Vec<Checked>, Evidence) {
         let Ending { experiment, sim, .. } = *self;
         let now = sim.now();
-        let last_cued = experiment.end.last_cued(sim);
+        let last_triggered = experiment.end.last_triggered(sim);
         let is_starting = sim.world().ready_at().is_none();
         let healed = match is_starting {
             true => now,
-            false => sim.quiet_from(planned_repair).max(last_cued.unwrap_or(Time::ZERO)),
+            false => sim.quiet_from(planned_repair).max(last_triggered.unwrap_or(Time::ZERO)),
         };
 
         let lookups = judge.lookups();
-        let is_deserted = judge.is_deserted();
-        let is_hasty = judge.haste != Haste::None;
+        let servers_never_ran = judge.servers_never_ran();
+        let skips_minimizing = judge.early_verdict != EarlyVerdict::Never;
         let undecided = judge.inconclusive();
-        let expects_faults = is_starting || sim.keeps_failing() || last_cued > Some(now);
+        let expects_faults = is_starting || sim.keeps_failing() || last_triggered > Some(now);
         let is_cut = self.is_stopped || self.panic.is_some() || expects_faults;
         let mut checks =
             judge.conclude(sim.world(), now, is_cut, &|held| never(experiment.end, sim, healed, held));
         checks.extend(self.built_in_violations(planned_repair));
 
-        let mut evidence = Evidence::of_properties(&checks, &lookups, &undecided, is_deserted, sim);
+        let mut evidence = Evidence::of_properties(&checks, &lookups, &undecided, servers_never_ran, sim);
         let healed = experiment.end.for_promises(sim, healed);
         for (promise, seen) in experiment.promises.iter().zip(seen) {
-            let (check, inconclusive) = judge_promise(promise, sim.observer_at(*seen), sim, healed, is_hasty);
+            let (check, inconclusive) =
+                judge_promise(promise, sim.observer_at(*seen), sim, healed, skips_minimizing);
             checks.push(check);
             evidence.inconclusive.push(inconclusive);
         }
@@ -240,10 +241,10 @@ fn judge_promise(
     seen: &dyn Any,
     sim: &Engine,
     healed: Time,
-    is_hasty: bool,
+    skips_minimizing: bool,
 ) -> (Checked, Option<Inconclusive>) {
     let (world, now) = (sim.world(), sim.now());
-    let judge = |healed| promise.judge(seen, &Ended { world, now, healed, is_hasty });
+    let judge = |healed| promise.judge(seen, &Ended { world, now, healed, skips_minimizing });
     let verdict = |breach| Checked::new(promise.name(), CheckKind::History, breach);
     let unjudged = |why| (Checked { reached: false, ..verdict(None) }, Some(why));
 
@@ -281,7 +282,7 @@ impl Evidence {
         checks: &[Checked],
         lookups: &[Lookups],
         undecided: &[Option<Inconclusive>],
-        is_deserted: bool,
+        servers_never_ran: bool,
         sim: &Engine,
     ) -> Evidence {
         let inconclusive = |(index, check): (usize, &Checked)| match lookups.get(index) {
@@ -289,7 +290,7 @@ impl Evidence {
                 let types = Vec::from_iter(absent.iter().copied()).join("`, `");
                 Some(Lack::Nodes.because(format!("it is about `{types}`, which no node runs")))
             }
-            Some(_) if is_deserted && check.must_hold(When::Always) => {
+            Some(_) if servers_never_ran && check.must_hold(When::Always) => {
                 Some(Lack::Precondition.because("all nodes but clients are down for the whole run"))
             }
             _ => (!check.is_judged())

@@ -28,7 +28,7 @@ pub(crate) use trace::run_to_violation;
 
 use crate::base::time::Time;
 use crate::properties::inconclusive::Lack;
-use crate::properties::judge::{Checked, Haste, Judge};
+use crate::properties::judge::{Checked, EarlyVerdict, Judge};
 use crate::run::experiment::{Experiment, Reporting, Run, Trial};
 use crate::simulation::Engine;
 use judgement::{Evidence, unrepaired};
@@ -67,7 +67,7 @@ impl Experiment<'_> {
         plan.extend(&sim.resolved());
         drawn.count_from(sim.world().ready_at().unwrap_or(Time::ZERO));
         drawn.origins.extend(sim.sampled_failures());
-        drawn.origins.extend_from_slice(&sim.ambushed().origins);
+        drawn.origins.extend_from_slice(&sim.injected_adaptive_faults().origins);
         Ok((Run { sim, plan, drawn, checks, story }, evidence))
     }
 
@@ -77,19 +77,19 @@ impl Experiment<'_> {
         trial: &Trial<'_>,
         observe: &mut dyn FnMut(&mut Engine),
     ) -> Result<(Engine, Vec<Checked>), Checked> {
-        self.run_in_haste(trial, Haste::None, observe)
+        self.run_with_early_verdict(trial, EarlyVerdict::Never, observe)
     }
 
-    pub(crate) fn run_in_haste(
+    pub(crate) fn run_with_early_verdict(
         &self,
         trial: &Trial<'_>,
-        haste: Haste,
+        early_verdict: EarlyVerdict,
         observe: &mut dyn FnMut(&mut Engine),
     ) -> Result<(Engine, Vec<Checked>), Checked> {
         let Started { mut sim, healed, .. } = Started::new(self, trial, observe)?;
         let seen = observe_promises(self, &mut sim);
         let mut judge = Judge::new(&self.properties, healed);
-        judge.haste = haste;
+        judge.early_verdict = early_verdict;
         let Judgement { checks, .. } = Judgement::with_ids(self, &mut sim, trial, healed, judge, &seen, None);
         Ok((sim, checks))
     }

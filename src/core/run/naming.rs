@@ -50,8 +50,9 @@ impl Naming<'_> {
                 continue;
             }
 
-            let ask =
-                || promise.judge(sim.observer_at(*seen), &Ended { world, now, healed, is_hasty: false });
+            let ask = || {
+                promise.judge(sim.observer_at(*seen), &Ended { world, now, healed, skips_minimizing: false })
+            };
             if let Ok(Ok(Some(named))) = caught(|| Names::of(world).scope(ask))
                 && (named.at, &named.moments) == (breach.at, &breach.moments)
             {

@@ -4,7 +4,7 @@
 
 use crate::base::time::{Duration, Time};
 use crate::faults::fault::{Edit, FaultPlan};
-use crate::run::case::{Case, Spell};
+use crate::run::case::{Case, FaultInterval};
 use crate::run::experiment::{Faults, Trial};
 use crate::simulation::Engine;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
@@ -115,7 +115,7 @@ impl Pulse {
     fn report(&self) {
         let mut subject = lock(&self.subject).clone();
         if let Subject::Case { case, .. } = &mut subject {
-            case.faults.extend(Spell::of(&lock(&self.added)));
+            case.faults.extend(FaultInterval::of(&lock(&self.added)));
         }
         (self.on_hang)(&subject, Time::from_nanoseconds(self.time.load(Relaxed)));
     }

@@ -76,7 +76,7 @@ impl End {
     pub(super) fn for_promises(self, sim: &Engine, healed: Time) -> Time {
         match (self, sim.world().ready_at()) {
             (End::Settled { .. }, Some(ready)) if sim.now() >= healed => {
-                sim.faults.last_change.max(ready).max(sim.last_cued().unwrap_or(ready).min(sim.now()))
+                sim.faults.last_change.max(ready).max(sim.last_triggered().unwrap_or(ready).min(sim.now()))
             }
             _ => healed,
         }
@@ -84,8 +84,8 @@ impl End {
 
     /// Returns the last fault or repair at an event so far, unless everything is repaired at a fixed time.
     #[inline]
-    pub(super) fn last_cued(self, sim: &Engine) -> Option<Time> {
-        sim.last_cued().filter(|_| matches!(self, End::At(_)))
+    pub(super) fn last_triggered(self, sim: &Engine) -> Option<Time> {
+        sim.last_triggered().filter(|_| matches!(self, End::At(_)))
     }
 
     /// Returns when the run ends, or when everything is repaired if it goes on after that.

@@ -57,12 +57,12 @@ impl Engine {
     pub fn cancel_triggers(&mut self) {
         self.faults.triggers.clear();
         self.faults.aimed.iter_mut().for_each(|aimed| aimed.resolve = None);
-        self.cues.cancel_faults();
+        self.event_triggers.cancel_faults();
     }
 
     /// Returns whether the set-up has scheduled faults that depend on the run.
     pub(crate) fn has_triggers(&self) -> bool {
-        !self.faults.triggers.is_empty() || !self.faults.aimed.is_empty() || self.cues.have_faults()
+        !self.faults.triggers.is_empty() || !self.faults.aimed.is_empty() || self.event_triggers.have_faults()
     }
 
     /// Like [`resolved`](Self::resolved), with only the aimed faults, whether or not a case lists them.
@@ -154,7 +154,7 @@ impl Engine {
         let aimed = self.faults.aimed.iter().map(|aimed| (aimed.target.clone(), !aimed.resolved.is_empty()));
         aimed
             .chain(self.faults.triggers.iter().map(|trigger| (trigger.target.clone(), false)))
-            .chain(self.cues.targets())
+            .chain(self.event_triggers.targets())
     }
 
     /// Returns whether the network loses messages.
@@ -170,14 +170,14 @@ impl Engine {
 
     /// Returns whether a fault or an edit has been scheduled.
     pub(crate) fn has_faults(&self) -> bool {
-        !self.faults.planned.is_empty() || !self.edits.waiting.is_empty() || self.cues.are_waiting()
+        !self.faults.planned.is_empty() || !self.edits.waiting.is_empty() || self.event_triggers.are_waiting()
     }
 
     /// Returns the aimed faults that have happened so far, and those that count from the end of the start-up, as a plan, with their repairs. Scheduling this plan
     /// instead of the aimed faults gives the same run.
     pub fn resolved(&self) -> FaultPlan {
         let mut plan = self.postponed();
-        plan.extend(&self.ambushed().plan);
+        plan.extend(&self.injected_adaptive_faults().plan);
         self.with_resolved(plan)
     }
 

@@ -140,7 +140,7 @@ impl Engine {
             Pending::Periodic(_) => "periodic message".to_string(),
             Pending::Fault(_)
             | Pending::Aim(_)
-            | Pending::Ambush(_)
+            | Pending::AdaptiveFault(_)
             | Pending::GraceEnds(_)
             | Pending::Reseed(_) => "scheduled fault".to_string(),
         }

@@ -5,7 +5,7 @@ use super::parts::{CheckedPart, Finder};
 use crate::base::node::NodeId;
 use crate::base::time::Time;
 use crate::faults::fault::Fault;
-use crate::faults::nemesis::Mishaps;
+use crate::faults::nemesis::MessageFaults;
 use crate::faults::quorum::Quorum;
 use std::any::Any;
 use std::sync::Arc;
@@ -30,7 +30,7 @@ pub(crate) struct Checking {
 
     // Set by the caller.
     /// Makes further edits as messages are sent. Only asked if there are observers, so that other runs pay nothing.
-    pub(crate) mishaps: Option<Box<Mishaps>>,
+    pub(crate) message_faults: Option<Box<MessageFaults>>,
     /// The faults of a case, each with its beginning and end. An aimed fault may be one of them, and must not happen twice.
     pub(super) replayed: Vec<(Time, Option<Time>, Fault)>,
     /// A value that stays with the simulation and its copies. The engine never reads it.
@@ -48,7 +48,7 @@ impl Checking {
             operations: self.operations.clone(),
             has_invoked: self.has_invoked,
             has_partial_history: self.has_partial_history,
-            mishaps: None,
+            message_faults: None,
             replayed: self.replayed.clone(),
             attachment: self.attachment.clone(),
         }

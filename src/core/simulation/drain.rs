@@ -35,7 +35,7 @@ pub fn drain_unless(sim: &mut Engine, mut metrics: Metrics, is_stopped: &dyn Fn(
     metrics.regions = sim.regions_of_nodes();
     let mut count = metrics.operations().len();
 
-    sim.close_cues();
+    sim.close_event_triggers();
     let others = std::mem::take(&mut sim.observers);
     sim.observers.push(Box::new(metrics));
     let ran = caught(|| {

@@ -121,8 +121,8 @@ impl Engine {
             Other::Write(ref write) => {
                 let record = if let Write::Record(name, _) = *write { Some(name) } else { None };
                 self.observers.iter_mut().for_each(|observer| observer.observe_write(self.now, node, record));
-                if self.cues.are_waiting() {
-                    self.cue_local(Verb::Writes, node, record.unwrap_or("log").to_string());
+                if self.event_triggers.are_waiting() {
+                    self.trigger_on_local(Verb::Writes, node, record.unwrap_or("log").to_string());
                 }
             }
             Other::Caveat(kind, ref what) => {
@@ -141,7 +141,7 @@ impl Engine {
                 if let Some(stage) = &mut self.stage {
                     stage.facts.push(fact.clone());
                 }
-                if self.programs.ambushes.are_waiting()
+                if self.programs.adaptive_faults.are_waiting()
                     && let Some(moment) = fact.downcast_ref()
                 {
                     self.sight(node, *moment);
@@ -175,7 +175,7 @@ impl Engine {
     }
 
     fn record_disk(&mut self, node: NodeId, event: DiskEvent) {
-        if event == DiskEvent::Sync && self.programs.ambushes.are_waiting() {
+        if event == DiskEvent::Sync && self.programs.adaptive_faults.are_waiting() {
             self.sight(node, Moment::Sync);
         }
         // A sync that is ignored does not wait for a slow disk.

@@ -3,9 +3,9 @@
 use super::backlog::Backlogs;
 use super::bounds::Bounds;
 use super::checking::Checking;
-use super::cues::Cues;
 use super::edits::Edits;
 use super::environment::External;
+use super::event_triggers::EventTriggers;
 use super::faults::Faults;
 use super::observers::Detail;
 use super::pending::Pending;
@@ -55,7 +55,7 @@ pub struct Engine {
     // Faults, and what they wait for.
     pub(crate) faults: Faults,
     pub(super) edits: Edits,
-    pub(super) cues: Cues,
+    pub(super) event_triggers: EventTriggers,
     pub(super) start_up: StartUp,
 
     // The readers of records.
@@ -108,7 +108,7 @@ impl Engine {
             bounds: Bounds::default(),
             faults: Faults::default(),
             edits: Edits::default(),
-            cues: Cues::default(),
+            event_triggers: EventTriggers::default(),
             start_up: StartUp::default(),
             observers: Vec::new(),
             detail: Detail::default(),

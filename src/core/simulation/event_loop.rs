@@ -95,7 +95,7 @@ impl Engine {
                 self.apply(&fault);
             }
             Pending::Aim(number) => self.apply_aimed(number),
-            Pending::Ambush(number) => self.end_ambush(number),
+            Pending::AdaptiveFault(number) => self.end_adaptive_fault(number),
             Pending::GraceEnds(node) => self.end_grace(node),
             Pending::Reseed(seed) => self.reseed(seed),
             Pending::Periodic(interval) => self.send_periodic(interval),
@@ -124,8 +124,8 @@ impl Engine {
         if !self.observers.is_empty() {
             let timer = self.world.timer(node, slot).expect("a scheduled timer is set");
             Self::notify(&mut self.observers, Record { time: self.now, what: What::Fired { node, timer } });
-            if self.cues.are_waiting() {
-                self.cue_local(Verb::Fires, node, kind_of(timer));
+            if self.event_triggers.are_waiting() {
+                self.trigger_on_local(Verb::Fires, node, kind_of(timer));
             }
         }
         self.transition_of(node, Event::Fire { node, slot });

@@ -408,7 +408,7 @@ impl Engine {
 
     /// Schedules repairs of all links, clocks, disks, names and nodes at the current time. The loss rate of the network stays.
     pub(crate) fn schedule_repairs(&mut self) {
-        self.close_cues();
+        self.close_event_triggers();
         self.faults.nesting = Nesting::default();
         self.schedule(Duration::ZERO, Fault::Heal);
         for node in self.world.faulty_clocks().collect::<Vec<_>>() {

@@ -28,7 +28,7 @@ impl Engine {
             bounds: self.bounds,
             faults,
             edits: self.edits.clone(),
-            cues: self.cues.clone(),
+            event_triggers: self.event_triggers.clone(),
             start_up: self.start_up.clone(),
             observers: Vec::new(),
             detail: Detail { label: self.detail.label, ..Detail::default() },

@@ -30,19 +30,19 @@ impl Engine {
 
     /// Ends the faults that have no repair: random losses, random duplicates, and waiting for the event of a fault.
     pub(crate) fn end_random_faults(&mut self) {
-        self.close_cues();
+        self.close_event_triggers();
         self.network.end_random_faults();
     }
 
     /// Keeps later events from causing faults.
-    pub(crate) fn close_cues(&mut self) {
-        self.cues.close();
-        self.programs.ambushes.close();
+    pub(crate) fn close_event_triggers(&mut self) {
+        self.event_triggers.close();
+        self.programs.adaptive_faults.close();
     }
 
     /// Returns a copy for running on, if the simulation can be copied. No later event causes a fault, in either of them.
     pub(crate) fn fork_at_end(&mut self) -> Option<Engine> {
-        self.close_cues();
+        self.close_event_triggers();
         self.fork()
     }
 

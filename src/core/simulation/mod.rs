@@ -7,8 +7,6 @@ mod aims;
 mod backlog;
 mod bounds;
 mod checking;
-#[allow(missing_docs, missing_debug_implementations, reason = "internal")]
-pub(crate) mod cues;
 mod disks;
 pub(crate) mod drain;
 mod edits;
@@ -16,6 +14,8 @@ mod effects;
 pub(crate) mod engine;
 mod environment;
 mod event_loop;
+#[allow(missing_docs, missing_debug_implementations, reason = "internal")]
+pub(crate) mod event_triggers;
 pub(crate) mod explicit;
 pub(crate) mod failures;
 mod faults;

@@ -148,7 +148,7 @@ impl Engine {
     pub fn detach_all(&mut self) {
         self.observers.clear();
         self.detail.wants_states = false;
-        self.keep_cues_informed();
+        self.keep_triggers_informed();
     }
 
     /// Returns a drawing of the last messages, or an empty string if observers were detached.

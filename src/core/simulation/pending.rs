@@ -44,8 +44,8 @@ pub(super) enum Pending {
     Fault(usize),
     /// An aimed fault happens or is repaired. An index into `Faults::aimed`.
     Aim(usize),
-    /// The ambush with this number stops waiting.
-    Ambush(usize),
+    /// The adaptive fault with this number stops waiting.
+    AdaptiveFault(usize),
     /// The grace period of a terminated node ends.
     GraceEnds(NodeId),
     /// From now on, random numbers come from this seed.
@@ -67,7 +67,7 @@ impl Pending {
             Pending::Message(message) => Some(message.address.to),
             Pending::Start(node) | Pending::Fire { node, .. } => Some(*node),
             Pending::Synced(node) | Pending::Processed(node) | Pending::GraceEnds(node) => Some(*node),
-            Pending::Fault(_) | Pending::Aim(_) | Pending::Ambush(_) => None,
+            Pending::Fault(_) | Pending::Aim(_) | Pending::AdaptiveFault(_) => None,
             Pending::Reseed(_) | Pending::Periodic(_) => None,
         }
     }

@@ -69,7 +69,7 @@ impl Engine {
         // Not at this instant: replayed from a plan, a fault would come before the event that made the system ready.
         self.world.ready = Some(self.now.after(1));
         self.schedule_plan(&self.postponed());
-        self.schedule_ambushes();
+        self.schedule_adaptive_faults();
     }
 
     /// Lets the time for faults last at least so long after the start-up.

@@ -69,11 +69,11 @@ impl Engine {
         if !self.observers.is_empty() {
             let what = What::Sent { address, message: self.mail.message(letter) };
             Self::notify(&mut self.observers, Record { time: self.now, what });
-            if self.checking.mishaps.as_ref().is_some_and(|it| it.style.has_edits()) {
-                self.draw_mishap(address, letter);
+            if self.checking.message_faults.as_ref().is_some_and(|it| it.style.has_edits()) {
+                self.draw_message_fault(address, letter);
             }
-            if self.cues.are_waiting() {
-                self.cue_message(Verb::Sends, address, letter);
+            if self.event_triggers.are_waiting() {
+                self.trigger_on_message(Verb::Sends, address, letter);
             }
         }
         let message = Message::new(address, letter);
@@ -102,9 +102,9 @@ impl Engine {
         self.transmission.counters.last(from, to, self.world.counters(from).sent)
     }
 
-    /// Adds an edit for a message that is about to be transmitted, if it has a mishap.
+    /// Adds an edit for a message that is about to be transmitted, if it gets a message fault.
     #[inline(never)]
-    fn draw_mishap(&mut self, address: Address, letter: Letter) {
+    fn draw_message_fault(&mut self, address: Address, letter: Letter) {
         // The scenario's own edit stays.
         if self.edits.waiting.contains_key(&address) {
             return;
@@ -112,17 +112,17 @@ impl Engine {
         if !self.may_deliver(address.from, address.to) {
             return;
         }
-        let Some(mut mishaps) = self.checking.mishaps.take() else { return };
+        let Some(mut message_faults) = self.checking.message_faults.take() else { return };
         self.note_kind(address, letter);
         let message = self.mail.message(letter);
         let mut class = String::new();
         write_class(message, &mut class);
         if let Some(edit) =
-            mishaps.draw(self.now, address, &class, || kind_of(message), || self.drawn_fate(address))
+            message_faults.draw(self.now, address, &class, || kind_of(message), || self.drawn_fate(address))
         {
             self.replace_edit(edit);
         }
-        self.checking.mishaps = Some(mishaps);
+        self.checking.message_faults = Some(message_faults);
     }
 
     // ---- In the network ----
@@ -311,8 +311,8 @@ impl Engine {
         if !self.observers.is_empty() {
             let what = What::Delivered { address, copy, message: self.mail.message(letter) };
             Self::notify(&mut self.observers, Record { time: self.now, what });
-            if self.cues.are_waiting() {
-                self.cue_message(Verb::Receives, address, letter);
+            if self.event_triggers.are_waiting() {
+                self.trigger_on_message(Verb::Receives, address, letter);
             }
         }
     }

@@ -1,6 +1,6 @@
 //! What the page of a run shows beside its events.
 
-use super::lesson::{Caption, Moment, Point, Price, Task};
+use super::lesson::{Anomaly, Caption, Moment, Point, Task};
 use super::slider::Stop;
 use crate::base::time::Time;
 use crate::observe::account::Entry;
@@ -19,8 +19,8 @@ pub struct Annotations {
     pub outcome: Vec<String>,
     /// The end of the duration, which can be long after the last record.
     pub outcome_at: Time,
-    /// What was not promised, and happened.
-    pub prices: Vec<Price>,
+    /// The anomalies that the guarantees allow.
+    pub anomalies: Vec<Anomaly>,
     /// The point of the run, if it is that of a lesson.
     pub point: Option<Point>,
     /// The captions of the first events.

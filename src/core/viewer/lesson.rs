@@ -1,4 +1,4 @@
-//! The teaching parts of a page: its point, captions, questions to a class, costs that break no promise, and tasks.
+//! The teaching parts of a page: its point, captions, questions to a class, allowed anomalies, and tasks.
 
 use super::json::Json;
 use crate::base::node::NodeId;
@@ -49,9 +49,9 @@ pub struct Moment {
     pub answer: String,
 }
 
-/// Something that was not promised, and that happened: old values that clients have read, or two leaders at once.
+/// An anomaly that the guarantees allow, such as a stale read, or two leaders at once.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Price {
+pub struct Anomaly {
     /// What happened in a few words, such as `349 of 2,374 reads are stale`.
     pub name: String,
     /// Details in a sentence, or an empty text.
@@ -117,12 +117,12 @@ impl Moment {
     }
 }
 
-impl Price {
-    pub(super) fn write(json: &mut Json, price: &Price) {
+impl Anomaly {
+    pub(super) fn write(json: &mut Json, anomaly: &Anomaly) {
         json.object(&[
-            ("name", &|json| json.text(&price.name)),
-            ("how", &|json| json.text(&price.how)),
-            ("moments", &|json| write_moments(json, &price.moments)),
+            ("name", &|json| json.text(&anomaly.name)),
+            ("how", &|json| json.text(&anomaly.how)),
+            ("moments", &|json| write_moments(json, &anomaly.moments)),
         ]);
     }
 }

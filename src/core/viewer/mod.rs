@@ -29,7 +29,7 @@ pub use export::Format;
 #[cfg(feature = "plot")]
 pub(crate) use export::sequence;
 use json::Json;
-pub use lesson::{Caption, Moment, Point, Price, Task, TaskControls};
+pub use lesson::{Anomaly, Caption, Moment, Point, Task, TaskControls};
 pub use recording::{Recording, annotations, explain, has_station};
 pub use slider::{Reading, Stop};
 #[cfg(feature = "plot")]
@@ -140,7 +140,7 @@ impl Run {
             ("cause", &|json| self.recording.write_cause(json)),
             ("hidesIds", &|json| json.plain(self.recording.hides_ids)),
             ("moments", &|json| json.list(&annotations.moments, Moment::write)),
-            ("prices", &|json| json.list(&annotations.prices, Price::write)),
+            ("prices", &|json| json.list(&annotations.anomalies, Anomaly::write)),
             ("tasks", &|json| json.list(&annotations.tasks, Task::write)),
             ("recording", &|json| self.recording.write(json)),
         ]);
@@ -217,7 +217,7 @@ const MODULES: &[&str] = &[
     include_str!("web/run/station.js"),
     include_str!("web/run/jobs.js"),
     include_str!("web/run/gauges.js"),
-    include_str!("web/run/prices.js"),
+    include_str!("web/run/anomalies.js"),
     include_str!("web/run/captions.js"),
     include_str!("web/run/run.js"),
     include_str!("web/run/compare.js"),

@@ -105,7 +105,7 @@ impl Tracer {
             return Next::Leave;
         }
 
-        let turns = self.watch.hasten();
+        let turns = self.watch.take_busy_turns();
         if self.watch.aborts_loops {
             // Many runtimes print a stack trace for this signal. A program that survives it is killed.
             if turns < limits::BUSY_SECONDS {

@@ -30,7 +30,7 @@ pub(super) struct Watch {
     /// Twice the count at the last interruption, and one more if the thread computed and did not wait.
     interrupted: AtomicU64,
     /// Whether a thread has been interrupted because it computed.
-    is_hasty: AtomicBool,
+    was_busy: AtomicBool,
     /// Whether the running thread is likely to spin, so that it is examined early.
     expects_spin: AtomicBool,
     /// Whether the first such interruption ends the program.
@@ -85,15 +85,15 @@ impl Watch {
     }
 
     /// Returns for how many turns the interrupted thread has computed. Later ones get only one.
-    pub(super) fn hasten(&self) -> u32 {
+    pub(super) fn take_busy_turns(&self) -> u32 {
         let turns = self.turns();
-        self.is_hasty.store(true, Relaxed);
+        self.was_busy.store(true, Relaxed);
         turns
     }
 
     fn turns(&self) -> u32 {
         let first = if self.aborts_loops { limits::BUSY_SECONDS } else { FIRST_TURNS };
-        if self.is_hasty.load(Relaxed) { 1 } else { first }
+        if self.was_busy.load(Relaxed) { 1 } else { first }
     }
 
     pub(super) fn end(&self) {

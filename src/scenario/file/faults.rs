@@ -9,7 +9,7 @@ use super::{Scenario, roles_of};
 use crate::did_you_mean::unknown;
 use anyhow::Result;
 use netsplit::fault::{DiskFault, DnsFault, Fault, FaultKind};
-use netsplit::internal::cues::{Cue, Reaction};
+use netsplit::internal::event_triggers::{EventTrigger, Reaction};
 use netsplit::network::links::Links;
 use netsplit::simulation::time::{Duration, Time, parse_span};
 use netsplit::simulation::{NodeId, World};
@@ -54,8 +54,9 @@ impl Scenario {
                 Reaction::Faults { find, lasting: until.map(|until| until - Time::ZERO) }
             }
         };
-        let cue = Cue::new(when.get_ref(), reaction, world);
-        file_fault.cue = Some(cue.map_err(|problem| self.error(when.span(), format!("when: {problem}")))?);
+        let trigger = EventTrigger::new(when.get_ref(), reaction, world);
+        file_fault.trigger =
+            Some(trigger.map_err(|problem| self.error(when.span(), format!("when: {problem}")))?);
         Ok(file_fault)
     }
 
@@ -135,7 +136,7 @@ impl Scenario {
             repairs: Vec::new(),
             nodes: Default::default(),
             aimed: None,
-            cue: None,
+            trigger: None,
             missed: None,
             edit: None,
         };

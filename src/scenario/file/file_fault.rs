@@ -1,7 +1,7 @@
 //! An entry of `[[faults]]` in a run: when it happens, and whether it has an effect.
 
 use netsplit::fault::{Fault, FaultKind, FaultPlan, PlannedFault};
-use netsplit::internal::cues::Cue;
+use netsplit::internal::event_triggers::EventTrigger;
 use netsplit::internal::faults::{Aimed, FaultSchedule};
 use netsplit::observe::impact::Impact;
 use netsplit::observe::metrics::{Band, Metrics};
@@ -37,18 +37,20 @@ pub struct FileFault {
     /// Makes the faults when they happen, if the entry is aimed at a target.
     pub(super) aimed: Option<MakeFaults>,
     /// The event of `when`.
-    pub(crate) cue: Option<Cue>,
+    pub(crate) trigger: Option<EventTrigger>,
     /// Why a run has not had that event.
     pub(crate) missed: Option<String>,
     /// The entry as `--fault` takes it, if it changes one message and has no faults.
     pub(super) edit: Option<String>,
 }
 
-/// Returns the entries as they have happened in a run whose start-up has ended at `ready`. Theirs are the last of its `cues`.
-pub(crate) fn place(entries: &[FileFault], ready: Time, cues: &[Cue]) -> Vec<FileFault> {
-    let (mut entries, mut cues) = (entries.to_vec(), cues.iter().rev());
+/// Returns the entries as they have happened in a run whose start-up has ended at `ready`. Theirs are the
+/// last of its `event_triggers`.
+pub(crate) fn place(entries: &[FileFault], ready: Time, event_triggers: &[EventTrigger]) -> Vec<FileFault> {
+    let (mut entries, mut event_triggers) = (entries.to_vec(), event_triggers.iter().rev());
     for entry in entries.iter_mut().rev() {
-        match entry.cue.as_ref().and_then(|_| cues.next()).map_or(Ok(ready), Cue::due) {
+        match entry.trigger.as_ref().and_then(|_| event_triggers.next()).map_or(Ok(ready), EventTrigger::due)
+        {
             Ok(start) => {
                 let later = |at: Time| start + (at - Time::ZERO);
                 (entry.at, entry.until) = (later(entry.at), entry.until.map(later));
@@ -75,7 +77,8 @@ impl FileFault {
 
     /// Faults nest, but an entry with `restart` or `resume` ends all entries in force. So it gets their repairs, and they lose them.
     pub(super) fn among(&self, entries: &[FileFault]) -> FileFault {
-        let ends = |other: &FileFault, repair: &Fault| match self.cue.is_some() || other.cue.is_some() {
+        let ends = |other: &FileFault, repair: &Fault| match self.trigger.is_some() || other.trigger.is_some()
+        {
             true => other.until.is_none() && other.may_need(repair),
             false => other.early_end(repair, entries) == Some(self.at),
         };
@@ -96,7 +99,7 @@ impl FileFault {
         let is_during = |at: &Time| self.at < *at && self.until.is_none_or(|until| *at < until);
         let is_alike = |fault: &Fault| discriminant(fault) == discriminant(repair);
         let has_repair = |it: &&FileFault| it.faults.first().is_some_and(is_alike) && it.has_node_of(repair);
-        let repairing = entries.iter().filter(|it| it.cue.is_none()).filter(has_repair);
+        let repairing = entries.iter().filter(|it| it.trigger.is_none()).filter(has_repair);
         repairing.map(|it| it.at).filter(is_during).min().filter(|_| self.may_need(repair))
     }
 
@@ -120,7 +123,7 @@ impl FileFault {
 
     /// Adds the faults and their repairs to `schedule`, unless they wait for an event.
     pub fn add_to(&self, schedule: &mut FaultSchedule) {
-        if self.cue.is_some() {
+        if self.trigger.is_some() {
             return;
         }
 

@@ -4,7 +4,7 @@ use super::lesson::faults_of;
 use crate::did_you_mean::unknown;
 use crate::runner::{Finished, Observe, Runner};
 use anyhow::Result;
-use netsplit::check::shrink::{Case, Spell};
+use netsplit::check::shrink::{Case, FaultInterval};
 use netsplit::fault::Fault;
 use netsplit::internal::experiment::Trial;
 use netsplit::internal::viewer::Task;
@@ -87,13 +87,13 @@ fn of_setting(setting: &str) -> String {
 
 /// Returns the controls that turn the scenario's `own` case into `case`.
 fn of_case(case: &Case, own: &Case, names: &[&str], is_allowed: &dyn Fn(&str) -> bool) -> Vec<String> {
-    let begins_in = |other: &Case, spell: &Spell| {
-        other.faults.iter().any(|known| (known.at, &known.fault) == (spell.at, &spell.fault))
+    let begins_in = |other: &Case, interval: &FaultInterval| {
+        other.faults.iter().any(|known| (known.at, &known.fault) == (interval.at, &interval.fault))
     };
     let mut used = Vec::new();
-    for spell in case.faults.iter().filter(|spell| !own.faults.contains(spell)) {
-        match &spell.fault {
-            _ if begins_in(own, spell) => used.push(DURATIONS.to_string()),
+    for interval in case.faults.iter().filter(|interval| !own.faults.contains(interval)) {
+        match &interval.fault {
+            _ if begins_in(own, interval) => used.push(DURATIONS.to_string()),
             Fault::Request { .. } => used.push(REQUESTS.to_string()),
             Fault::FireEarly { .. } => used.push(TIMERS.to_string()),
             fault => used.extend(of_fault(fault, names, is_allowed)),
@@ -103,7 +103,7 @@ fn of_case(case: &Case, own: &Case, names: &[&str], is_allowed: &dyn Fn(&str) ->
         Case { seed: case.seed, faults: case.faults.clone(), edits: case.edits.clone(), ..Case::default() };
     let others = [
         (!case.edits.is_empty(), MESSAGES),
-        (!own.faults.iter().all(|spell| begins_in(case, spell)), "removing a fault"),
+        (!own.faults.iter().all(|interval| begins_in(case, interval)), "removing a fault"),
         (*case != plain, "other lines of a case"),
     ];
     used.extend(others.iter().filter(|(is_used, _)| *is_used).map(|(_, control)| control.to_string()));

@@ -1,11 +1,11 @@
-//! Computes the teaching parts of a page: its point, costs that break no promise, and whether the tasks are solved.
+//! Computes the teaching parts of a page: its point, allowed anomalies, and whether the tasks are solved.
 
 use crate::did_you_mean::unknown;
 use crate::file::Scenario;
 use crate::file::tasks::{Condition, TaskEntry};
 use crate::runner::{Finished, reason};
 use anyhow::Result;
-use netsplit::internal::viewer::{Point, Price, Task, TaskControls};
+use netsplit::internal::viewer::{Anomaly, Point, Task, TaskControls};
 use netsplit::observe::metrics::{Gauge, Metrics, percentile};
 use netsplit::simulation::time::{Time, format_span};
 use netsplit::simulation::{NodeId, role_of};
@@ -47,38 +47,40 @@ pub fn point(scenario: &Scenario, finished: &Finished) -> Result<Option<Point>> 
     }))
 }
 
-/// Returns what a run costs although it breaks no promise. For a run that violates a check, this is only what the scenario does not
-/// ask for, because the rest may follow from the violation.
-pub fn prices(finished: &Finished) -> Vec<Price> {
+/// Returns the allowed anomalies of a run. If it violates a check, these are only the violations of checks
+/// that the scenario does not ask for, because the rest may follow from the violation.
+pub fn anomalies(finished: &Finished) -> Vec<Anomaly> {
     let unpromised = finished.others.iter().filter(|check| !check.holds()).map(|check| {
         let breach = check.breach.as_ref();
         let moments = breach.into_iter().flat_map(|breach| breach.moments.iter().copied());
-        Price {
+        Anomaly {
             name: format!("“{}” is violated", check.name),
             how: reason(check),
             moments: moments.collect(),
         }
     });
-    let mut prices: Vec<Price> = unpromised.collect();
+    let mut anomalies: Vec<Anomaly> = unpromised.collect();
     if finished.all_hold() {
-        prices.extend(stale_reads(finished));
-        let counted: Vec<Price> =
+        anomalies.extend(stale_reads(finished));
+        let counted: Vec<Anomaly> =
             finished.counts.iter().filter_map(|count| counted(finished, *count)).collect();
-        prices.extend(counted);
-        let names =
-            finished.prices.iter().filter(|name| !finished.counts.iter().any(|(other, _)| other == *name));
-        prices.extend(names.filter_map(|name| gauged(finished, name)));
+        anomalies.extend(counted);
+        let names = finished
+            .anomaly_gauges
+            .iter()
+            .filter(|name| !finished.counts.iter().any(|(other, _)| other == *name));
+        anomalies.extend(names.filter_map(|name| gauged(finished, name)));
     }
-    prices
+    anomalies
 }
 
-fn stale_reads(finished: &Finished) -> Option<Price> {
+fn stale_reads(finished: &Finished) -> Option<Anomaly> {
     let staleness = finished.metrics.staleness();
     let reads = staleness.reads();
     let stale = || reads.iter().filter_map(|read| Some((read, read.stale?)));
     let oldest = stale().map(|(_, stale)| stale.age).max()?;
     let versions = stale().map(|(_, stale)| stale.versions).max()?;
-    Some(Price {
+    Some(Anomaly {
         name: format!(
             "{} of {} reads are stale",
             grouped(stale().count() as u64),
@@ -94,18 +96,18 @@ fn stale_reads(finished: &Finished) -> Option<Price> {
 }
 
 /// Describes what the model counts at the end. A gauge with the same name says when it happened.
-fn counted(finished: &Finished, (name, count): (&'static str, u64)) -> Option<Price> {
-    let name_of_price = format!("{} {name}", grouped(count));
-    (count > 0).then(|| Price { name: name_of_price, how: String::new(), moments: rises(finished, name) })
+fn counted(finished: &Finished, (name, count): (&'static str, u64)) -> Option<Anomaly> {
+    let headline = format!("{} {name}", grouped(count));
+    (count > 0).then(|| Anomaly { name: headline, how: String::new(), moments: rises(finished, name) })
 }
 
 /// Describes a gauge that only rises, such as the number of lost messages, or one that still grows at the end, such as the length
 /// of a queue.
-fn gauged(finished: &Finished, name: &'static str) -> Option<Price> {
+fn gauged(finished: &Finished, name: &'static str) -> Option<Anomaly> {
     let gauge = finished.metrics.totals().remove(name)?;
     let last = gauge.last();
     if gauge.steps().windows(2).all(|pair| pair[0].1 <= pair[1].1) {
-        return (last > 0).then(|| Price {
+        return (last > 0).then(|| Anomaly {
             name: format!("{} {name}", grouped(last)),
             how: String::new(),
             moments: rises(finished, name),
@@ -114,7 +116,7 @@ fn gauged(finished: &Finished, name: &'static str) -> Option<Price> {
     let halfway = level_at(&gauge, Time::ZERO + (finished.end - Time::ZERO) / 2);
     let most = gauge.steps().iter().map(|(_, value)| *value).max().unwrap_or_default();
     let grows = last >= FEWEST && last * 10 >= most * 9 && last >= 2 * halfway;
-    grows.then(|| Price {
+    grows.then(|| Anomaly {
         name: format!("{name} grows to {}", grouped(last)),
         how: format!("It was {} half-way, and does not stop growing.", grouped(halfway)),
         moments: Vec::new(),

@@ -12,7 +12,7 @@ pub use lesson::tasks;
 use crate::file::Scenario;
 use crate::runner::{Finished, Observe, Runner};
 use anyhow::Result;
-use lesson::{point, prices};
+use lesson::{anomalies, point};
 use netsplit::check::shrink::{Case, Failure};
 use netsplit::internal::experiment::{Faults, Stop, Trial};
 use netsplit::internal::viewer::{add_sketch, annotations, describe_case, is_short};
@@ -114,7 +114,7 @@ pub fn run(name: &str, case: &Case, finished: &Finished) -> Run {
 pub fn add_verdicts(recording: &mut Recording, finished: &Finished) {
     let annotations = annotations(recording);
     annotations.checks.clone_from(&finished.checks);
-    annotations.prices = prices(finished);
+    annotations.anomalies = anomalies(finished);
 }
 
 /// Returns the names and the SVG of the figures that are not empty.

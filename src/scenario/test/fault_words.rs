@@ -23,7 +23,7 @@ fn try_read(line: &str, world: &World) -> Result<(Vec<Fault>, Option<Duration>)>
 
     let fault = scenario.file_faults(world, &[])?.pop().expect("the setting has added a fault");
     ensure!(
-        fault.at == Time::ZERO && fault.cue.is_none(),
+        fault.at == Time::ZERO && fault.trigger.is_none(),
         "a step happens now, so it takes no `at` or `when`; call `wait` or `until` before it"
     );
     Ok((fault.faults, fault.until.map(|until| until - Time::ZERO)))

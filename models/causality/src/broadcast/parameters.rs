@@ -92,7 +92,7 @@ impl Model for Broadcast {
         Ok(sim)
     }
 
-    fn prices(&self) -> Vec<&'static str> {
+    fn anomaly_gauges(&self) -> Vec<&'static str> {
         vec![TOO_EARLY]
     }
 

@@ -193,7 +193,7 @@ impl Model for KafkaTransactions {
     }
 
     /// The first property is the promise of `exactly_once_v2` to readers with `read_committed`.
-    fn prices(&self) -> Vec<&'static str> {
+    fn anomaly_gauges(&self) -> Vec<&'static str> {
         vec![super::client::COUNTED_AGAIN]
     }
 

@@ -102,7 +102,7 @@ impl Model for Mqtt {
         Ok(sim)
     }
 
-    fn prices(&self) -> Vec<&'static str> {
+    fn anomaly_gauges(&self) -> Vec<&'static str> {
         vec![super::LOST, super::REPEATED]
     }
 

@@ -52,7 +52,7 @@ impl Model for Queue {
     }
 
     /// The properties depend on the guarantee and the durability.
-    fn prices(&self) -> Vec<&'static str> {
+    fn anomaly_gauges(&self) -> Vec<&'static str> {
         vec![super::LINE]
     }
 

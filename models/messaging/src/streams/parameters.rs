@@ -188,7 +188,7 @@ impl Model for Streams {
         Ok(sim)
     }
 
-    fn prices(&self) -> Vec<&'static str> {
+    fn anomaly_gauges(&self) -> Vec<&'static str> {
         vec![super::UNREAD]
     }
 

@@ -203,7 +203,7 @@ impl Model for Calls {
         Ok(sim)
     }
 
-    fn prices(&self) -> Vec<&'static str> {
+    fn anomaly_gauges(&self) -> Vec<&'static str> {
         vec![super::BACKLOG]
     }
 

@@ -268,7 +268,7 @@ impl Model for Mm1 {
         [summary].into_iter().chain(halted(run.world())).collect()
     }
 
-    fn prices(&self) -> Vec<&'static str> {
+    fn anomaly_gauges(&self) -> Vec<&'static str> {
         vec![QUEUE_LENGTH]
     }
 

@@ -1,7 +1,7 @@
 //! The changes in the menus of a lesson's run, as `menu.js`, `actions.js` and `cuts.js` in `web/controls` make them.
 
 use super::run::{Run, Setup};
-use netsplit::check::shrink::{Case, Spell};
+use netsplit::check::shrink::{Case, FaultInterval};
 use netsplit::fault::{Change, Edit, Fault};
 use netsplit::internal::engine;
 use netsplit::network::links::Links;
@@ -134,10 +134,11 @@ fn of_node(run: &mut Run, node: NodeId, at: Time) -> Vec<Offer> {
 
     // The repair of a fault takes its place in the menu.
     let mut cases = Vec::new();
-    for (place, spell) in run.case.faults.iter().enumerate() {
-        let is_in_force = spell.at <= at && spell.until.is_none_or(|until| at < until);
-        if is_in_force && (faults.contains(&spell.fault) || matches!(spell.fault, Fault::Partition(_))) {
-            faults.retain(|fault| *fault != spell.fault);
+    for (place, interval) in run.case.faults.iter().enumerate() {
+        let is_in_force = interval.at <= at && interval.until.is_none_or(|until| at < until);
+        if is_in_force && (faults.contains(&interval.fault) || matches!(interval.fault, Fault::Partition(_)))
+        {
+            faults.retain(|fault| *fault != interval.fault);
             let mut repaired = run.case.clone();
             repaired.faults[place].until = Some(at);
             cases.push(repaired);
@@ -154,8 +155,8 @@ fn of_node(run: &mut Run, node: NodeId, at: Time) -> Vec<Offer> {
 
 pub fn with_fault(case: &Case, fault: Fault, at: Time) -> Case {
     let mut case = case.clone();
-    case.faults.push(Spell { at, until: None, fault });
-    case.faults.sort_by_key(|spell| spell.at);
+    case.faults.push(FaultInterval { at, until: None, fault });
+    case.faults.sort_by_key(|interval| interval.at);
     case
 }
 

@@ -73,7 +73,7 @@ fn jobs(run: &Run) -> Vec<Job> {
             arrived: arrival.at.as_nanoseconds() as f64,
             work: job.work.as_nanos() as f64,
             done: answer.at.as_nanoseconds() as f64,
-            is_added: run.case.faults.iter().any(|spell| spell.at == arrival.at),
+            is_added: run.case.faults.iter().any(|interval| interval.at == arrival.at),
         });
     }
     jobs

@@ -139,8 +139,10 @@ impl Run {
     /// Returns whether a node is neither down nor paused at any of these times.
     pub fn is_running(&self, node: NodeId, during: RangeInclusive<Time>) -> bool {
         let stops = [Fault::Crash(node), Fault::Pause(node)];
-        let mut stopped = self.case.faults.iter().filter(|spell| stops.contains(&spell.fault));
-        stopped.all(|spell| spell.at > *during.end() || spell.until.is_some_and(|end| end <= *during.start()))
+        let mut stopped = self.case.faults.iter().filter(|interval| stops.contains(&interval.fault));
+        stopped.all(|interval| {
+            interval.at > *during.end() || interval.until.is_some_and(|end| end <= *during.start())
+        })
     }
 
     /// Returns whether two nodes are running and connected at the end.

@@ -69,13 +69,13 @@ fn heard_before(run: &Run, answer: &Event<Message>) -> impl Iterator<Item = Even
 
 fn nothing_crosses(run: &Run) -> Option<bool> {
     let mut verdicts = Vec::new();
-    for spell in &run.case.faults {
-        let Some(links) = spell.fault.links() else { continue };
+    for interval in &run.case.faults {
+        let Some(links) = interval.fault.links() else { continue };
         let side = |node: NodeId| links.from.contains(&node);
         for Event { at, address, .. } in &run.log().sent {
             if side(address.from) != side(address.to)
-                && spell.at <= *at
-                && spell.until.is_none_or(|end| *at < end)
+                && interval.at <= *at
+                && interval.until.is_none_or(|end| *at < end)
             {
                 verdicts.push(run.log().received.iter().all(|it| it.address != *address));
             }

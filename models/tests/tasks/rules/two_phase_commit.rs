@@ -81,7 +81,7 @@ fn the_explanations_fit_all_solutions() {
 fn a_crash_can_block_after_the_decision_is_on_its_way() {
     let lines = ["crash n0 at 0.0801s", "partition {n0} | {n1 n2 n3} at 0.0801s"];
     assert_refuted("two_phase_commit_window", &lines, |run| {
-        let crash = run.case.faults.iter().find(|spell| spell.fault == Fault::Crash(coordinator()))?;
+        let crash = run.case.faults.iter().find(|interval| interval.fault == Fault::Crash(coordinator()))?;
         Some(
             crash.at < first_decision(run)?.at
                 || participants().iter().all(|node| !is_in_doubt(run, *node, t1())),

@@ -17,17 +17,17 @@ pub fn linearizable<S: Specification>(spec: &S, history: &HistoryOf<S>, budget: 
     check_real_time(&Typed { specification: spec, history }, budget, false)
 }
 
-/// Checks the history of a run. If it `is_hasty`, a witness is not reduced.
+/// Checks the history of a run. With `skips_minimizing`, a witness is not reduced.
 pub(crate) fn check_run<S: Specification>(
     spec: &S,
     history: &HistoryOf<S>,
     order: Order,
-    is_hasty: bool,
+    skips_minimizing: bool,
 ) -> Verdict {
     let object = &Typed { specification: spec, history };
     match order {
-        Order::RealTime => check_real_time(object, &Budget::default(), is_hasty),
-        Order::Program => check_program(object, &Budget::default(), is_hasty),
+        Order::RealTime => check_real_time(object, &Budget::default(), skips_minimizing),
+        Order::Program => check_program(object, &Budget::default(), skips_minimizing),
     }
 }
 
@@ -56,12 +56,12 @@ pub fn sequentially_consistent<S: Specification>(
     check_program(&Typed { specification: spec, history }, budget, false)
 }
 
-fn check_real_time(object: &dyn Object, budget: &Budget<'_>, is_hasty: bool) -> Verdict {
+fn check_real_time(object: &dyn Object, budget: &Budget<'_>, skips_minimizing: bool) -> Verdict {
     let (decision, operations) = decide_all(object, budget);
-    verdict(object, &operations, decision, Order::RealTime, budget, is_hasty)
+    verdict(object, &operations, decision, Order::RealTime, budget, skips_minimizing)
 }
 
-fn check_program(object: &dyn Object, budget: &Budget<'_>, is_hasty: bool) -> Verdict {
+fn check_program(object: &dyn Object, budget: &Budget<'_>, skips_minimizing: bool) -> Verdict {
     let search =
         |operations: &[Interval], budget: &Budget<'_>| sequential::run(object, operations, budget, None);
     let parts = by_key(object);
@@ -74,12 +74,12 @@ fn check_program(object: &dyn Object, budget: &Budget<'_>, is_hasty: bool) -> Ve
             decision,
             Decision::Violated(_) | Decision::Unknown(Progress { spent: Spent::Patience, .. })
         ) {
-            return verdict(object, &operations, decision, Order::Program, budget, is_hasty);
+            return verdict(object, &operations, decision, Order::Program, budget, skips_minimizing);
         }
     }
     let operations = object.operations();
     let (decision, _) = search(&operations, budget);
-    verdict(object, &operations, decision, Order::Program, budget, is_hasty)
+    verdict(object, &operations, decision, Order::Program, budget, skips_minimizing)
 }
 
 fn verdict(
@@ -88,13 +88,18 @@ fn verdict(
     decision: Decision,
     order: Order,
     budget: &Budget<'_>,
-    is_hasty: bool,
+    skips_minimizing: bool,
 ) -> Verdict {
     match decision {
         Decision::Holds => Verdict::Holds,
-        Decision::Violated(explained) => {
-            Verdict::Violated(Box::new(minimize(object, operations, explained, order, budget, is_hasty)))
-        }
+        Decision::Violated(explained) => Verdict::Violated(Box::new(minimize(
+            object,
+            operations,
+            explained,
+            order,
+            budget,
+            skips_minimizing,
+        ))),
         Decision::Unknown(progress) => Verdict::Unknown(progress),
     }
 }

@@ -94,7 +94,11 @@ impl<K: Value + Eq, V: Value + Eq> MapCalls<K, V> {
             .any(|access| matches!(access, MapAccess::Read(..) | MapAccess::CompareAndSet(.., Some(_))))
     }
 
-    pub(crate) fn linearizable(&self, calls: &History<AnyMessage, AnyMessage>, is_hasty: bool) -> Verdict {
+    pub(crate) fn linearizable(
+        &self,
+        calls: &History<AnyMessage, AnyMessage>,
+        skips_minimizing: bool,
+    ) -> Verdict {
         let (mut numbers, mut keys) = (Interner::new(), Vec::new());
         let history = calls.map(|call| {
             let (key, operation, response) = on_register(self.access(call)?);
@@ -114,7 +118,7 @@ impl<K: Value + Eq, V: Value + Eq> MapCalls<K, V> {
             let of_key = history.map(|Operation { operation: on, response, .. }| {
                 (on.key == number).then(|| (on.operation.clone(), response.clone()))
             });
-            match check_run(&map.object, &of_key, Order::RealTime, is_hasty) {
+            match check_run(&map.object, &of_key, Order::RealTime, skips_minimizing) {
                 Verdict::Holds => {}
                 Verdict::Violated(mut witness) => {
                     if size_of::<K>() > 0 {

@@ -47,14 +47,14 @@ struct Part {
 }
 
 /// Returns the witness for operations that are not consistent. `explained` says how many responses, from the first, are.
-/// One that `is_hasty` has the same impossible response, but keeps operations that are not needed.
+/// With `skips_minimizing`, it has the same impossible response, but keeps operations that are not needed.
 pub(super) fn minimize(
     object: &dyn Object,
     operations: &[Interval],
     explained: Explained,
     order: Order,
     budget: &Budget<'_>,
-    is_hasty: bool,
+    skips_minimizing: bool,
 ) -> Witness {
     let minimizer = Minimizer { object, order, budget, steps_left: Cell::new(STEPS) };
     let mut responses: Vec<u64> = operations.iter().filter_map(|operation| operation.responded).collect();
@@ -68,7 +68,7 @@ pub(super) fn minimize(
         Part { operations: late.unwrap_or(prefix), end, is_exact }
     });
     let Part { end, is_exact, .. } = part;
-    let smallest = if is_hasty { part.operations } else { minimizer.reduce(part) };
+    let smallest = if skips_minimizing { part.operations } else { minimizer.reduce(part) };
     let last = position(&smallest, end);
     let impossible = smallest[last].index;
     let found = minimizer.order_of_others(&smallest, last);

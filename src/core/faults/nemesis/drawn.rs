@@ -1,7 +1,7 @@
 //! The faults that a nemesis has generated for one seed.
 
 use super::kind::magnitude;
-use super::programs::ambush::Ambush;
+use super::programs::adaptive::AdaptiveFault;
 use super::table::{self, Use};
 use super::{Action, AimedFault};
 use crate::base::random::Random;
@@ -18,7 +18,7 @@ pub struct Drawn {
     /// The faults with a target.
     pub(crate) aimed: Vec<AimedFault>,
     /// The faults that can adapt to a run of programs. The timed ones are in the plan, too, until they are taken out.
-    pub(super) ambushes: Vec<Ambush>,
+    pub(super) adaptive_faults: Vec<AdaptiveFault>,
     /// One for each fault.
     pub origins: Vec<Origin>,
 }

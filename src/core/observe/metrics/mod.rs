@@ -171,7 +171,7 @@ pub struct Metrics {
     synced_writes: u64,
     pub(crate) gauges: gauges::Gauges,
     #[cfg_attr(not(feature = "plot"), allow(dead_code))]
-    pub(crate) prices: Vec<&'static str>,
+    pub(crate) anomaly_gauges: Vec<&'static str>,
     #[cfg_attr(not(feature = "plot"), allow(dead_code))]
     pub(crate) shows_overload: bool,
     pub(crate) words: Words,
@@ -201,8 +201,8 @@ impl Metrics {
 
     /// Names the gauges that count what goes wrong, or the length of a queue. They exist even if no node sets them.
     #[must_use]
-    pub fn with_prices(self, prices: Vec<&'static str>) -> Self {
-        Metrics { prices, ..self }
+    pub fn with_anomaly_gauges(self, anomaly_gauges: Vec<&'static str>) -> Self {
+        Metrics { anomaly_gauges, ..self }
     }
 
     /// Gives figures the words of the model.

@@ -150,7 +150,7 @@ fn points(path: &[Position]) -> String {
 fn variable(colour: Colour) -> &'static str {
     match colour {
         BLUE => "arrow",
-        PURPLE => "price",
+        PURPLE => "anomaly",
         GREY => "faint",
         PALE => "rule",
         VERMILLION => "fault",

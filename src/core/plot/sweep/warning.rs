@@ -140,8 +140,8 @@ impl Runs {
         let is_overloaded = |pool: &Pool, measure: &Measure| {
             let is_processing = processing.is_some_and(|processing| std::ptr::eq(processing, pool));
             let follows = match measure {
-                Measure::Gauge(name) => self.pooled.method.prices.contains(name),
-                Measure::Gauges => !self.pooled.method.prices.is_empty(),
+                Measure::Gauge(name) => self.pooled.method.anomaly_gauges.contains(name),
+                Measure::Gauges => !self.pooled.method.anomaly_gauges.is_empty(),
                 _ => pool.worsens(measure, random_faults),
             };
             follows && self.pooled.trends[usize::from(is_processing)].grows(has_outages)

@@ -107,10 +107,10 @@ impl Alteration {
     /// the start.
     fn apply_to(&self, sim: &mut Engine) -> bool {
         match self {
-            Alteration::Fault(spell) => {
+            Alteration::Fault(interval) => {
                 let now = sim.now();
-                sim.schedule(spell.at - now, spell.fault.clone());
-                if let (Some(until), Some(repair)) = (spell.until, spell.fault.repair()) {
+                sim.schedule(interval.at - now, interval.fault.clone());
+                if let (Some(until), Some(repair)) = (interval.until, interval.fault.repair()) {
                     sim.schedule(until - now, repair);
                 }
             }

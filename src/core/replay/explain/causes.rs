@@ -11,7 +11,7 @@ use crate::network::Fate;
 use crate::properties::judge::Checked;
 use crate::properties::property::When;
 use crate::replay::reproduce::Reproduction;
-use crate::run::case::{Case, Drawn, Failure, Redraw, Spell};
+use crate::run::case::{Case, Drawn, Failure, FaultInterval, Redraw};
 use crate::run::heard::{Heard, Message};
 use std::fmt;
 use std::time::Duration;
@@ -20,9 +20,9 @@ use std::time::Duration;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Suspect {
     /// Whether a fault happens.
-    Fault(Spell),
+    Fault(FaultInterval),
     /// When and where a fault happens that a nemesis has drawn.
-    Place(Spell),
+    Place(FaultInterval),
     /// The delay or the loss of a message.
     Message(Message),
     /// A random number that a process drew, counted from one, and when.
@@ -118,13 +118,13 @@ impl Explainer<'_> {
     fn suspects(&self, case: &Case, heard: &Heard, end: Time) -> Vec<(Suspect, Vec<Branch>)> {
         let seeds: Vec<u64> = (1..=REDRAWS as u64).map(|more| case.seed.wrapping_add(more)).collect();
         let mut suspects = Vec::new();
-        for (place, spell) in case.faults.iter().enumerate().filter(|(_, spell)| spell.at <= end) {
+        for (place, interval) in case.faults.iter().enumerate().filter(|(_, interval)| interval.at <= end) {
             let replaced = |by| (Time::ZERO, Alteration::Replace(place, by));
-            suspects.push((Suspect::Fault(spell.clone()), vec![replaced(None)]));
+            suspects.push((Suspect::Fault(interval.clone()), vec![replaced(None)]));
             let others: Vec<Branch> =
                 self.other_faults(case, place, &seeds).map(|other| replaced(Some(other))).collect();
             if !others.is_empty() {
-                suspects.push((Suspect::Place(spell.clone()), others));
+                suspects.push((Suspect::Place(interval.clone()), others));
             }
         }
         let messages = heard.messages.iter().filter(|message| message.sent <= end);
@@ -173,15 +173,15 @@ impl Explainer<'_> {
         case: &'c Case,
         place: usize,
         seeds: &'c [u64],
-    ) -> impl Iterator<Item = Spell> + 'c {
-        let Spell { fault, .. } = &case.faults[place];
-        let of_kind = |spell: &&Spell| spell.fault.kind() == fault.kind();
+    ) -> impl Iterator<Item = FaultInterval> + 'c {
+        let FaultInterval { fault, .. } = &case.faults[place];
+        let of_kind = |interval: &&FaultInterval| interval.fault.kind() == fault.kind();
         let number = case.faults[..place].iter().filter(of_kind).count();
         let sim = (self.experiment.scenario)(case.seed);
         seeds.iter().filter_map(move |seed| {
             let drawn =
-                self.experiment.faults.draw_spells(sim.world(), *seed, fault.nodes().first().copied());
-            drawn.iter().filter(|spell| spell.fault.kind() == fault.kind()).cycle().nth(number).cloned()
+                self.experiment.faults.draw_intervals(sim.world(), *seed, fault.nodes().first().copied());
+            drawn.iter().filter(|interval| interval.fault.kind() == fault.kind()).cycle().nth(number).cloned()
         })
     }
 }
@@ -190,7 +190,7 @@ impl Suspect {
     /// Returns when it happened.
     pub fn time(&self) -> Time {
         match self {
-            Suspect::Fault(spell) | Suspect::Place(spell) => spell.at,
+            Suspect::Fault(interval) | Suspect::Place(interval) => interval.at,
             Suspect::Message(message) => message.sent,
             Suspect::Number(.., at) | Suspect::Operation(.., at) => *at,
         }
@@ -200,8 +200,8 @@ impl Suspect {
 impl fmt::Display for Suspect {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Suspect::Fault(spell) => write!(f, "{spell} (left out)"),
-            Suspect::Place(spell) => write!(f, "{spell} (at another time and place)"),
+            Suspect::Fault(interval) => write!(f, "{interval} (left out)"),
+            Suspect::Place(interval) => write!(f, "{interval} (at another time and place)"),
             Suspect::Message(Message { address, kind, sent, arrived }) => {
                 write!(f, "{} ({kind}), sent at {}, ", address.in_words(), readable(*sent))?;
                 match arrived {

@@ -68,7 +68,7 @@ impl Explainer<'_> {
     fn moments(&self, case: &Case, violated: &Checked, times: Vec<Time>) -> Vec<Moment> {
         let redrawn = |at: Time, more: u64| {
             let mut case = case.clone();
-            case.faults.retain(|spell| spell.at < at);
+            case.faults.retain(|interval| interval.at < at);
             case.redraws.push(Redraw { what: Drawn::From(at), seed: case.seed.wrapping_add(more) });
             case
         };

@@ -23,7 +23,7 @@ pub use single::{SingleFault, SingleFaults, Weakness};
 use crate::base::sorted::Map;
 use crate::base::time::Time;
 use crate::faults::fault::Edit;
-use crate::run::case::{Case, Redraw, Spell};
+use crate::run::case::{Case, FaultInterval, Redraw};
 use crate::sweep::seeds::in_parallel;
 use std::fmt;
 use std::sync::{Mutex, PoisonError};
@@ -71,9 +71,9 @@ impl Effort<'_> {
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Alteration {
     /// Another fault happens.
-    Fault(Spell),
+    Fault(FaultInterval),
     /// The fault at this place of the case is replaced, or does not happen.
-    Replace(usize, Option<Spell>),
+    Replace(usize, Option<FaultInterval>),
     /// A message has another fate.
     Edit(Edit),
     /// A random choice is drawn from another seed.
@@ -85,7 +85,7 @@ impl Alteration {
     fn apply(&self, case: &Case) -> Case {
         let mut case = case.clone();
         match self {
-            Alteration::Fault(spell) => case.faults.push(spell.clone()),
+            Alteration::Fault(interval) => case.faults.push(interval.clone()),
             Alteration::Replace(place, by) => {
                 case.faults.splice(*place..=*place, by.clone());
             }

@@ -8,7 +8,7 @@ use crate::base::sorted::{Map, Set};
 use crate::base::time::{Duration, Time, milliseconds};
 use crate::faults::fault::{Change, Edit, Fault};
 use crate::properties::judge::{Checked, first_violated};
-use crate::run::case::{Case, Failure, Spell};
+use crate::run::case::{Case, Failure, FaultInterval};
 use crate::run::experiment::{Stop, Trial};
 use crate::run::heard::{Heard, Listener, Message};
 use std::collections::BTreeMap;
@@ -149,7 +149,7 @@ impl SingleFault {
             SingleFault::Crash => {
                 let at = arrived + INSTANT;
                 let fault = Fault::Crash(address.to);
-                return Some(Alteration::Fault(Spell { at, until: Some(at + DOWN), fault }));
+                return Some(Alteration::Fault(FaultInterval { at, until: Some(at + DOWN), fault }));
             }
         };
         Some(Alteration::Edit(Edit { address: *address, kind: Some(kind.clone()), change }))

@@ -17,11 +17,11 @@ impl Finding {
     }
 
     fn breaks(&self, assumption: &Assumption) -> bool {
-        let has_fault = |case: &Case| case.faults.iter().any(|spell| assumption.excludes(&spell.fault));
+        let has_fault = |case: &Case| case.faults.iter().any(|interval| assumption.excludes(&interval.fault));
         let smallest = self.smallest_case();
 
         // A shrunk case does not list the faults at events.
-        if has_fault(smallest) || !self.cues.is_empty() && has_fault(&self.case) {
+        if has_fault(smallest) || !self.event_triggers.is_empty() && has_fault(&self.case) {
             return true;
         }
 

@@ -11,7 +11,7 @@ mod trace;
 
 pub use crate::replay::programs::memo::Memo;
 use crate::replay::reproduce::Reproduction;
-use crate::simulation::cues::describe_cues;
+use crate::simulation::event_triggers::describe_event_triggers;
 pub use repeat::Nondeterminism;
 pub(crate) use repeat::Signature;
 pub(crate) use text::headline_with;
@@ -68,7 +68,7 @@ pub struct Finding {
     names: Names,
     programs: &'static Programs,
     /// The faults and edits at events that every run has, in words.
-    cues: Vec<String>,
+    event_triggers: Vec<String>,
     total_loss: Option<&'static str>,
 }
 
@@ -95,7 +95,7 @@ impl Finding {
             tolerance: experiment.faults.tolerance.clone(),
             has_lossy_network: sim.as_ref().is_some_and(Engine::loses_messages),
             caveats: Caveats::default(),
-            cues: names.scope(|| sim.iter().flat_map(describe_cues).collect()),
+            event_triggers: names.scope(|| sim.iter().flat_map(describe_event_triggers).collect()),
             total_loss: sim.as_ref().and_then(Engine::describe_total_loss),
             names,
             programs: world.map_or(&Programs::NONE, Programs::of),
@@ -183,7 +183,7 @@ impl Finding {
         {
             let mut sim = (experiment.scenario)(case.seed);
             sim.cancel_triggers();
-            self.cues = self.names.scope(|| describe_cues(&sim));
+            self.event_triggers = self.names.scope(|| describe_event_triggers(&sim));
         }
     }
 

@@ -61,7 +61,7 @@ impl Finding {
             let more = lines.drain(MAX_UNFINISHED..).count();
             lines.push(format!("... and {more} more"));
         }
-        lines.extend_from_slice(&self.cues);
+        lines.extend_from_slice(&self.event_triggers);
         lines.extend(self.total_loss.filter(|_| case.base == Base::Drawn).map(String::from));
         format!("    {}", lines.join("\n    "))
     }

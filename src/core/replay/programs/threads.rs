@@ -4,7 +4,7 @@ use crate::base::node::NodeId;
 use crate::base::time::Time;
 use crate::faults::fault::{Fault, Stall, ThreadFault};
 use crate::replay::shrink::{Mode, Options, Shrinking, Shrunk, Subject};
-use crate::run::case::{Case, Failure, Spell};
+use crate::run::case::{Case, Failure, FaultInterval};
 
 /// The runs that may fail to remove earlier stalls. Where these have set the stage for the last one, there is no end to trying.
 const MAX_IN_VAIN: u32 = 24;
@@ -19,7 +19,7 @@ struct Search<'s> {
     shrinking: &'s Shrinking<'s>,
     /// The smallest case so far, without and with only its faults of threads.
     rest: Case,
-    threads: Vec<Spell>,
+    threads: Vec<FaultInterval>,
     failure: Failure,
     runs: u64,
 }
@@ -32,7 +32,8 @@ pub(in crate::replay) fn shrink(
     shrink_rest: ShrinkRest<'_>,
 ) -> Option<Shrunk> {
     let mut rest = case.clone();
-    let threads: Vec<Spell> = rest.faults.extract_if(.., |spell| of_threads(spell).is_some()).collect();
+    let threads: Vec<FaultInterval> =
+        rest.faults.extract_if(.., |interval| of_threads(interval).is_some()).collect();
     let ran = (subject.run)(case, Mode::Listening);
     let mut search = Search { subject, shrinking, rest, threads, failure: ran.failure?, runs: 0 };
 
@@ -64,22 +65,23 @@ pub(in crate::replay) fn shrink(
     Some(Shrunk { case, failure: search.failure, runs: search.runs, ..shrunk })
 }
 
-fn of_threads(spell: &Spell) -> Option<(NodeId, ThreadFault)> {
-    if let Fault::Threads { node, fault } = spell.fault { Some((node, fault)) } else { None }
+fn of_threads(interval: &FaultInterval) -> Option<(NodeId, ThreadFault)> {
+    if let Fault::Threads { node, fault } = interval.fault { Some((node, fault)) } else { None }
 }
 
-fn from_start((node, fault): (NodeId, ThreadFault)) -> Spell {
-    Spell { at: Time::ZERO, until: None, fault: Fault::Threads { node, fault } }
+fn from_start((node, fault): (NodeId, ThreadFault)) -> FaultInterval {
+    FaultInterval { at: Time::ZERO, until: None, fault: Fault::Threads { node, fault } }
 }
 
-fn joined(rest: &Case, threads: &[Spell]) -> Case {
+fn joined(rest: &Case, threads: &[FaultInterval]) -> Case {
     Case { faults: [threads, &rest.faults].concat(), ..rest.clone() }
 }
 
 /// Returns the faults with the stalls that have happened, in their order, in place of random ones.
-fn listed(threads: &[Spell], happened: &[(NodeId, ThreadFault)]) -> Vec<Spell> {
-    let is_setting =
-        |it: &&Spell| matches!(of_threads(it), Some((_, ThreadFault::Cpus(_) | ThreadFault::Schedule(_))));
+fn listed(threads: &[FaultInterval], happened: &[(NodeId, ThreadFault)]) -> Vec<FaultInterval> {
+    let is_setting = |it: &&FaultInterval| {
+        matches!(of_threads(it), Some((_, ThreadFault::Cpus(_) | ThreadFault::Schedule(_))))
+    };
     let stalls = happened.iter().copied().filter(|(_, fault)| matches!(fault, ThreadFault::Stall(_)));
     threads.iter().filter(is_setting).cloned().chain(stalls.map(from_start)).collect()
 }
@@ -90,7 +92,7 @@ impl Search<'_> {
     }
 
     /// Keeps a case if it fails in the same way.
-    fn try_case(&mut self, rest: Case, threads: Vec<Spell>) -> bool {
+    fn try_case(&mut self, rest: Case, threads: Vec<FaultInterval>) -> bool {
         if self.is_stopped() {
             return false;
         }
@@ -102,7 +104,7 @@ impl Search<'_> {
         true
     }
 
-    fn try_threads(&mut self, threads: Vec<Spell>) -> bool {
+    fn try_threads(&mut self, threads: Vec<FaultInterval>) -> bool {
         self.try_case(self.rest.clone(), threads)
     }
 
@@ -164,8 +166,8 @@ impl Search<'_> {
 
     /// A restart may matter only because it gives a program another schedule. Tries that schedule in the first start, without faults.
     fn remove_restart(&mut self) -> Option<bool> {
-        let restarted = |spell: &Spell| {
-            spell.until.and(spell.fault.repair()).filter(|it| matches!(it, Fault::Restart(_)))
+        let restarted = |interval: &FaultInterval| {
+            interval.until.and(interval.fault.repair()).filter(|it| matches!(it, Fault::Restart(_)))
         };
         self.rest.faults.iter().find_map(restarted).filter(|_| !self.is_stopped())?;
 

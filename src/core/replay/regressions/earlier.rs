@@ -23,10 +23,10 @@ impl Kept {
         runs: &mut u64,
     ) -> Option<Case> {
         let mut kept = self.clone();
-        let first = kept.case.faults.iter().map(|spell| spell.at).min().unwrap_or(Time::ZERO);
+        let first = kept.case.faults.iter().map(|interval| interval.at).min().unwrap_or(Time::ZERO);
         let earlier = bounds.start + first.since(bounds.start) * percent / 100;
-        for spell in &mut kept.case.faults {
-            *spell = moved(spell, earlier + spell.at.since(first));
+        for interval in &mut kept.case.faults {
+            *interval = moved(interval, earlier + interval.at.since(first));
         }
         for edit in &mut kept.case.edits {
             edit.address.number = edit.address.number * u64::from(percent) / 100 + 1;
@@ -42,7 +42,7 @@ impl Kept {
             if run.checks.iter().any(|check| !check.holds() && one_line(&check.name) == kept.property) {
                 return Some(case);
             }
-            case = Some(neighbour.tied(&timeline)).filter(|tied| *tied != case)?;
+            case = Some(neighbour.anchored(&timeline)).filter(|anchored| *anchored != case)?;
         }
         None
     }

@@ -1,13 +1,13 @@
 //! Kept failures: cases that find their bug again after the model has changed.
 //!
-//! A shrunk [`Case`] is exact and therefore fragile. A [`Kept`] failure also ties each fault and edit to an event, such as the
-//! second write of `keys` by `billing` (`ties.rs`), and runs together with similar cases (`neighbours.rs`). Its text names
-//! nodes by name (`text.rs`).
+//! A shrunk [`Case`] is exact and therefore fragile. A [`Kept`] failure also anchors each fault and edit to
+//! an event, such as the second write of `keys` by `billing` (`anchors.rs`), and runs together with similar
+//! cases (`neighbours.rs`). Its text names nodes by name (`text.rs`).
 
+mod anchors;
 mod earlier;
 mod neighbours;
 mod text;
-mod ties;
 mod triggers;
 
 pub(crate) use text::{field, lines, one_line};
@@ -20,11 +20,11 @@ use crate::base::time::Time;
 use crate::faults::fault::Fault;
 use crate::properties::judge::{Checked, first_violated};
 use crate::properties::property::When;
-use crate::run::case::{Case, Failure, Spell};
+use crate::run::case::{Case, Failure, FaultInterval};
 use crate::run::experiment::{Experiment, NO_PANIC, NO_SPIN, PANICS, Run, SCRIPT_PASSES, Stop, Trial};
 use crate::sweep::tally::Tally;
+use anchors::{Anchor, Timeline};
 use neighbours::Neighbour;
-use ties::{Tie, Timeline};
 
 /// See [`Sweep::regression_events`](crate::testing::Sweep::regression_events).
 pub const EVENTS: u64 = 500_000;
@@ -35,7 +35,7 @@ const ROUNDS: usize = 5;
 /// The number of seeds that show which faults and events a scenario has.
 const SAMPLES: u64 = 20;
 
-/// A case with the events that its faults and edits are tied to.
+/// A case with the events that its faults and edits are anchored to.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Kept {
     /// The property that was violated.
@@ -46,10 +46,10 @@ pub struct Kept {
     pub case: Case,
     /// Whether its absent nodes start at the repairs, as they did up to version 0.1.3. The failure may depend on that.
     starts_late: bool,
-    /// The tie of each fault of the case.
-    faults: Vec<Option<Tie>>,
-    /// The tie of each edit of the case.
-    edits: Vec<Option<Tie>>,
+    /// The anchor of each fault of the case.
+    faults: Vec<Option<Anchor>>,
+    /// The anchor of each edit of the case.
+    edits: Vec<Option<Anchor>>,
 }
 
 /// A run of a kept failure that fails.
@@ -70,7 +70,7 @@ pub struct Misfit {
 }
 
 impl Kept {
-    fn ties(&self) -> impl Iterator<Item = &Tie> {
+    fn anchors(&self) -> impl Iterator<Item = &Anchor> {
         self.faults.iter().chain(&self.edits).flatten()
     }
 
@@ -78,13 +78,14 @@ impl Kept {
     pub(crate) fn recorded(&self) -> Case {
         let mut case = self.case.clone();
         if self.starts_late {
-            let crash = |node| Spell { at: Time::ZERO, until: None, fault: Fault::Crash(node) };
+            let crash = |node| FaultInterval { at: Time::ZERO, until: None, fault: Fault::Crash(node) };
             case.faults.splice(..0, std::mem::take(&mut case.absent).into_iter().map(crash));
         }
         case
     }
 
-    /// Runs a case that violates `property`, or once did, and ties its faults and edits to the events of that run.
+    /// Runs a case that violates `property`, or once did, and anchors its faults and edits to the events of
+    /// that run.
     ///
     /// # Errors
     /// If the case does not fit the scenario.
@@ -98,8 +99,8 @@ impl Kept {
             time: violated.and_then(|check| check.breach).map(|breach| breach.at),
             case: case.clone(),
             starts_late: false,
-            faults: case.faults.iter().map(|spell| timeline.tie_fault(spell)).collect(),
-            edits: case.edits.iter().map(|edit| timeline.tie_edit(edit)).collect(),
+            faults: case.faults.iter().map(|interval| timeline.anchor_fault(interval)).collect(),
+            edits: case.edits.iter().map(|edit| timeline.anchor_edit(edit)).collect(),
         })
     }
 
@@ -151,12 +152,12 @@ impl Kept {
         if events == 0 {
             return Ok(None);
         }
-        let mut unseen: Vec<&Tie> = self.ties().filter(|tie| !timeline.has_name(tie)).collect();
+        let mut unseen: Vec<&Anchor> = self.anchors().filter(|anchor| !timeline.has_name(anchor)).collect();
         let bounds = Bounds::of(experiment, &self.case, run.sim.world());
         let (mut spent, mut number) = (0, 0);
         while spent < events {
             let neighbour = Neighbour::new(self, &bounds, number);
-            let mut case = if number == 0 { neighbour.tied(timeline) } else { neighbour.untied() };
+            let mut case = if number == 0 { neighbour.anchored(timeline) } else { neighbour.unanchored() };
             for _ in 0..ROUNDS {
                 let limit = neighbour.limit(&case).filter(|_| is_always).unwrap_or(Time::MAX);
                 let (run, timeline, _) =
@@ -166,12 +167,12 @@ impl Kept {
                     return Ok(Some(Again { case, check: check.clone() }));
                 }
                 spent += timeline.events + EVENTS_OF_SETUP;
-                unseen.retain(|tie| !timeline.has_name(tie));
-                let tied = neighbour.tied(&timeline);
-                if tied == case || spent >= events {
+                unseen.retain(|anchor| !timeline.has_name(anchor));
+                let anchored = neighbour.anchored(&timeline);
+                if anchored == case || spent >= events {
                     break;
                 }
-                case = tied;
+                case = anchored;
             }
             number += 1;
         }
@@ -179,15 +180,15 @@ impl Kept {
     }
 }
 
-/// Checks that the messages, timers and records of these ties occur under some seed.
-fn check_names(experiment: &Experiment<'_>, mut ties: Vec<&Tie>) -> Result<(), Misfit> {
+/// Checks that the messages, timers and records of these anchors occur under some seed.
+fn check_names(experiment: &Experiment<'_>, mut anchors: Vec<&Anchor>) -> Result<(), Misfit> {
     for seed in 0..SAMPLES {
-        if !ties.is_empty() {
+        if !anchors.is_empty() {
             let (_, timeline, _) = run_timed(experiment, &Trial::of(seed))?;
-            ties.retain(|tie| !timeline.has_name(tie));
+            anchors.retain(|anchor| !timeline.has_name(anchor));
         }
     }
-    let Some(Tie { event, .. }) = ties.first() else { return Ok(()) };
+    let Some(Anchor { event, .. }) = anchors.first() else { return Ok(()) };
     let name = format!("{} `{}`", event.action.verb(), event.name);
     Err(Misfit { problem: format!("no node {name} any more"), name: Some(name) })
 }

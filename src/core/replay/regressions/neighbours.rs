@@ -3,7 +3,7 @@
 //! A neighbour must not fail a correct protocol, so it has no harsher faults than the case or the sweep. It has the same faults,
 //! extra delays and clock errors. Times, ordinals and the sides of partitions change, within [`Bounds`].
 
-use super::ties::{Occurrence, Tie, Timeline};
+use super::anchors::{Anchor, Occurrence, Timeline};
 use super::{Kept, SAMPLES};
 use crate::base::node::NodeId;
 use crate::base::random::{Domain, Random, Stream};
@@ -15,7 +15,7 @@ use crate::faults::nemesis::AllowedFaults;
 use crate::network::Address;
 use crate::network::links::Links;
 use crate::run::Started;
-use crate::run::case::{Base, Case, Spell};
+use crate::run::case::{Base, Case, FaultInterval};
 use crate::run::experiment::{Experiment, Trial};
 use crate::world::World;
 use std::time::Duration;
@@ -36,23 +36,27 @@ pub(in crate::replay) struct Bounds {
 impl Bounds {
     /// Returns the smallest bounds that contain a case and the faults of some seeds.
     pub(in crate::replay) fn of(experiment: &Experiment<'_>, case: &Case, world: &World) -> Bounds {
-        let (mut spells, mut end) = (case.faults.clone(), Time::ZERO);
+        let (mut intervals, mut end) = (case.faults.clone(), Time::ZERO);
         for seed in 0..SAMPLES {
             let Ok(Started { sim, plan, drawn, healed }) =
                 Started::new(experiment, &Trial::of(seed), &mut |_| {})
             else {
                 break;
             };
-            spells.extend(Spell::of(&plan));
+            intervals.extend(FaultInterval::of(&plan));
             let server = sim.world().ids().find(|node| !sim.world().is_client(*node));
             for (aimed, server) in drawn.aimed.iter().filter_map(|aimed| Some((aimed, server?))) {
-                spells.push(Spell { at: aimed.at, until: Some(aimed.until), fault: aimed.hitting(server) });
+                intervals.push(FaultInterval {
+                    at: aimed.at,
+                    until: Some(aimed.until),
+                    fault: aimed.hitting(server),
+                });
             }
             end = end.max(healed);
         }
-        let start = spells.iter().map(|spell| spell.at).min().unwrap_or(Time::ZERO);
+        let start = intervals.iter().map(|interval| interval.at).min().unwrap_or(Time::ZERO);
         let (mut longest, mut partitioned) = (Map::new(), Set::new());
-        for Spell { at, until, fault } in spells {
+        for FaultInterval { at, until, fault } in intervals {
             let until = until.unwrap_or(at);
             let known: &mut Duration = longest.entry(fault.kind()).or_default();
             (*known, end) = ((until - at).max(*known), end.max(until));
@@ -64,7 +68,7 @@ impl Bounds {
     }
 
     /// Returns whether a fault is neither too early, too late nor too long. One without a repair counts as an instant.
-    pub(in crate::replay) fn contain(&self, Spell { at, until, fault }: &Spell) -> bool {
+    pub(in crate::replay) fn contain(&self, FaultInterval { at, until, fault }: &FaultInterval) -> bool {
         let until = until.unwrap_or(*at);
         self.start <= *at
             && until <= self.end
@@ -90,7 +94,7 @@ impl Bounds {
     }
 }
 
-/// How a neighbour finds the occurrence that a fault or edit is tied to.
+/// How a neighbour finds the occurrence that a fault or edit is anchored to.
 #[derive(Clone, Copy)]
 struct Aim {
     /// Whether it starts from the recorded ordinal, or from the occurrence that is nearest in time.
@@ -105,13 +109,13 @@ impl Aim {
     /// Returns the occurrence, if the run has it. `distance` measures how far one is from the recorded place.
     fn find(
         self,
-        tie: &Tie,
+        anchor: &Anchor,
         timeline: &Timeline,
         distance: impl Fn(&Occurrence) -> u64,
     ) -> Option<Occurrence> {
-        let all = timeline.of(&tie.event);
+        let all = timeline.of(&anchor.event);
         let index = match self.by_ordinal {
-            true => tie.ordinal - 1,
+            true => anchor.ordinal - 1,
             false => (0..all.len()).min_by_key(|index| distance(&all[*index]))?,
         };
         all.get(index.saturating_add_signed(self.shift)).copied()
@@ -123,13 +127,13 @@ pub(super) struct Neighbour<'k> {
     kept: &'k Kept,
     bounds: &'k Bounds,
     number: u64,
-    /// The case with other times, before its faults and edits follow their ties.
+    /// The case with other times, before its faults and edits follow their anchors.
     case: Case,
     /// The aim of each fault, and then of each edit.
     aims: Vec<Aim>,
 }
 
-/// The first neighbours follow the ties and change nothing else: one by ordinals, and one by times.
+/// The first neighbours follow the anchors and change nothing else: one by ordinals, and one by times.
 const PLAIN: u64 = 2;
 
 impl<'k> Neighbour<'k> {
@@ -161,7 +165,7 @@ impl<'k> Neighbour<'k> {
             let shift = if random.below(3) == 0 { random.between(0, 6) as isize - 3 } else { 0 };
             *aim = Aim { by_ordinal, shift, percent: percent(random, 3, 1, 200) };
         }
-        for Spell { at, until, .. } in &mut case.faults {
+        for FaultInterval { at, until, .. } in &mut case.faults {
             let lasting = until.map(|until| scaled(until - *at, tempo * percent(random, 2, 50, 200) / 100));
             *at = Time::ZERO + scaled(*at - Time::ZERO, tempo);
             *until = lasting.map(|lasting| *at + lasting);
@@ -182,7 +186,7 @@ impl<'k> Neighbour<'k> {
         }
         // A node that was added later would bridge a partition.
         if random.below(4) == 0 {
-            for Spell { fault, .. } in &mut case.faults {
+            for FaultInterval { fault, .. } in &mut case.faults {
                 let named = fault.nodes();
                 let Fault::Partition(links) = fault else { continue };
                 for node in self.bounds.partitioned.iter().filter(|node| !named.contains(node)) {
@@ -198,11 +202,11 @@ impl<'k> Neighbour<'k> {
     /// Returns when a run of `case` has gone on long enough to violate a property that must always hold.
     pub(super) fn limit(&self, case: &Case) -> Option<Time> {
         let time = self.kept.time.filter(|_| self.number >= PLAIN)?;
-        Some(case.faults.iter().map(|spell| spell.at).fold(time, Time::max) + time.since(Time::ZERO))
+        Some(case.faults.iter().map(|interval| interval.at).fold(time, Time::max) + time.since(Time::ZERO))
     }
 
-    /// Returns the case without regard to its ties.
-    pub(super) fn untied(&self) -> Case {
+    /// Returns the case without regard to its anchors.
+    pub(super) fn unanchored(&self) -> Case {
         Case {
             faults: self.bounded(self.case.faults.iter().cloned().map(Some).collect()),
             ..self.case.clone()
@@ -211,22 +215,23 @@ impl<'k> Neighbour<'k> {
 
     /// Returns the case with its faults and edits at the events of a similar run. A fault whose event did not occur is left
     /// out: it may have prevented that event, by being too early.
-    pub(super) fn tied(&self, timeline: &Timeline) -> Case {
+    pub(super) fn anchored(&self, timeline: &Timeline) -> Case {
         let (of_faults, of_edits) = self.aims.split_at(self.case.faults.len());
-        let fault = |((spell, tie), aim): ((&Spell, &Option<Tie>), &Aim)| {
-            let Some(tie) = tie else { return Some(spell.clone()) };
+        let fault = |((interval, anchor), aim): ((&FaultInterval, &Option<Anchor>), &Aim)| {
+            let Some(anchor) = anchor else { return Some(interval.clone()) };
             // The remainder is not scaled, so that a fault a nanosecond after its event stays after it.
-            let offset = tie.offset / 100 * aim.percent as i64 + tie.offset % 100;
+            let offset = anchor.offset / 100 * aim.percent as i64 + anchor.offset % 100;
             let after =
                 |occurrence: &Occurrence| occurrence.time.as_nanoseconds().saturating_add_signed(offset);
-            let found = aim.find(tie, timeline, |other| after(other).abs_diff(spell.at.as_nanoseconds()))?;
-            Some(moved(spell, Time::from_nanoseconds(after(&found))))
+            let found =
+                aim.find(anchor, timeline, |other| after(other).abs_diff(interval.at.as_nanoseconds()))?;
+            Some(moved(interval, Time::from_nanoseconds(after(&found))))
         };
         let faults = self.case.faults.iter().zip(&self.kept.faults).zip(of_faults).map(fault).collect();
-        let edit = |((edit, tie), aim): ((&Edit, &Option<Tie>), &Aim)| {
-            let Some(tie) = tie else { return Some(edit.clone()) };
-            let found = aim.find(tie, timeline, |other| other.number.abs_diff(edit.address.number))?;
-            let kind = Some(tie.event.kind().to_string()).filter(|name| !name.is_empty());
+        let edit = |((edit, anchor), aim): ((&Edit, &Option<Anchor>), &Aim)| {
+            let Some(anchor) = anchor else { return Some(edit.clone()) };
+            let found = aim.find(anchor, timeline, |other| other.number.abs_diff(edit.address.number))?;
+            let kind = Some(anchor.event.kind().to_string()).filter(|name| !name.is_empty());
             Some(Edit { address: Address { number: found.number, ..edit.address }, kind, ..edit.clone() })
         };
         let mut taken = Set::new();
@@ -237,7 +242,7 @@ impl<'k> Neighbour<'k> {
 
     /// Brings the faults within the bounds. A fault that began after the repair of another one still does: a protocol may
     /// tolerate only one at a time.
-    fn bounded(&self, mut faults: Vec<Option<Spell>>) -> Vec<Spell> {
+    fn bounded(&self, mut faults: Vec<Option<FaultInterval>>) -> Vec<FaultInterval> {
         let (recorded, end) = (&self.kept.case.faults, self.bounds.end);
         let mut order: Vec<usize> = (0..faults.len()).collect();
         order.cold_sort_by_key(|index| recorded[*index].at);
@@ -247,10 +252,14 @@ impl<'k> Neighbour<'k> {
             let repairs =
                 order[..place].iter().filter(is_before).filter_map(|other| faults[*other].as_ref()?.until);
             let earliest = repairs.max().unwrap_or(Time::ZERO);
-            faults[index] = faults[index].take().and_then(|spell| {
-                let Spell { at, until, fault } = moved(&spell, spell.at.max(earliest));
+            faults[index] = faults[index].take().and_then(|interval| {
+                let FaultInterval { at, until, fault } = moved(&interval, interval.at.max(earliest));
                 let latest = (at + *self.bounds.longest.get(&fault.kind())?).min(end);
-                (at <= end).then_some(Spell { at, until: until.map(|until| until.min(latest)), fault })
+                (at <= end).then_some(FaultInterval {
+                    at,
+                    until: until.map(|until| until.min(latest)),
+                    fault,
+                })
             });
         }
         faults.into_iter().flatten().collect()
@@ -262,6 +271,10 @@ fn scaled(span: Duration, percent: u64) -> Duration {
 }
 
 /// Returns a fault of the same duration that begins `at`.
-pub(super) fn moved(spell: &Spell, at: Time) -> Spell {
-    Spell { at, until: spell.until.map(|until| at + (until - spell.at)), fault: spell.fault.clone() }
+pub(super) fn moved(interval: &FaultInterval, at: Time) -> FaultInterval {
+    FaultInterval {
+        at,
+        until: interval.until.map(|until| at + (until - interval.at)),
+        fault: interval.fault.clone(),
+    }
 }

@@ -1,5 +1,6 @@
-//! The text of a kept failure: the lines of a [`Case`](crate::check::shrink::Case), with names for nodes, and with a tie after a
-//! fault or an edit. Nodes can also be written as ids, as in the files of version 0.1.0.
+//! The text of a kept failure: the lines of a [`Case`](crate::check::shrink::Case), with names for nodes, and
+//! with an anchor after a fault or an edit. Nodes can also be written as ids, as in the files of version
+//! 0.1.0.
 //!
 //! ```text
 //! property an order is charged once
@@ -12,7 +13,7 @@
 //! ```
 
 use super::Kept;
-use super::ties::{Action, Event, Tie, quotable};
+use super::anchors::{Action, Anchor, Event, quotable};
 use crate::base::node::NodeId;
 use crate::base::time::{Time, format_span, parse_span};
 use crate::faults::event::{EventText, ONLY_IN_SCRIPTS, Verb};
@@ -82,9 +83,9 @@ fn with_ids(text: &str, world: &World) -> Result<String, String> {
     text.split('`').enumerate().map(piece).collect()
 }
 
-impl Tie {
+impl Anchor {
     fn text(&self, world: &World) -> String {
-        let Tie { event: Event { node, action, name }, ordinal, offset } = self;
+        let Anchor { event: Event { node, action, name }, ordinal, offset } = self;
         let name = if name.is_empty() { String::new() } else { format!(" `{name}`") };
         let peer = match action {
             Action::Sends(to) => format!(" to {}", quoted(world, *to)),
@@ -101,7 +102,7 @@ impl Tie {
     }
 
     /// Reads the text after `when`.
-    fn read(text: &str, world: &World) -> Result<Tie, String> {
+    fn read(text: &str, world: &World) -> Result<Anchor, String> {
         let EventText { node, verb, name, ordinal, peer, offset } = EventText::parse(text)?;
         let peer =
             || find(world, peer.ok_or("expected the other node of the message, after `to` or `from`")?);
@@ -114,7 +115,7 @@ impl Tie {
         };
 
         let name = name.unwrap_or_default().to_string();
-        Ok(Tie { event: Event { node: find(world, node)?, action, name }, ordinal, offset })
+        Ok(Anchor { event: Event { node: find(world, node)?, action, name }, ordinal, offset })
     }
 }
 
@@ -125,11 +126,11 @@ impl Kept {
         lines.extend(self.time.map(|time| format!("time {time}")));
         // A case begins with its seed and its base, and goes on with its faults and edits.
         let head = Case { base: self.case.base, ..Case::default() }.to_string().lines().count();
-        let mut ties = std::iter::repeat_n(&None, head).chain(&self.faults).chain(&self.edits);
+        let mut anchors = std::iter::repeat_n(&None, head).chain(&self.faults).chain(&self.edits);
         for line in self.case.to_string().lines() {
             let suffix = if line.starts_with("without ") && !self.starts_late { FOR_GOOD } else { "" };
             lines.push(with_names(line, world) + suffix);
-            lines.extend(ties.next().and_then(|tie| Some(tie.as_ref()?.text(world))));
+            lines.extend(anchors.next().and_then(|anchor| Some(anchor.as_ref()?.text(world))));
         }
         lines.join("\n") + "\n"
     }
@@ -161,7 +162,7 @@ impl Kept {
         match word {
             "property" => self.property = one_line(rest),
             "time" => self.time = Some(Time::ZERO + parse_span(rest).map_err(|error| error.to_string())?),
-            "when" => self.add_tie(before, Tie::read(rest, world)?)?,
+            "when" => self.add_anchor(before, Anchor::read(rest, world)?)?,
             _ if REMARKS.contains(&word) => {}
             _ => {
                 let rest = with_ids(rest, world)?;
@@ -173,7 +174,7 @@ impl Kept {
                     .case
                     .faults
                     .last()
-                    .is_some_and(|spell| spell.until.is_some_and(|until| until < spell.at))
+                    .is_some_and(|interval| interval.until.is_some_and(|until| until < interval.at))
                 {
                     return Err("the fault ends before it begins".to_string());
                 }
@@ -185,10 +186,10 @@ impl Kept {
         Ok(())
     }
 
-    /// Adds a tie to the fault or edit whose line begins with `word`.
-    fn add_tie(&mut self, word: &str, tie: Tie) -> Result<(), String> {
+    /// Adds an anchor to the fault or edit whose line begins with `word`.
+    fn add_anchor(&mut self, word: &str, anchor: Anchor) -> Result<(), String> {
         let begins = |line: String| line.split(' ').next() == Some(word);
-        let Tie { event: Event { node, action, .. }, offset, .. } = tie;
+        let Anchor { event: Event { node, action, .. }, offset, .. } = anchor;
         let place = match self.case.edits.last().filter(|edit| begins(edit.to_string())) {
             Some(edit)
                 if (node, action, offset) == (edit.address.from, Action::Sends(edit.address.to), 0) =>
@@ -196,12 +197,12 @@ impl Kept {
                 self.edits.last_mut()
             }
             Some(_) => return Err("an edit must be tied to the sending of a message on its link".to_string()),
-            None if self.case.faults.last().is_some_and(|spell| begins(spell.to_string())) => {
+            None if self.case.faults.last().is_some_and(|interval| begins(interval.to_string())) => {
                 self.faults.last_mut()
             }
             None => None,
         };
-        *place.ok_or("`when` must follow a fault or an edit")? = Some(tie);
+        *place.ok_or("`when` must follow a fault or an edit")? = Some(anchor);
         Ok(())
     }
 }

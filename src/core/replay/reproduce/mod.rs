@@ -9,13 +9,13 @@ use crate::base::caught::caught;
 use crate::base::node::NodeId;
 use crate::base::time::{Time, seconds};
 use crate::faults::fault::{Fault, FaultKind};
-use crate::properties::judge::{CheckKind, Checked, Haste, violation_of};
+use crate::properties::judge::{CheckKind, Checked, EarlyVerdict, violation_of};
 use crate::properties::promise::Promise;
 use crate::properties::property::When;
 use crate::replay::programs::memo::Memo;
 use crate::replay::programs::threads;
 use crate::replay::shrink::{Budget, Mode, Ran, Shrinking, Shrunk, Subject, shrink};
-use crate::run::case::{Case, Failure, Spell};
+use crate::run::case::{Case, Failure, FaultInterval};
 use crate::run::experiment::{End, Experiment, Stop, Trial};
 use crate::run::heard::{Heard, Listener};
 use crate::simulation::Engine;
@@ -61,10 +61,10 @@ impl<'r> Reproduction<'r> {
         let watchdog = Watchdog::new(&|| true);
         let count = || watchdog.tick() || trial.is_interrupted();
         let counted = Trial { interrupted: Some(&count), ..*trial };
-        let haste = if mode == Mode::Hasty { Haste::ToAnyVerdict } else { Haste::None };
+        let early_verdict = if mode == Mode::Quick { EarlyVerdict::Always } else { EarlyVerdict::Never };
 
         let mut listener = None;
-        let run = self.experiment.run_in_haste(&counted, haste, &mut |sim| {
+        let run = self.experiment.run_with_early_verdict(&counted, early_verdict, &mut |sim| {
             sim.detach_all();
             listener = (mode == Mode::Listening).then(|| sim.observe(Listener::default()));
         });
@@ -123,7 +123,7 @@ impl<'r> Reproduction<'r> {
             }
             let mut trial = Trial { interrupted: Some(is_cancelled), ..self.trial(case) };
             trial.limit = trial.limit.min(Time::from_nanoseconds(limit.load(Relaxed)));
-            if is_of_history && mode == Mode::Hasty {
+            if is_of_history && mode == Mode::Quick {
                 trial.limit = limit_after(Failure::of(violated).time);
             }
             let ran = memo.reuse(|| self.repeat_and_inspect(&trial, mode, &inspect));
@@ -181,16 +181,18 @@ fn up_to_violation(case: &Case, violated: &Checked) -> Case {
     if let Some(breach) = &violated.breach
         && violated.must_hold(When::Always)
     {
-        case.faults.retain(|spell| spell.at <= breach.at);
+        case.faults.retain(|interval| interval.at <= breach.at);
     }
     case
 }
 
 /// Returns the [kept](Engine::keep_in_shrinking) nodes that a case leaves out, or stops without a repair.
 fn removed_for_good(case: &Case, kept: &[NodeId]) -> Vec<NodeId> {
-    let stops = |spell: &&Spell| matches!(spell.fault, Fault::Crash(_) | Fault::Kill(_) | Fault::Pause(_));
-    let stopped = case.faults.iter().filter(stops).filter(|spell| spell.until.is_none());
-    let removed = stopped.filter_map(|spell| spell.fault.node()).chain(case.absent.iter().copied());
+    let stops = |interval: &&FaultInterval| {
+        matches!(interval.fault, Fault::Crash(_) | Fault::Kill(_) | Fault::Pause(_))
+    };
+    let stopped = case.faults.iter().filter(stops).filter(|interval| interval.until.is_none());
+    let removed = stopped.filter_map(|interval| interval.fault.node()).chain(case.absent.iter().copied());
     removed.filter(|node| kept.contains(node)).collect()
 }
 
@@ -200,6 +202,6 @@ fn limit_after(violation: Time) -> Time {
 }
 
 fn first_fault(case: &Case) -> Time {
-    let timed = case.faults.iter().filter(|spell| spell.fault.kind() != Some(FaultKind::Threads));
-    timed.map(|spell| spell.at).min().unwrap_or(Time::MAX)
+    let timed = case.faults.iter().filter(|interval| interval.fault.kind() != Some(FaultKind::Threads));
+    timed.map(|interval| interval.at).min().unwrap_or(Time::MAX)
 }

@@ -12,7 +12,7 @@ use crate::properties::judge::{CheckKind, Checked};
 use crate::properties::property::Phase;
 use crate::replay::regressions::{Bounds, EARLIER, Kept};
 use crate::replay::shrink::{Mode, Options, Ran, Shrinking, Shrunk, Size, Subject, shrink as minimize};
-use crate::run::case::{Base, Case, Failure, Spell};
+use crate::run::case::{Base, Case, Failure, FaultInterval};
 use crate::run::experiment::{End, Experiment, Stop, Trial};
 use crate::run::heard::Heard;
 use crate::simulation::Engine;
@@ -87,9 +87,10 @@ pub(in crate::replay) fn shrink(
 
 /// Returns whether the sweep of the `original` case could have a run like `case`. Its network has these `delays`.
 fn is_possible(case: &Case, original: &Case, bounds: &Bounds, delays: &[Duration]) -> bool {
-    let is_bounded = |spell: &Spell| {
-        let lasted = |other: &Spell| other.until.is_none() && other.fault.kind() == spell.fault.kind();
-        bounds.contain(spell) && (spell.until.is_some() || original.faults.iter().any(lasted))
+    let is_bounded = |interval: &FaultInterval| {
+        let lasted =
+            |other: &FaultInterval| other.until.is_none() && other.fault.kind() == interval.fault.kind();
+        bounds.contain(interval) && (interval.until.is_some() || original.faults.iter().any(lasted))
     };
     let is_usual = match (case.base, delays.first().zip(delays.last())) {
         (Base::Constant(delay), Some((min, max))) => (min..=max).contains(&&delay),
@@ -180,9 +181,10 @@ impl Search<'_> {
 
         // At another time, a target may be another node, and a planned fault is not the user's any more.
         let allowed = experiment.faults.allowed(self.world);
-        let is_planned =
-            |spell: &Spell| experiment.faults.plan.iter().any(|it| it.fault.kind() == spell.fault.kind());
-        if kept.case.faults.iter().any(|spell| !allowed.permits(&spell.fault) || is_planned(spell)) {
+        let is_planned = |interval: &FaultInterval| {
+            experiment.faults.plan.iter().any(|it| it.fault.kind() == interval.fault.kind())
+        };
+        if kept.case.faults.iter().any(|interval| !allowed.permits(&interval.fault) || is_planned(interval)) {
             return;
         }
 

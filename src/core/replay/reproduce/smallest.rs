@@ -40,7 +40,7 @@ impl<'s> Smallest<'s> {
         let Some(known) = &mut *known else { return };
 
         let items = case.items() + if case.base == Base::Drawn { known.unlisted } else { 0 };
-        let fails = mode != Mode::Hasty && ran.failure.as_ref().is_some_and(|it| it.is_like(&known.target));
+        let fails = mode != Mode::Quick && ran.failure.as_ref().is_some_and(|it| it.is_like(&known.target));
         if fails && items <= known.progress.items {
             known.progress.items = items;
             known.case = case.clone();

@@ -5,7 +5,7 @@
 
 use super::Reproduction;
 use crate::replay::shrink::Shrunk;
-use crate::run::case::{Case, Spell};
+use crate::run::case::{Case, FaultInterval};
 use crate::simulation::Engine;
 
 /// Calls `shrink` without the triggered faults of a case, and adds those to its result that the violation needs.
@@ -16,7 +16,7 @@ pub(in crate::replay) fn shrink(
 ) -> Option<Shrunk> {
     let triggered = triggered(reproduction, case).unwrap_or_default();
     let mut rest = case.clone();
-    rest.faults.retain(|spell| !triggered.contains(spell));
+    rest.faults.retain(|interval| !triggered.contains(interval));
 
     let mut shrunk = shrink(&rest)?;
     shrunk.before.faults += triggered.len();
@@ -49,7 +49,7 @@ fn list_triggered(reproduction: Reproduction<'_>, mut shrunk: Shrunk) -> Option<
 }
 
 /// Returns the faults that the run of a case triggers, or `None` if a trigger repairs another fault: no case can say that.
-fn triggered(reproduction: Reproduction<'_>, case: &Case) -> Option<Vec<Spell>> {
+fn triggered(reproduction: Reproduction<'_>, case: &Case) -> Option<Vec<FaultInterval>> {
     let (sim, _) =
         reproduction.experiment.run_with_ids(&reproduction.trial(case), &mut Engine::detach_all).ok()?;
     let plan = sim.into_triggered();

@@ -136,7 +136,7 @@ impl Ending<'_> {
         let last = last_event(trace, trace.rows.len()).map(|line| trace.rows[line].node);
         let properties = experiment.properties.iter().filter(|it| it.name == violated.name);
         // The user's guarantee often has the same name as that of a store.
-        let ended = Ended { world: sim.world(), now: sim.now(), healed, is_hasty: true };
+        let ended = Ended { world: sim.world(), now: sim.now(), healed, skips_minimizing: true };
         let promises = experiment.promises.iter().zip(self.promises).filter(|(promise, seen)| {
             promise.name() == violated.name
                 && matches!(promise.judge(sim.observer_at(**seen), &ended), Ok(Some(_)))

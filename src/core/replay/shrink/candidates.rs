@@ -6,7 +6,7 @@ use crate::base::sorted::{Map, Set};
 use crate::base::time::{Time, milliseconds, nanoseconds_of, seconds};
 use crate::faults::fault::{Change, Edit, Fault};
 use crate::network::links::Links;
-use crate::run::case::{Case, Spell};
+use crate::run::case::{Case, FaultInterval};
 use std::ops::Range;
 use std::time::Duration;
 
@@ -78,9 +78,9 @@ pub(super) fn shifted(case: &Case, starts: &[u64]) -> Vec<Case> {
 /// Returns all times of a case.
 fn times_of(case: &mut Case) -> Vec<&mut Time> {
     let mut times = Vec::new();
-    for spell in &mut case.faults {
-        times.push(&mut spell.at);
-        times.extend(&mut spell.until);
+    for interval in &mut case.faults {
+        times.push(&mut interval.at);
+        times.extend(&mut interval.until);
     }
     for list in case.operations.values_mut() {
         for (_, at) in list {
@@ -129,7 +129,8 @@ pub(super) fn without_node(case: &Case, node: NodeId) -> Case {
     case.absent.insert(node);
     case.operations.remove(&node);
     case.edits.retain(|edit| edit.address.from != node && edit.address.to != node);
-    case.faults.retain(|spell| spell.fault.links().is_some() || !spell.fault.nodes().contains(&node));
+    case.faults
+        .retain(|interval| interval.fault.links().is_some() || !interval.fault.nodes().contains(&node));
     case
 }
 
@@ -167,7 +168,7 @@ pub(super) fn merged(
     may_stay: bool,
     permits: &dyn Fn(&Fault) -> bool,
 ) -> Vec<Case> {
-    let without_both = |more: Option<Spell>| {
+    let without_both = |more: Option<FaultInterval>| {
         let mut case = case.clone();
         case.faults.remove(other);
         case.faults.remove(one);
@@ -184,7 +185,7 @@ pub(super) fn merged(
         faults.push(Fault::Pause(node));
     }
     // Only kinds of faults that the case has, where the sweep allows them: the protocol need not survive others.
-    faults.retain(|fault| case.faults.iter().any(|spell| spell.fault.kind() == fault.kind()));
+    faults.retain(|fault| case.faults.iter().any(|interval| interval.fault.kind() == fault.kind()));
     faults.retain(permits);
     faults.extend([first.fault.clone(), second.fault.clone()]);
     let at = first.at.min(second.at);
@@ -197,7 +198,7 @@ pub(super) fn merged(
     let mut cases = vec![without_both(None)];
     for fault in faults {
         for &(at, until) in &spans {
-            cases.push(without_both(Some(Spell { at, until, fault: fault.clone() })));
+            cases.push(without_both(Some(FaultInterval { at, until, fault: fault.clone() })));
         }
     }
     cases
@@ -230,7 +231,7 @@ pub(super) fn with_items(case: &Case, places: &[usize]) -> Case {
     let mut few = Case { faults: Vec::new(), edits: Vec::new(), ..case.clone() };
     for &place in places {
         match case.faults.get(place) {
-            Some(spell) => few.faults.push(spell.clone()),
+            Some(interval) => few.faults.push(interval.clone()),
             None => few.edits.push(case.edits[place - case.faults.len()].clone()),
         }
     }

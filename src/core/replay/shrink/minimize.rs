@@ -15,7 +15,7 @@ use crate::base::time::{Time, nanoseconds_of};
 use crate::faults::fault::{Change, Edit};
 use crate::network::Address;
 use crate::properties::property::Phase;
-use crate::run::case::{Base, Case, Failure, Spell};
+use crate::run::case::{Base, Case, Failure, FaultInterval};
 use crate::run::heard::Heard;
 use std::ops::Range;
 use std::panic::resume_unwind;
@@ -89,7 +89,7 @@ pub(crate) fn shrink(
 
     // The simplest case comes first, and the original run last.
     let mut explicit = case.clone();
-    explicit.faults.retain(|spell| spell.at <= target.time || subject.is_eventual);
+    explicit.faults.retain(|interval| interval.at <= target.time || subject.is_eventual);
     // A client that the case has silenced is not heard, and must stay silent.
     explicit.operations.retain(|_, list| list.is_empty());
     explicit.operations.extend(operations);
@@ -201,24 +201,25 @@ impl Minimizer<'_> {
         }
     }
 
-    /// Goes on from `start` if it fails. If it also fails in haste, so will most candidates that fail.
+    /// Goes on from `start` if it fails. If its quick run also fails, so will most candidates that fail.
     fn try_start(&mut self, start: &Case) -> bool {
         let mode = std::mem::replace(&mut self.mode, Mode::Full);
         if self.try_batch(&[start]).is_none() {
             self.mode = mode;
             return false;
         }
-        if self.subject.waits && !self.is_stopped() && self.fails(start, Mode::Hasty) {
-            self.mode = Mode::Hasty;
+        if self.subject.waits && !self.is_stopped() && self.fails(start, Mode::Quick) {
+            self.mode = Mode::Quick;
         }
         true
     }
 
-    /// Takes a step, and confirms its result in a full run. If haste has misled it, takes it again without.
+    /// Takes a step, and confirms its result in a full run. If quick runs have misled it, retries with full
+    /// ones.
     fn confirmed(&mut self, step: &dyn Fn(&mut Self)) {
         let before = self.best.clone();
         step(self);
-        if self.mode == Mode::Hasty && self.best != before && !self.fails(&self.best.clone(), Mode::Full) {
+        if self.mode == Mode::Quick && self.best != before && !self.fails(&self.best.clone(), Mode::Full) {
             self.best = before;
             self.mode = Mode::Full;
             self.rejected = LargeSet::new();
@@ -546,7 +547,7 @@ impl Minimizer<'_> {
                     break;
                 }
             }
-            let Spell { at, until, .. } = self.best.faults[place];
+            let FaultInterval { at, until, .. } = self.best.faults[place];
             let end = until.map_or(u64::MAX, Time::as_nanoseconds);
             self.round_value(at.as_nanoseconds(), 0..end, &|case, at| {
                 case.faults[place].at = Time::from_nanoseconds(at);

@@ -5,7 +5,7 @@
 
 use crate::base::sort::ColdSort;
 use crate::base::time::{Duration, Time};
-use crate::run::case::{Base, Case, Spell};
+use crate::run::case::{Base, Case, FaultInterval};
 use crate::run::heard::{Heard, Message};
 
 /// The number of faults that are tried, the latest first.
@@ -25,19 +25,20 @@ pub(super) fn retimed(case: &Case, bases: &[Base], listen: &mut dyn FnMut(&Case)
     }
     times.sort_unstable();
     let messages = listen(case).messages;
-    let mut faults: Vec<&Spell> = case.faults.iter().collect();
-    faults.cold_sort_by_key(|spell| spell.at);
+    let mut faults: Vec<&FaultInterval> = case.faults.iter().collect();
+    faults.cold_sort_by_key(|interval| interval.at);
     // No fault is moved past this, where everything may be repaired.
-    let end = faults.iter().map(|spell| spell.until.unwrap_or(spell.at)).max().unwrap_or_default();
+    let end = faults.iter().map(|interval| interval.until.unwrap_or(interval.at)).max().unwrap_or_default();
     let (mut alone, mut together) = (Vec::new(), Vec::new());
     for (before, after) in WINDOWS {
-        for spell in faults.iter().rev().take(FAULTS) {
-            let nodes = spell.fault.nodes();
-            let is_hit =
-                |it: &&Message| nodes.contains(&it.address.to) && it.arrived.is_some_and(|at| at <= spell.at);
+        for interval in faults.iter().rev().take(FAULTS) {
+            let nodes = interval.fault.nodes();
+            let is_hit = |it: &&Message| {
+                nodes.contains(&it.address.to) && it.arrived.is_some_and(|at| at <= interval.at)
+            };
             let Some(hit) = messages.iter().filter(is_hit).max_by_key(|it| it.arrived) else { continue };
-            let offset = spell.at.since(hit.arrived.unwrap_or_default());
-            let next = times.partition_point(|at| *at <= spell.at).max(1);
+            let offset = interval.at.since(hit.arrived.unwrap_or_default());
+            let next = times.partition_point(|at| *at <= interval.at).max(1);
             let window = times[next.saturating_sub(before)]..=times[(next + after).min(times.len()) - 1];
             for &base in bases {
                 let mut few = Case { base, faults: Vec::new(), edits: Vec::new(), ..case.clone() };
@@ -48,8 +49,8 @@ pub(super) fn retimed(case: &Case, bases: &[Base], listen: &mut dyn FnMut(&Case)
                 {
                     // Syncs and processing take other times now.
                     for offset in [offset, offset / 2, offset * 3 / 2, Duration::from_micros(1)] {
-                        let moved = |other: &&Spell| moved(other, spell.at, event + offset, end);
-                        alone.push(Case { faults: moved(spell).into_iter().collect(), ..few.clone() });
+                        let moved = |other: &&FaultInterval| moved(other, interval.at, event + offset, end);
+                        alone.push(Case { faults: moved(interval).into_iter().collect(), ..few.clone() });
                         together
                             .push(Case { faults: faults.iter().filter_map(moved).collect(), ..few.clone() });
                     }
@@ -63,8 +64,8 @@ pub(super) fn retimed(case: &Case, bases: &[Base], listen: &mut dyn FnMut(&Case)
 }
 
 /// Moves a fault by the distance of `from` and `to`, and cuts it off at `end`. Returns `None` if nothing of it is left.
-fn moved(spell: &Spell, from: Time, to: Time, end: Time) -> Option<Spell> {
+fn moved(interval: &FaultInterval, from: Time, to: Time, end: Time) -> Option<FaultInterval> {
     let shift = |time: Time| (Time::ZERO + (time + to.since(Time::ZERO)).since(from)).min(end);
-    let (at, until) = (shift(spell.at), spell.until.map(shift));
-    until.is_none_or(|until| at < until).then(|| Spell { at, until, fault: spell.fault.clone() })
+    let (at, until) = (shift(interval.at), interval.until.map(shift));
+    until.is_none_or(|until| at < until).then(|| FaultInterval { at, until, fault: interval.fault.clone() })
 }

@@ -12,7 +12,7 @@ use std::sync::{Mutex, PoisonError};
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Mode {
     /// Liveness checks wait briefly and histories end early, so a violation needs a full run to confirm it.
-    Hasty,
+    Quick,
     Full,
     /// Like `Full`, and records the run.
     Listening,
@@ -92,7 +92,7 @@ pub(crate) struct Subject<'s> {
     pub(crate) budget: &'s Budget,
     /// Whether the property is violated by something that never happens. A missing node would then prove nothing.
     pub(crate) is_eventual: bool,
-    /// Whether [`Mode::Hasty`] saves time.
+    /// Whether [`Mode::Quick`] saves time.
     pub(crate) waits: bool,
     /// Whether the check needs time to recover, before a fixed end of the run.
     pub(crate) needs_recovery: bool,

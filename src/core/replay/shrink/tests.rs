@@ -20,16 +20,16 @@ fn at(span: Duration) -> Time {
 /// A case with one fault or edit of each kind.
 fn every_kind() -> Case {
     let [a, b, c] = [0, 1, 2].map(NodeId::new);
-    let spell = |fault| Spell { at: at(seconds(1)), until: Some(at(milliseconds(1_500))), fault };
+    let interval = |fault| FaultInterval { at: at(seconds(1)), until: Some(at(milliseconds(1_500))), fault };
     let links = Links { from: vec![a, b], to: vec![c], one_way: true };
     let faults = vec![
-        spell(Fault::Partition(links.clone())),
-        spell(Fault::Partition(Links { one_way: false, ..links.clone() })),
-        spell(Fault::SlowLinks { links, by: milliseconds(20) }),
-        Spell { at: Time::ZERO, until: None, fault: Fault::Crash(b) },
-        spell(Fault::Pause(b)),
-        spell(Fault::JumpClock { node: a, by: Offset::behind(seconds(2)) }),
-        spell(Fault::DriftClock { node: a, parts_per_million: -200 }),
+        interval(Fault::Partition(links.clone())),
+        interval(Fault::Partition(Links { one_way: false, ..links.clone() })),
+        interval(Fault::SlowLinks { links, by: milliseconds(20) }),
+        FaultInterval { at: Time::ZERO, until: None, fault: Fault::Crash(b) },
+        interval(Fault::Pause(b)),
+        interval(Fault::JumpClock { node: a, by: Offset::behind(seconds(2)) }),
+        interval(Fault::DriftClock { node: a, parts_per_million: -200 }),
     ];
     let edits = vec![
         Edit::drop("n0>n1#4").of_kind("Accept"),
@@ -85,10 +85,10 @@ fn what_is_no_case_is_refused_with_its_line() {
 }
 
 #[test]
-fn a_plan_is_spells_and_back() {
+fn a_plan_is_intervals_and_back() {
     let case = every_kind();
-    assert_eq!(Spell::of(&case.plan()).len(), case.faults.len());
-    let again = Case { faults: Spell::of(&case.plan()), ..case.clone() };
+    assert_eq!(FaultInterval::of(&case.plan()).len(), case.faults.len());
+    let again = Case { faults: FaultInterval::of(&case.plan()), ..case.clone() };
     assert_eq!(again.plan(), case.plan());
     // Repairs that are due at the same time keep their order, whichever fault began first.
     let [a, b] = [0, 1].map(NodeId::new);
@@ -134,8 +134,8 @@ impl Needs {
     fn run(&self, case: &Case) -> Option<Failure> {
         let Needs { given, faults, edits, earliest } = self;
         let has_fault = |place: &usize| {
-            let same = |spell: &Spell| spell.fault == given.faults[*place].fault;
-            case.faults.iter().any(|spell| same(spell) && spell.at >= *earliest)
+            let same = |interval: &FaultInterval| interval.fault == given.faults[*place].fault;
+            case.faults.iter().any(|interval| same(interval) && interval.at >= *earliest)
         };
         let has_edit = |place: &usize| case.edits.contains(&given.edits[*place]);
         let fails = faults.iter().all(has_fault) && edits.iter().all(has_edit);
@@ -168,7 +168,7 @@ fn subject<'s>(run: &'s (dyn Fn(&Case, Mode) -> Ran + Sync), budget: &'s Budget)
 }
 
 fn crashes(count: usize) -> Case {
-    let crash = |place| Spell {
+    let crash = |place| FaultInterval {
         at: at(milliseconds(1_234_567 + place as u64)),
         until: None,
         fault: Fault::Crash(NodeId::new(place)),
@@ -188,7 +188,7 @@ fn what_is_needed_is_left_and_nothing_else_for_any_number_of_threads() {
         };
         let shrunk = result(1);
         assert!(shrunk.is_minimal);
-        let left: Vec<Fault> = shrunk.case.faults.iter().map(|spell| spell.fault.clone()).collect();
+        let left: Vec<Fault> = shrunk.case.faults.iter().map(|interval| interval.fault.clone()).collect();
         let needed: Vec<Fault> = faults.iter().map(|&n| Fault::Crash(NodeId::new(n))).collect();
         assert_eq!((left, shrunk.case.edits.len()), (needed, edits.len()));
         for threads in 2..sized(3, 6) {
@@ -228,8 +228,10 @@ fn costly_runs_are_saved() {
     let tried = std::sync::Mutex::new(Set::new());
     let run = |case: &Case, _| {
         tried.lock().expect("no run panics").insert(case.to_string());
-        let restarts = |spell: &Spell| {
-            spell.fault == Fault::Crash(server) && spell.at >= at(seconds(1)) && spell.until.is_some()
+        let restarts = |interval: &FaultInterval| {
+            interval.fault == Fault::Crash(server)
+                && interval.at >= at(seconds(1))
+                && interval.until.is_some()
         };
         let heard = Heard { clients: vec![client], nodes: vec![server], ..Heard::default() };
         if !case.faults.iter().any(restarts) || !case.absent.is_empty() {
@@ -324,7 +326,7 @@ fn a_gain_renews_the_budget_up_to_its_limit() {
 }
 
 #[test]
-fn haste_saves_full_runs_and_never_decides_the_result() {
+fn quick_runs_save_full_runs_and_never_decide_the_result() {
     let needs = |faults: &[usize]| Needs {
         given: crashes(40),
         faults: faults.to_vec(),
@@ -332,10 +334,10 @@ fn haste_saves_full_runs_and_never_decides_the_result() {
         earliest: Time::ZERO,
     };
     // Returns the number of faults that are left, and that of full runs.
-    let result = |in_haste: Needs| {
+    let result = |when_quick: Needs| {
         let in_full = needs(&[3, 17]);
         let run = |case: &Case, mode| match mode {
-            Mode::Hasty => Ran { failure: in_haste.run(case), ..Ran::default() },
+            Mode::Quick => Ran { failure: when_quick.run(case), ..Ran::default() },
             _ => Ran { failure: in_full.run(case), events: 1, ..Ran::default() },
         };
         let budget = Budget::new(2_000);

@@ -40,7 +40,7 @@ pub struct Case {
     /// The fate of messages without an edit.
     pub base: Base,
     /// The faults, with their repairs.
-    pub faults: Vec<Spell>,
+    pub faults: Vec<FaultInterval>,
     /// Messages that are dropped, delayed or duplicated.
     pub edits: Vec<Edit>,
     /// Nodes that are [left out](Engine::leave_out).
@@ -88,7 +88,7 @@ pub enum Base {
 
 /// A fault, from its beginning to its repair.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Spell {
+pub struct FaultInterval {
     /// When the fault begins.
     pub at: Time,
     /// When it is repaired, or `None` if it is not.
@@ -120,40 +120,40 @@ impl Failure {
     }
 }
 
-impl Spell {
+impl FaultInterval {
     /// Pairs the faults of a plan with their repairs. The result is in the order of the repairs, since repairs
     /// that are due at the same time happen in their order. Repairs without a fault are left out.
-    pub fn of(plan: &FaultPlan) -> Vec<Spell> {
-        let (mut spells, mut open): (Vec<Spell>, Vec<Spell>) = (Vec::new(), Vec::new());
+    pub fn of(plan: &FaultPlan) -> Vec<FaultInterval> {
+        let (mut intervals, mut open): (Vec<FaultInterval>, Vec<FaultInterval>) = (Vec::new(), Vec::new());
         for planned in plan.iter() {
             let (at, fault) = (planned.at, planned.fault.normalized());
             if fault.kind().is_some() {
-                open.push(Spell { at, until: None, fault });
+                open.push(FaultInterval { at, until: None, fault });
                 continue;
             }
-            let ends = |spell: &mut Spell| {
-                spell.fault.repair().as_ref() == Some(&fault)
-                    || fault == Fault::Heal && spell.fault.links().is_some()
+            let ends = |interval: &mut FaultInterval| {
+                interval.fault.repair().as_ref() == Some(&fault)
+                    || fault == Fault::Heal && interval.fault.links().is_some()
             };
             let all = matches!(fault, Fault::Heal | Fault::SetClock(_));
             let ended = open.extract_if(.., ends).take(if all { usize::MAX } else { 1 });
-            spells.extend(ended.map(|spell| Spell { until: Some(at), ..spell }));
+            intervals.extend(ended.map(|interval| FaultInterval { until: Some(at), ..interval }));
         }
-        spells.extend(open);
-        spells
+        intervals.extend(open);
+        intervals
     }
 }
 
 impl Case {
     /// Creates the case of a seed with these faults and edits.
     pub fn new(seed: u64, plan: &FaultPlan, edits: &[Edit]) -> Case {
-        Case { seed, faults: Spell::of(plan), edits: edits.to_vec(), ..Case::default() }
+        Case { seed, faults: FaultInterval::of(plan), edits: edits.to_vec(), ..Case::default() }
     }
 
     /// Returns the faults and their repairs.
     pub fn plan(&self) -> FaultPlan {
         let mut plan = FaultPlan::default();
-        for Spell { at, until, fault } in &self.faults {
+        for FaultInterval { at, until, fault } in &self.faults {
             plan.add(*at, fault.clone());
             if let (Some(until), Some(repair)) = (until, fault.repair()) {
                 plan.add(*until, repair);
@@ -167,25 +167,27 @@ impl Case {
     #[must_use]
     pub fn unnested(&self) -> Case {
         let mut case = self.clone();
-        for (place, spell) in case.faults.iter_mut().enumerate() {
-            let repair @ Some(Fault::Restart(_) | Fault::Resume(_)) = spell.fault.repair() else { continue };
+        for (place, interval) in case.faults.iter_mut().enumerate() {
+            let repair @ Some(Fault::Restart(_) | Fault::Resume(_)) = interval.fault.repair() else {
+                continue;
+            };
             let alike = self.faults.iter().zip(0..).filter(|(other, _)| other.fault.repair() == repair);
             // At equal times, the order of the faults decides.
             let ends = alike.filter_map(|(other, index)| Some((other.until?, index)));
-            spell.until = ends.filter(|end| *end >= (spell.at, place)).min().map(|(until, _)| until);
+            interval.until = ends.filter(|end| *end >= (interval.at, place)).min().map(|(until, _)| until);
         }
         case
     }
 
     /// Returns the time of the last fault or repair, and that of the last operation that it lists.
     pub(crate) fn last_times(&self) -> [Option<Time>; 2] {
-        let faults = self.faults.iter().map(|spell| spell.until.unwrap_or(spell.at));
+        let faults = self.faults.iter().map(|interval| interval.until.unwrap_or(interval.at));
         [faults.max(), self.operations.values().flatten().map(|(_, at)| *at).max()]
     }
 
     /// Returns the case with its faults sorted by when they begin.
     pub(crate) fn in_order(mut self) -> Case {
-        self.faults.cold_sort_by_key(|spell| spell.at);
+        self.faults.cold_sort_by_key(|interval| interval.at);
         self
     }
 
@@ -209,8 +211,8 @@ impl Case {
     /// simulation is then unchanged.
     pub fn apply(&self, sim: &mut Engine) -> Result<(), String> {
         self.check(sim.world())?;
-        if let Some(spell) = self.faults.iter().find(|spell| spell.at < sim.now()) {
-            return Err(format!("`{spell}`: the set-up has run until {}", sim.now()));
+        if let Some(interval) = self.faults.iter().find(|interval| interval.at < sim.now()) {
+            return Err(format!("`{interval}`: the set-up has run until {}", sim.now()));
         }
 
         // No case changes the part of a run that a script tells.
@@ -240,7 +242,9 @@ impl Case {
         let plan = self.plan();
         let delay = plan.iter().next().map_or(Duration::ZERO, |first| sim.now().since(first.at));
         sim.schedule_plan(&plan.moved(|at| at + delay));
-        sim.set_replayed(self.faults.iter().map(|spell| (spell.at, spell.until, spell.fault.normalized())));
+        sim.set_replayed(
+            self.faults.iter().map(|interval| (interval.at, interval.until, interval.fault.normalized())),
+        );
         self.edits.iter().for_each(|edit| sim.edit_unless_edited(edit.clone()));
         for (&client, operations) in &self.operations {
             let spans: Vec<(u64, Duration)> =
@@ -266,10 +270,10 @@ impl Case {
             true => Ok(()),
             false => Err(format!("`{what}`: there is no {node} among {count} nodes")),
         };
-        for spell in &self.faults {
-            spell.fault.nodes().into_iter().try_for_each(|node| exists(node, spell))?;
-            if let Some(flaw) = spell.fault.flaw() {
-                return Err(format!("`{spell}`: {flaw}"));
+        for interval in &self.faults {
+            interval.fault.nodes().into_iter().try_for_each(|node| exists(node, interval))?;
+            if let Some(flaw) = interval.fault.flaw() {
+                return Err(format!("`{interval}`: {flaw}"));
             }
         }
         let mut seen = Set::new();

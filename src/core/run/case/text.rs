@@ -1,6 +1,6 @@
 //! The text format of cases: one line for each fault, edit or setting, readable and stable across versions.
 
-use super::{Base, Case, Drawn, Redraw, Spell};
+use super::{Base, Case, Drawn, FaultInterval, Redraw};
 use crate::base::clock::Offset;
 use crate::base::node::NodeId;
 use crate::base::time::{Time, format_span, parse_span};
@@ -9,7 +9,7 @@ use crate::network::links::Links;
 use std::fmt;
 use std::str::FromStr;
 
-impl fmt::Display for Spell {
+impl fmt::Display for FaultInterval {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} at {}", self.fault, self.at)?;
         self.until.map_or(Ok(()), |until| write!(f, " until {until}"))
@@ -55,7 +55,7 @@ impl fmt::Display for Case {
             Base::Lossless => write!(f, "\nlose nothing")?,
             Base::Constant(delay) => write!(f, "\ndelay of all {}", format_span(delay))?,
         }
-        self.faults.iter().try_for_each(|spell| write!(f, "\n{spell}"))?;
+        self.faults.iter().try_for_each(|interval| write!(f, "\n{interval}"))?;
         self.edits.iter().try_for_each(|edit| write!(f, "\n{edit}"))?;
         self.absent.iter().try_for_each(|node| write!(f, "\nwithout {node}"))?;
         for (client, operations) in &self.operations {
@@ -133,7 +133,7 @@ pub(crate) fn read_line(case: &mut Case, line: &str) -> Option<()> {
         "cancel" if rest == "triggers" => case.cancels_triggers = true,
         "redraw" => case.redraws.push(redraw(rest)?),
         "drop" | "delay" | "duplicate" => case.edits.push(edit(word, rest)?),
-        _ => case.faults.push(spell(line)?),
+        _ => case.faults.push(interval(line)?),
     }
     Some(())
 }
@@ -176,13 +176,13 @@ fn redraw(rest: &str) -> Option<Redraw> {
     Some(Redraw { what, seed: seed.parse().ok()? })
 }
 
-fn spell(line: &str) -> Option<Spell> {
+fn interval(line: &str) -> Option<FaultInterval> {
     let (fault, times) = line.rsplit_once(" at ")?;
     let (at, until) = match times.split_once(" until ") {
         Some((at, until)) => (time(at)?, Some(time(until)?)),
         None => (time(times)?, None),
     };
-    Some(Spell { at, until, fault: read_fault(fault)? })
+    Some(FaultInterval { at, until, fault: read_fault(fault)? })
 }
 
 fn read_fault(text: &str) -> Option<Fault> {

@@ -1,7 +1,7 @@
 //! How long checks are watched: a finite run must stand for "always" and for "never". `docs/tuning.md` lists these thresholds.
 
 use crate::base::time::{Duration, Time};
-use crate::properties::judge::{Haste, Judge};
+use crate::properties::judge::{EarlyVerdict, Judge};
 use crate::simulation::Engine;
 
 /// A wait takes this long, unless it has very many or very few events.
@@ -53,7 +53,7 @@ pub(super) struct Clock {
     nodes: usize,
     max_events: usize,
     stable_time: Duration,
-    pub(super) haste: Haste,
+    pub(super) early_verdict: EarlyVerdict,
 }
 
 impl Clock {
@@ -68,7 +68,7 @@ impl Clock {
             nodes: sim.world().count(),
             max_events: MAX_EVENTS + MAX_RUNS * judge.events(),
             stable_time: STABLE_TIME,
-            haste: judge.haste,
+            early_verdict: judge.early_verdict,
         }
     }
 
@@ -127,8 +127,8 @@ impl Clock {
             FEW_EVENTS..MANY_EVENTS => USUAL_WAIT,
             _ => Duration::ZERO,
         };
-        let mut wait = self.haste.shorten(enough.max(self.length_of_run));
-        if self.haste == Haste::ToHold {
+        let mut wait = self.early_verdict.shorten(enough.max(self.length_of_run));
+        if self.early_verdict == EarlyVerdict::IfHolds {
             wait *= WAITS_OF_WALK;
         }
         self.is_at_rest() || self.now.time - since.time >= wait + ROUNDS * self.longest
@@ -138,7 +138,7 @@ impl Clock {
     pub(super) fn has_waited_longest(&self, since: Moment) -> bool {
         self.is_at_rest()
             || self.now.events - since.events >= MANY_EVENTS
-            || self.now.time - since.time >= self.haste.shorten(LONG_WAIT)
+            || self.now.time - since.time >= self.early_verdict.shorten(LONG_WAIT)
     }
 
     /// Returns whether `time` is in the second half of the wait `since` then.

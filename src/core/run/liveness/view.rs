@@ -71,7 +71,7 @@ impl View<'_> {
     pub(super) fn is_overdue(&self, since: Moment) -> bool {
         match self.within() {
             _ if self.clock.is_at_rest() => true,
-            Some(within) => self.clock.next.since(since.time) > self.clock.haste.shorten(within),
+            Some(within) => self.clock.next.since(since.time) > self.clock.early_verdict.shorten(within),
             None => self.clock.has_waited(since) && !(self.is_draining() && self.sim.overload().is_some()),
         }
     }

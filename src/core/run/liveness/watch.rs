@@ -9,7 +9,7 @@ use super::progress::{Growing, Serving};
 use super::view::{Reference, View, Watcher, inconclusive};
 use crate::base::time::Time;
 use crate::properties::inconclusive::Lack;
-use crate::properties::judge::{Haste, Judge};
+use crate::properties::judge::{EarlyVerdict, Judge};
 use crate::properties::property::Property;
 use crate::properties::property::liveness::{Decision, Kind, Phase};
 use crate::properties::stopwatch::Stopwatch;
@@ -48,7 +48,8 @@ impl<'p> Watch<'p> {
     /// Begins a phase with the checks that have these indices.
     pub(in crate::run) fn add(&mut self, sim: &mut Engine, judge: &mut Judge<'p>, indices: &[usize]) {
         // Checks that were stable under lasting faults only have to show that they survive the repair.
-        let is_brief = judge.haste != Haste::None || indices.iter().all(|index| judge.has_held(*index));
+        let is_brief =
+            judge.early_verdict != EarlyVerdict::Never || indices.iter().all(|index| judge.has_held(*index));
         self.clock.begin_phase(sim, is_brief);
         self.last_fault = sim.world().last_fault();
         // The checks of the last phase have seen them.

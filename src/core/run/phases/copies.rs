@@ -3,7 +3,7 @@
 use super::{Cut, IsOver, Purpose, Runner};
 use crate::base::caught::{Panic, caught};
 use crate::base::time::Time;
-use crate::properties::judge::{Haste, Judge};
+use crate::properties::judge::{EarlyVerdict, Judge};
 use crate::properties::origin::Origin;
 use crate::properties::property::liveness::Decision;
 use crate::run::experiment::{Experiment, Stop, Trial};
@@ -27,7 +27,7 @@ pub(super) fn watch(runner: &mut Runner<'_, '_>, checks: &[usize]) -> Result<(),
         // A run that stops at one check is not measured, and may have been set up by its caller.
         Stop::At(_) => runner.sim.fork_at_end(),
         // Neither is a walk, which no trial repeats.
-        _ if runner.judge.haste != Haste::None => runner.sim.fork_at_end(),
+        _ if runner.judge.early_verdict != EarlyVerdict::Never => runner.sim.fork_at_end(),
         Stop::Never | Stop::AtFirst => runner.sim.fork_at_end().or_else(|| repeat_to_end(experiment, trial)),
     };
     let sim = copy.as_mut().unwrap_or(runner.sim);

@@ -20,7 +20,7 @@ pub(super) fn run(runner: &mut Runner<'_, '_>) -> Result<(), Cut> {
     if runner.judge.undecided_among(|it| it.is_at_end()).is_empty() {
         return Ok(());
     }
-    runner.sim.close_cues();
+    runner.sim.close_event_triggers();
     runner.await_repairs()?;
 
     let end = runner.sim.now();

@@ -118,7 +118,7 @@ impl<'r, 'j> Runner<'r, 'j> {
 
         let has_event = self.sim.step_before(end);
         if has_event {
-            if let Some(at) = self.experiment.end.last_cued(self.sim) {
+            if let Some(at) = self.experiment.end.last_triggered(self.sim) {
                 self.judge.expect_fault(at);
             }
             self.ask()?;
@@ -199,7 +199,7 @@ impl<'r, 'j> Runner<'r, 'j> {
     /// Returns `false` if the checks of `eventually_after_heal` have missed their deadline.
     fn repair(&mut self) -> Result<bool, Cut> {
         let End::Settled { within, .. } = self.experiment.end else { return Ok(true) };
-        let mut within = self.judge.haste.shorten(within);
+        let mut within = self.judge.early_verdict.shorten(within);
         self.sim.schedule_repairs();
         let healed = self.sim.now();
         let for_promises = self.experiment.promises.iter().map(Promise::watch).max().unwrap_or_default();

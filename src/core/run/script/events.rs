@@ -5,7 +5,7 @@ use super::{Script, or_fail};
 use crate::base::sorted::Set;
 use crate::base::time::Duration;
 use crate::network::Address;
-use crate::simulation::cues::Cue;
+use crate::simulation::event_triggers::EventTrigger;
 use crate::simulation::pattern::Pattern;
 
 /// The fact that a step is about a message, which its diagram must then show.
@@ -26,14 +26,14 @@ impl Script<'_> {
     #[track_caller]
     pub(super) fn await_event(&mut self, text: &str) {
         let resolved = self.resolve_targets(text);
-        let mut cue = or_fail(text, Cue::of_script(&resolved, self.world()));
-        self.log_mut().step().awaited = Some(cue.pattern.clone());
+        let mut trigger = or_fail(text, EventTrigger::of_script(&resolved, self.world()));
+        self.log_mut().step().awaited = Some(trigger.pattern.clone());
 
         let mut unseen = std::mem::take(&mut self.effects);
         let mut next = self.log().events.len();
         let end = self.now() + self.timeout;
         let found = loop {
-            let found = unseen.iter().position(|event| is_due(&mut cue, event));
+            let found = unseen.iter().position(|event| is_due(&mut trigger, event));
             if found.is_some() || !self.step(end) {
                 break found;
             }
@@ -42,16 +42,16 @@ impl Script<'_> {
         };
 
         self.log_mut().step().has_timed_out = found.is_none();
-        let explain = |why| format!("{}, {why}{}", self.within(), self.earlier_match(&cue.pattern));
-        let due = or_fail(text, cue.due().map_err(explain));
-        let mut later = unseen.split_off(found.expect("the cue is due"));
+        let explain = |why| format!("{}, {why}{}", self.within(), self.earlier_match(&trigger.pattern));
+        let due = or_fail(text, trigger.due().map_err(explain));
+        let mut later = unseen.split_off(found.expect("the trigger is due"));
         let event = later.remove(0);
 
         // The other messages of its broadcast are no second occurrence.
-        later.retain(|it| it.is_effect() && !(it.node == event.node && it.matches(&cue.pattern)));
+        later.retain(|it| it.is_effect() && !(it.node == event.node && it.matches(&trigger.pattern)));
         self.effects = later;
 
-        // A cue is due a nanosecond after its event, unless it says `later`.
+        // A trigger is due a nanosecond after its event, unless it says `later`.
         let has_delay = due - event.time > Duration::from_nanos(1);
         self.add_matched(vec![event]);
         if has_delay {
@@ -104,8 +104,8 @@ impl Script<'_> {
     }
 }
 
-/// Counts an event. Returns whether it is the one that the cue waits for.
-fn is_due(cue: &mut Cue, event: &Event) -> bool {
-    let is_watched = event.verb().is_some_and(|(verb, peer)| cue.pattern.watches(event.node, verb, peer));
-    is_watched && cue.count(&event.names(&cue.pattern), event.time)
+/// Counts an event. Returns whether it is the one that the trigger waits for.
+fn is_due(trigger: &mut EventTrigger, event: &Event) -> bool {
+    let is_watched = event.verb().is_some_and(|(verb, peer)| trigger.pattern.watches(event.node, verb, peer));
+    is_watched && trigger.count(&event.names(&trigger.pattern), event.time)
 }

@@ -1,7 +1,7 @@
 //! The one interface between the core and real programs. A simulation without them has hooks that do nothing, so callers ask what the
 //! nodes need, and not what they are.
 
-pub(super) mod ambushes;
+pub(super) mod adaptive_faults;
 pub(super) mod caveats;
 pub(super) mod host_faults;
 
@@ -14,12 +14,12 @@ use crate::properties::judge::Checked;
 use crate::properties::programs::assertions::Assertions;
 use crate::properties::property::Property;
 use crate::world::World;
-use ambushes::Ambushes;
+use adaptive_faults::AdaptiveFaults;
 use host_faults::HostFaults;
 use std::any::Any;
 use std::time::Duration;
 
-pub use crate::faults::nemesis::programs::ambush::Moment;
+pub use crate::faults::nemesis::programs::adaptive::Moment;
 
 /// The name of the check that comes with a restart policy.
 pub const NO_CRASH_LOOP: &str = "no program is in a crash loop";
@@ -60,7 +60,7 @@ pub struct Programs {
 #[derive(Clone, Default)]
 pub(super) struct ProgramState {
     pub(super) faults: HostFaults,
-    pub(super) ambushes: Ambushes,
+    pub(super) adaptive_faults: AdaptiveFaults,
     pub(super) caveats: Caveats,
 }
 

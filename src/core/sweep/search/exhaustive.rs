@@ -335,8 +335,11 @@ fn possible(
     goes_on: GoesOn<'_>,
 ) -> Result<Seen, Untimed> {
     let allowed = experiment.faults.allowed(sim.world());
-    if let Some(spell) = case.faults.iter().find(|spell| !allowed.permits(&spell.fault)) {
-        return Err(Untimed::RuledOut(format!("the fault `{}`", Names::of(sim.world()).show(&spell.fault))));
+    if let Some(interval) = case.faults.iter().find(|interval| !allowed.permits(&interval.fault)) {
+        return Err(Untimed::RuledOut(format!(
+            "the fault `{}`",
+            Names::of(sim.world()).show(&interval.fault)
+        )));
     }
 
     // Default delays are no claim about the user's network.

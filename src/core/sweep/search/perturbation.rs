@@ -22,7 +22,7 @@ use crate::faults::nemesis::{AllowedFaults, SLOWEST, magnitude};
 use crate::network::links::Links;
 use crate::network::{Address, Fate};
 use crate::properties::judge::Checked;
-use crate::run::case::{Case, Spell};
+use crate::run::case::{Case, FaultInterval};
 use crate::run::experiment::{Experiment, Stop, Trial};
 use crate::run::heard::Listener;
 use crate::simulation::Engine;
@@ -185,7 +185,7 @@ impl<'e> Spread<'e> {
             case = start.case(&plan);
             case.edits = self.late_messages(&start.sim, stream);
         }
-        case.faults.cold_sort_by_key(|spell| spell.at);
+        case.faults.cold_sort_by_key(|interval| interval.at);
         Some(case)
     }
 
@@ -207,10 +207,10 @@ impl<'e> Spread<'e> {
     }
 
     /// Makes each link slow for half of the time, by amounts that change every few timeouts.
-    fn slow_links(&self, start: Time, stream: &mut Stream<'_>, goal: Goal) -> Vec<Spell> {
+    fn slow_links(&self, start: Time, stream: &mut Stream<'_>, goal: Goal) -> Vec<FaultInterval> {
         let timeout = self.timeout(goal, stream);
         let longest = self.longest(timeout);
-        let mut spells = Vec::new();
+        let mut intervals = Vec::new();
         for (from, to) in self.links(stream, goal) {
             let mut time = 0;
             while time < self.until {
@@ -220,12 +220,12 @@ impl<'e> Spread<'e> {
                     let by = Duration::from_nanos(magnitude(stream, longest / RANGE, longest));
                     let at = start.after(time);
                     let until = Some(start.after(end));
-                    spells.push(Spell { at, until, fault: Fault::SlowLinks { links, by } });
+                    intervals.push(FaultInterval { at, until, fault: Fault::SlowLinks { links, by } });
                 }
                 time = end;
             }
         }
-        spells
+        intervals
     }
 
     /// Makes half of the messages late, as a link does that is slow for a moment. Lost messages stay lost.
@@ -355,7 +355,9 @@ impl Sampler for Cut<'_> {
 
         // A history may need faults after the operation that its verdict blames.
         let mut short = whole.clone();
-        short.faults.retain(|spell| violated.breach.as_ref().is_none_or(|breach| spell.at <= breach.at));
+        short
+            .faults
+            .retain(|interval| violated.breach.as_ref().is_none_or(|breach| interval.at <= breach.at));
         [short, whole].into_iter().find_map(|case| {
             let violated = violated_by(self.spread.experiment, &case, &violated.name, goes_on)?;
             Some((case, violated))

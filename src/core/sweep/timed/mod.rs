@@ -19,7 +19,7 @@ use crate::base::sorted::Map;
 use crate::base::time::Time;
 use crate::explorer::Counterexample;
 use crate::faults::fault::{Change, Edit, Fault};
-use crate::run::case::{Base, Case, Spell};
+use crate::run::case::{Base, Case, FaultInterval};
 use crate::simulation::Engine;
 use std::fmt;
 use std::time::Duration;
@@ -135,7 +135,7 @@ fn cases(walk: &Walk) -> impl Iterator<Item = Case> {
         }
         if let Some(node) = slow {
             let fault = Fault::DriftClock { node, parts_per_million: SLOW };
-            let drift = Spell { at: Time::ZERO, until: None, fault };
+            let drift = FaultInterval { at: Time::ZERO, until: None, fault };
             cases.iter_mut().for_each(|case| case.faults.insert(0, drift.clone()));
         }
         cases
@@ -180,14 +180,14 @@ fn to_case(walk: &Walk, times: &[i64], delay: Option<i64>) -> Case {
         let (address, kind) = (message.address, Some(walk.kind(message)));
         Some(Edit { address, kind, change: change(message)? })
     };
-    let spell = |(from, until, fault): &FaultSpan| Spell {
+    let interval = |(from, until, fault): &FaultSpan| FaultInterval {
         at: at(*from),
         until: until.map(at),
         fault: fault.clone(),
     };
     Case {
         base: Base::Constant(span(usual)),
-        faults: walk.spells.iter().map(spell).collect(),
+        faults: walk.intervals.iter().map(interval).collect(),
         edits: walk.messages.iter().filter_map(edit).collect(),
         ..Case::default()
     }

@@ -56,7 +56,7 @@ pub(super) struct Walk {
     pub(super) messages: Vec<Sent>,
     pub(super) times: Constraints,
     nodes: Vec<Local>,
-    pub(super) spells: Vec<FaultSpan>,
+    pub(super) intervals: Vec<FaultSpan>,
 }
 
 impl Walk {
@@ -67,8 +67,8 @@ impl Walk {
         }
         let sim = sim.without_time();
         let nodes = sim.world().ids().map(|_| Local::default()).collect();
-        let (messages, times, spells) = (Vec::new(), Constraints::new(), Vec::new());
-        Ok(Walk { sim, messages, times, nodes, spells })
+        let (messages, times, intervals) = (Vec::new(), Constraints::new(), Vec::new());
+        Ok(Walk { sim, messages, times, nodes, intervals })
     }
 
     /// Takes all steps of a path, if `sim` makes the same random choices.
@@ -147,7 +147,7 @@ impl Walk {
             }
             PathEvent::Crash(node) => {
                 let now = self.times.add(Some(*node));
-                self.spells.push((now, None, Fault::Crash(*node)));
+                self.intervals.push((now, None, Fault::Crash(*node)));
                 let local = &mut self.nodes[node.index()];
                 let cancelled = local.timers.drain(..).map(|alarm| alarm.due).chain(local.sync.take());
                 self.times.cancelled.extend(cancelled.map(|(from, wait)| (from, now, wait)));
@@ -161,7 +161,7 @@ impl Walk {
             }
             PathEvent::Partition(links) => {
                 let now = self.times.add(None);
-                self.spells.push((now, None, Fault::Partition(links.clone())));
+                self.intervals.push((now, None, Fault::Partition(links.clone())));
                 self.change_network(Event::Partition(links.clone()))?;
             }
             PathEvent::Heal => {
@@ -222,8 +222,8 @@ impl Walk {
     }
 
     fn end_fault(&mut self, now: usize, ends: impl Fn(&Fault) -> bool) {
-        let mut spells = self.spells.iter_mut();
-        if let Some((_, until, _)) = spells.find(|(_, until, fault)| until.is_none() && ends(fault)) {
+        let mut intervals = self.intervals.iter_mut();
+        if let Some((_, until, _)) = intervals.find(|(_, until, fault)| until.is_none() && ends(fault)) {
             *until = Some(now);
         }
     }

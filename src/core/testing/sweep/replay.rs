@@ -201,12 +201,12 @@ pub(crate) fn seeds(seeds: Range<u64>) -> Range<u64> {
 /// Notes a plan that proptest has generated, after replacing it by the plan to replay.
 #[cfg(feature = "proptest")]
 pub(crate) fn generated_plan(mut plan: crate::faults::fault::FaultPlan) -> crate::faults::fault::FaultPlan {
-    use crate::run::case::Spell;
+    use crate::run::case::FaultInterval;
     if let Some(text) = value(PLAN) {
         let case = format!("seed 0\n{}", text.replace(';', "\n")).parse::<Case>();
         plan = case.unwrap_or_else(|error| panic!("{PLAN}: {}", error.problem)).plan();
     }
-    let faults: Vec<String> = Spell::of(&plan).iter().map(Spell::to_string).collect();
+    let faults: Vec<String> = FaultInterval::of(&plan).iter().map(FaultInterval::to_string).collect();
     with_generated(|generated| generated.plan = Some(faults.join("; ")));
     plan
 }

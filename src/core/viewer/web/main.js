@@ -172,7 +172,7 @@ function open(next) {
 }
 
 function drawHeader() {
-  const { violation, json, recording, unit, prices } = view.run;
+  const { violation, json, recording, unit, anomalies } = view.run;
   const count = json.checks.length;
   const held = json.checks.filter(({ holds, judged }) => holds && judged).length;
   byId("title").textContent = byId("title").title = document.title = page.title;
@@ -188,15 +188,15 @@ function drawHeader() {
   fill(
     byId("verdict"),
     // Beside an anomaly, a verdict that all is well would mislead.
-    verdict && (violation || !prices.all.length) && button(element("b", {}, verdict), () => showTab(2), { title: "Show the results" }),
+    verdict && (violation || !anomalies.all.length) && button(element("b", {}, verdict), () => showTab(2), { title: "Show the results" }),
     ` seed ${json.seed}`,
   );
   byId("point").textContent = json.point?.text ?? "";
-  byId("point").className = json.point?.slow ? "price" : "";
+  byId("point").className = json.point?.slow ? "anomaly" : "";
   fill(
-    byId("price"),
-    ...prices.all.slice(0, 1).map(({ name }) =>
-      button(`Allowed anomaly: ${name}`, () => showTab(2), { class: "price", title: "The model's guarantees allow this (Results)" }),
+    byId("anomaly"),
+    ...anomalies.all.slice(0, 1).map(({ name }) =>
+      button(`Allowed anomaly: ${name}`, () => showTab(2), { class: "anomaly", title: "The model's guarantees allow this (Results)" }),
     ),
   );
   byId("verdict").title = violation?.check.name ?? `${page.about}, ${moment(recording.end, unit, unit.size)}`;

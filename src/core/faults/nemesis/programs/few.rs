@@ -1,6 +1,6 @@
 //! The nemesis for real programs, whose runs are expensive: few faults in each, and every kind within a few seeds.
 
-use super::ambush::{Ambush, Strike};
+use super::adaptive::{AdaptiveFault, Strike};
 use crate::base::node::NodeId;
 use crate::base::random::{Random, Stream};
 use crate::base::sort::ColdSort;
@@ -82,7 +82,7 @@ pub(in crate::faults::nemesis) fn draw(actions: &[Action], random: &Random, whol
 
         if action.target.is_none() {
             let substitute = action.kind.need().and(reserve).map(|it| draw_strike(it, lasting, aiming));
-            drawn.ambushes.extend(Ambush::draw(strike, substitute, at, whole, aiming));
+            drawn.adaptive_faults.extend(AdaptiveFault::draw(strike, substitute, at, whole, aiming));
         }
     }
     add_second_breaks(&turns, whole, aiming, drawn);
@@ -118,7 +118,11 @@ fn add_second_breaks(turns: &[&Action], whole: u64, stream: &mut Stream<'_>, dra
     let resets = turns.iter().find(|it| it.kind == Kind::Resets && it.every.is_none() && it.target.is_none());
     let Some(resets) = resets.filter(|_| stream.below(2) == 0) else { return };
     for _ in 0..SECOND_BREAKS {
-        drawn.ambushes.push(Ambush::at_reconnect(draw_strike(resets, 0, stream), whole, stream));
+        drawn.adaptive_faults.push(AdaptiveFault::at_reconnect(
+            draw_strike(resets, 0, stream),
+            whole,
+            stream,
+        ));
     }
 }
 

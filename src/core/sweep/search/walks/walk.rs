@@ -8,13 +8,13 @@ use crate::base::random::Random;
 use crate::base::time::{Duration, Time};
 use crate::faults::fault::{Change, Edit, Fault, FaultPlan};
 use crate::faults::nemesis::table::Use;
-use crate::faults::nemesis::{AllowedFaults, Drawn, Mishaps, Reactive, SLOWEST, Style};
+use crate::faults::nemesis::{AllowedFaults, Drawn, MessageFaults, Reactive, SLOWEST, Style};
 use crate::network::links::Links;
 use crate::observe::impact::Impact;
-use crate::properties::judge::{Breach, CheckKind, Checked, Haste, Judge, first_violated};
+use crate::properties::judge::{Breach, CheckKind, Checked, EarlyVerdict, Judge, first_violated};
 use crate::properties::origin::Origin;
 use crate::properties::property::{Phase, When};
-use crate::run::case::{Case, Spell};
+use crate::run::case::{Case, FaultInterval};
 use crate::run::experiment::{NO_PANIC, OnEvent, Stop, Trial};
 use crate::run::faults::servers;
 use crate::run::pulse::Pulse;
@@ -86,13 +86,13 @@ impl Walks<'_> {
         style.end = style.end.min(end_of_faults.as_nanoseconds());
 
         let mut stream = Use::Walk.stream(random);
-        let price_of_phases = match self.phases {
+        let cost_of_phases = match self.phases {
             Phases::Always => 0,
             Phases::IfStuck => u64::MAX,
             Phases::Sampled(events) => stream.below(events),
         };
         let has_lasting_faults = experiment.has_phase(Phase::Faults) && stream.chance(75);
-        sim.checking.mishaps = Some(Box::new(Mishaps {
+        sim.checking.message_faults = Some(Box::new(MessageFaults {
             random: random.clone(),
             style,
             allowed: AllowedFaults::new(Some(&nemesis), servers.clone()),
@@ -137,8 +137,8 @@ impl Walks<'_> {
             }
         }
         walk.schedule(&mut reactive);
-        case.faults.extend(Spell::of(&walk.plan));
-        case.edits = walk.sim.checking.mishaps.take()?.edits;
+        case.faults.extend(FaultInterval::of(&walk.plan));
+        case.edits = walk.sim.checking.message_faults.take()?.edits;
 
         let checks = match walked {
             Err(panic) => {
@@ -147,7 +147,7 @@ impl Walks<'_> {
             }
             Ok(_) => {
                 let healed = case.faults.iter().map(|it| it.until.unwrap_or(it.at)).fold(end, Time::max);
-                let is_whole = watchdog.events() * style.liveness / 100 >= price_of_phases;
+                let is_whole = watchdog.events() * style.liveness / 100 >= cost_of_phases;
                 let patience = if is_whole { None } else { Some(2 * style.timeout) };
                 walk.probe(&case, &seen, end, healed.min(end_of_faults), patience)
             }
@@ -180,10 +180,10 @@ impl Walk<'_> {
         let mut edits = 0;
         self.sim.become_ready();
         loop {
-            if let (Some(pulse), Some(mishaps)) = (pulse, &self.sim.checking.mishaps) {
-                if edits < mishaps.edits.len() || !reactive.due.is_empty() {
-                    pulse.follow(&reactive.due, &mishaps.edits);
-                    edits = mishaps.edits.len();
+            if let (Some(pulse), Some(message_faults)) = (pulse, &self.sim.checking.message_faults) {
+                if edits < message_faults.edits.len() || !reactive.due.is_empty() {
+                    pulse.follow(&reactive.due, &message_faults.edits);
+                    edits = message_faults.edits.len();
                 }
                 pulse.begin_step(self.sim.now());
             }
@@ -266,7 +266,7 @@ impl Walk<'_> {
         let trial = Trial { stop: Stop::AtFirst, interrupted: Some(&interrupted), ..Trial::case(case) };
 
         let mut judge = self.judge.healed_at(healed);
-        judge.haste = Haste::ToHold;
+        judge.early_verdict = EarlyVerdict::IfHolds;
         let on_event = Some(OnEvent(&on_event));
         let Judgement { mut checks, evidence, .. } =
             Judgement::with_ids(experiment, &mut self.sim, &trial, healed, judge, seen, on_event);

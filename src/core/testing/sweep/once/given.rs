@@ -71,7 +71,7 @@ impl Sweep<'_> {
     fn why_vacuous(&self, case: &Case, check: Option<&str>, run: &Run) -> Option<String> {
         if self.has_script
             && let Some(ready) = run.sim.world().ready_at()
-            && let Some(early) = case.faults.iter().find(|spell| spell.at < ready)
+            && let Some(early) = case.faults.iter().find(|interval| interval.at < ready)
         {
             return Some(format!("it has `{early}`, but the script now runs until {}", ready.brief()));
         }

@@ -10,7 +10,7 @@ use crate::prelude::*;
 use crate::replay::finding::Finding;
 use crate::replay::regressions::Kept;
 use crate::replay::shrink::{Options, Shrinking};
-use crate::run::case::{Base, Case, Drawn, Redraw, Spell};
+use crate::run::case::{Base, Case, Drawn, FaultInterval, Redraw};
 use crate::run::experiment::{Run, Stop, Trial};
 use crate::testing::Sweep;
 use rand::{RngExt, SeedableRng};
@@ -91,7 +91,11 @@ fn generate(seed: u64) -> Case {
     for _ in 0..random.random_range(0..6) {
         let at = Time::from_nanoseconds(random.random_range(0..1_000_000_000));
         let until = at + nanoseconds(random.random_range(1..500_000_000));
-        case.faults.push(Spell { at, until: random.random_bool(0.8).then_some(until), fault: fault(random) });
+        case.faults.push(FaultInterval {
+            at,
+            until: random.random_bool(0.8).then_some(until),
+            fault: fault(random),
+        });
     }
     for number in 1..random.random_range(1..15) {
         let address = format!("n{}>n0#{number}", random.random_range(1..4));

@@ -5,7 +5,7 @@ import { duration, moment } from "../run/format.js";
 import { atStep, atTime, changed, near } from "../view/view.js";
 import { withNames } from "../run/words.js";
 /** @import { Change } from "./legend.js" */
-/** @import { Price } from "../run/prices.js" */
+/** @import { Anomaly } from "../run/anomalies.js" */
 /** @import { Check, Figure } from "../run/run.js" */
 /** @import { View } from "../view/view.js" */
 
@@ -63,12 +63,12 @@ export function drawResults(parent, view, change, page) {
     outcome && element("section", {}, element("h3", {}, "Outcome"), element("p", {}, outcome)),
     checks.length > 0 &&
       element("section", {}, element("h3", {}, "Checks"), element("ul", { class: "checks" }, ...checks)),
-    run.prices.all.length > 0 &&
+    run.anomalies.all.length > 0 &&
       element(
         "section",
         {},
         element("h3", {}, "Allowed anomalies"),
-        element("ul", { class: "checks" }, ...run.prices.all.map((price) => priceOf(price, view, change))),
+        element("ul", { class: "checks" }, ...run.anomalies.all.map((anomaly) => anomalyOf(anomaly, view, change))),
       ),
     json.recording.measures && measured(json.recording.measures),
     ...page.figures.map(figure),
@@ -95,16 +95,16 @@ function measured({ invoked, availability, deadline, isOfTime, isEstimated, refu
 }
 
 /**
- * @param {Price} price
+ * @param {Anomaly} anomaly
  * @param {View} view
  * @param {Change} change
  */
-function priceOf({ name, how, moments }, { run }, change) {
+function anomalyOf({ name, how, moments }, { run }, change) {
   const first = moments.reduce((least, [, at]) => Math.min(least, at), Infinity);
   const show = () => change((now) => changed(atTime(now, first), { window: near(now.run, first) }));
   return element(
     "li",
-    { class: "price" },
+    { class: "anomaly" },
     element("b", {}, name),
     how && element("p", {}, how),
     moments.length > 0 && button(`Show ${moments.length > 1 ? "the first, at " : ""}${moment(first, run.unit)}`, show),

@@ -63,8 +63,8 @@ export function drawStatuses({ pen, view, lanes, x, left, right, bar }, labels) 
  */
 export function drawDowntime({ pen, view, lanes, x, left, right, bar }, labels) {
   const { run, colours } = view;
-  const { spells } = run;
-  for (const { kind, nodes, begin, end } of spells) {
+  const { intervals } = run;
+  for (const { kind, nodes, begin, end } of intervals) {
     const [node] = nodes;
     const lane = lanes[node];
     const from = Math.max(left, x(begin));
@@ -89,7 +89,7 @@ export function drawDowntime({ pen, view, lanes, x, left, right, bar }, labels) 
  */
 export function drawClients({ pen, view, lanes, x, left, right, bar }, labels) {
   const { run, colours, window } = view;
-  const { operations, recording, violation, prices } = run;
+  const { operations, recording, violation, anomalies } = run;
   const { begin, end, node, outcome, longestOfAll } = operations;
   const first = Math.max(0, upTo(begin, window[0] - longestOfAll) - 1);
   const last = upTo(begin, window[1]);
@@ -103,16 +103,16 @@ export function drawClients({ pen, view, lanes, x, left, right, bar }, labels) {
     const lane = lanes[node[index]];
     const from = Math.max(left, x(begin[index]));
     const to = Math.min(right, x(end[index]));
-    if (!lane || to < from || to <= left || (to < (drawn[node[index]] ?? 0) + 1 && !outcome[index] && !prices.ofOperation[index]))
+    if (!lane || to < from || to <= left || (to < (drawn[node[index]] ?? 0) + 1 && !outcome[index] && !anomalies.ofOperation[index]))
       continue;
-    const width = Math.max(prices.ofOperation[index] ? 2 : 1.5, to - from - 0.5);
+    const width = Math.max(anomalies.ofOperation[index] ? 2 : 1.5, to - from - 0.5);
     const y = lane.y - bar;
     const isBad = index === violation?.operation;
     drawn[node[index]] = to;
     if (width > 3) pen.box(from, y, width, 2 * bar, colours.ground);
     const plain = outcome[index] ? colours["fault-wash"] : colours.operation;
-    const isSolid = isBad || prices.ofOperation[index] === 1;
-    pen.box(from, y, width, 2 * bar, isBad ? colours.bad : isSolid ? colours.price : plain);
+    const isSolid = isBad || anomalies.ofOperation[index] === 1;
+    pen.box(from, y, width, 2 * bar, isBad ? colours.bad : isSolid ? colours.anomaly : plain);
     if (outcome[index] && width > 3) frame(pen.context, from, y, width, 2 * bar, colours.fault);
     if (index === violation?.missed || violation?.involved.includes(index))
       frame(pen.context, from, y, width, 2 * bar, colours.bad, 2.5);
@@ -136,9 +136,9 @@ export function drawClients({ pen, view, lanes, x, left, right, bar }, labels) {
  */
 export function drawPoints({ pen, view, lanes, x, left, right, bar }) {
   const { run, colours } = view;
-  for (const { node, at } of run.prices.points) {
+  for (const { node, at } of run.anomalies.points) {
     const lane = lanes[node];
-    if (lane && x(at) >= left && x(at) <= right) pen.box(x(at) - 1.5, lane.y - bar, 3, 2 * bar, colours.price);
+    if (lane && x(at) >= left && x(at) <= right) pen.box(x(at) - 1.5, lane.y - bar, 3, 2 * bar, colours.anomaly);
   }
 }
 

@@ -4,7 +4,7 @@ import { duration } from "../run/format.js";
 import { OUTCOME } from "../run/operations.js";
 import { CALM, NAMES, SHARE, STRIP, rowsOf } from "./plot.js";
 import { upTo } from "../run/recording.js";
-import { spellLabels } from "../run/words.js";
+import { intervalLabels } from "../run/words.js";
 /** @import { Plot } from "./plot.js" */
 
 /** How far the label of a fault may reach beyond its bar. */
@@ -20,11 +20,11 @@ export function drawFaults(plot) {
   const { run, colours } = view;
   const { places } = rowsOf(view);
   const isCalm = run.bands.length <= CALM;
-  run.bands.forEach((spell, index) => {
-    const from = Math.max(left, x(spell.begin));
-    const to = Math.min(right, Math.max(x(spell.end), x(spell.begin) + 2));
+  run.bands.forEach((interval, index) => {
+    const from = Math.max(left, x(interval.begin));
+    const to = Math.min(right, Math.max(x(interval.end), x(interval.begin) + 2));
     if (to <= left || from >= right) return;
-    for (const node of ["slow", "clock", "disk"].includes(spell.kind) ? spell.nodes : []) {
+    for (const node of ["slow", "clock", "disk"].includes(interval.kind) ? interval.nodes : []) {
       const lane = lanes[node];
       if (lane) pen.line([from, lane.y + bar + 3, to, lane.y + bar + 3], colours.fault, 1.5, [1, 3]);
     }
@@ -33,7 +33,7 @@ export function drawFaults(plot) {
     // A label may reach beyond a short bar, up to the next one.
     const next = run.bands.find((_, other) => other > index && places[other] === places[index]);
     const room = Math.min(next ? x(next.begin) : right, right, to + OVERHANG) - from - 8;
-    const label = pen.fitting(spellLabels(run, spell), room, 13, 600);
+    const label = pen.fitting(intervalLabels(run, interval), room, 13, 600);
     pen.box(from, y, to - from, chart + chartHeight - y, colours["fault-wash"]);
     pen.box(from, y, to - from, 2.5, colours.fault);
     if (label) pen.text(label, from + 6, y + 12, { color: colours.fault, size: 13, weight: 600 });
@@ -46,8 +46,8 @@ export function drawFaults(plot) {
  */
 function drawPartitions({ pen, view, x, left, right, lanes }) {
   const { run, shown, colours } = view;
-  const { spells } = run;
-  const partitions = spells.filter(({ kind, isOneLink }) => kind === "partition" && !isOneLink);
+  const { intervals } = run;
+  const partitions = intervals.filter(({ kind, isOneLink }) => kind === "partition" && !isOneLink);
   for (const node of shown.lanes) {
     const lane = lanes[node];
     // Partitions are in the order of their beginnings. Where they overlap, the lane is shaded once.
@@ -66,7 +66,7 @@ function drawPartitions({ pen, view, x, left, right, lanes }) {
 export function drawOperations(plot) {
   const { pen, view, x, left, right, chart, chartHeight } = plot;
   const { run, colours } = view;
-  const { operations, violation, prices } = run;
+  const { operations, violation, anomalies } = run;
   if (!chartHeight) return;
   const { begin, end, outcome, longest } = operations;
   const top = chart + SHARE + 9;
@@ -87,7 +87,7 @@ export function drawOperations(plot) {
     }
     const y = bottom - ((end[index] - begin[index]) / (longest || 1)) * (bottom - top - 6);
     if (index === violation?.operation) pen.dot(at, y, 5, colours.bad);
-    else if (prices.ofOperation[index]) pen.dot(at, y, isDense ? 1.8 : radius, colours.price);
+    else if (anomalies.ofOperation[index]) pen.dot(at, y, isDense ? 1.8 : radius, colours.anomaly);
     else if (isDense) {
       const place = Math.round(at) * 1000 + Math.round(y);
       if (!taken.has(place)) pen.box(at - 1, y - 1, 2, 2, colours.soft);
@@ -97,22 +97,22 @@ export function drawOperations(plot) {
 }
 
 /**
- * Draws the availability in each window, and the fraction of its operations that have a price.
+ * Draws the availability in each window, and the fraction of its operations that have an anomaly.
  * @param {Plot} plot
  */
 function drawAvailability({ pen, view, x, left, right, chart }) {
   const { run, colours } = view;
-  const { operations, json, prices } = run;
+  const { operations, json, anomalies } = run;
   if (!json.recording.measures) return;
   const { window, windows } = json.recording.measures;
   const { count, begin, outcome } = operations;
   const all = new Float64Array(windows.length);
-  const priced = new Float64Array(windows.length);
+  const anomalous = new Float64Array(windows.length);
   for (let index = 0; index < count; index++) {
     if (outcome[index] === OUTCOME.open) continue;
     const place = Math.floor(begin[index] / window);
     all[place]++;
-    priced[place] += prices.ofOperation[index];
+    anomalous[place] += anomalies.ofOperation[index];
   }
   windows.forEach((availability, place) => {
     const from = Math.max(left, x(place * window));
@@ -121,8 +121,8 @@ function drawAvailability({ pen, view, x, left, right, chart }) {
     const missing = SHARE * (1 - availability);
     pen.box(from, chart + missing, to - from, SHARE - missing, colours.line);
     if (missing) pen.box(from, chart, to - from, missing, colours.fault);
-    const tall = priced[place] && Math.max(2, (SHARE * priced[place]) / all[place]);
-    if (tall) pen.box(from, chart + SHARE - tall, to - from, tall, colours.price);
+    const tall = anomalous[place] && Math.max(2, (SHARE * anomalous[place]) / all[place]);
+    if (tall) pen.box(from, chart + SHARE - tall, to - from, tall, colours.anomaly);
   });
 }
 

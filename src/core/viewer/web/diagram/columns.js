@@ -6,7 +6,7 @@ import { upTo } from "../run/recording.js";
 /** @import { Closeup } from "./closeup.js" */
 /** @import { Labels } from "../view/pen.js" */
 /** @import { Run } from "../run/run.js" */
-/** @import { Spell } from "../run/faults.js" */
+/** @import { FaultInterval } from "../run/faults.js" */
 
 /** Half of the width of a bar. */
 export const COLUMN = 9;
@@ -50,10 +50,10 @@ export function drawColumns(closeup, labels) {
   const top = origin;
   const bottom = origin + rows.height;
   // Among the causes of a failure, only the partitions that belong to them are drawn.
-  const partitions = run.spells.filter(
+  const partitions = run.intervals.filter(
     ({ kind, from }) => kind === "partition" && (!trace?.isAlone || trace.steps.has(from)),
   );
-  for (const spell of partitions) (spell.isOneLink ? drawCutLink : drawPartition)(closeup, spell, labels);
+  for (const interval of partitions) (interval.isOneLink ? drawCutLink : drawPartition)(closeup, interval, labels);
   for (const node of shown.lanes) {
     pen.line([x[node], top, x[node], bottom], colours.line, 2.5);
     if (!trace?.messages) drawHeard(closeup, node, bottom);
@@ -66,8 +66,8 @@ export function drawColumns(closeup, labels) {
       keys.push({ node, key: String(span.key), begin, end });
     }
   }
-  for (const spell of run.spells)
-    if (spell.kind === "crash" || spell.kind === "pause") drawDown(closeup, spell, labels);
+  for (const interval of run.intervals)
+    if (interval.kind === "crash" || interval.kind === "pause") drawDown(closeup, interval, labels);
   drawCalls(closeup);
   return keys;
 }
@@ -109,7 +109,7 @@ export function drawKey({ pen, view, x, head }, { node, key, begin, end }, label
 
 /**
  * @param {Closeup} closeup
- * @param {Spell} spell
+ * @param {FaultInterval} interval
  * @param {Labels} labels
  */
 function drawDown(closeup, { kind, nodes, from, to }, labels) {
@@ -143,12 +143,12 @@ function drawDown(closeup, { kind, nodes, from, to }, labels) {
 /**
  * Joins two lanes where their link is cut, and where it heals. A wall between them would seem to stop other messages, too.
  * @param {Closeup} closeup
- * @param {Spell} spell
+ * @param {FaultInterval} interval
  * @param {Labels} labels
  */
-function drawCutLink({ pen, view, x, y, head }, spell, labels) {
+function drawCutLink({ pen, view, x, y, head }, interval, labels) {
   const { run, colours } = view;
-  const [one, other] = spell.nodes.map((node) => x[node]);
+  const [one, other] = interval.nodes.map((node) => x[node]);
   if (one === undefined || other === undefined) return;
   const middle = (one + other) / 2;
 
@@ -160,30 +160,30 @@ function drawCutLink({ pen, view, x, y, head }, spell, labels) {
     if (!labels.take(middle - width / 2, at - 18, width, 16)) return;
     pen.text(name, middle, at - 10, { color: colours.fault, size: 13, weight: 600, align: "center", halo: colours.ground });
   };
-  mark(spell.from, "link cut");
-  if (spell.to >= 0) mark(spell.to, "link healed");
+  mark(interval.from, "link cut");
+  if (interval.to >= 0) mark(interval.to, "link healed");
 }
 
 /**
  * Draws a partition between the lanes that it separates.
  * @param {Closeup} closeup
- * @param {Spell} spell
+ * @param {FaultInterval} interval
  * @param {Labels} labels
  */
-function drawPartition({ pen, view, x, y, origin, rows, head }, spell, labels) {
+function drawPartition({ pen, view, x, y, origin, rows, head }, interval, labels) {
   const { run, shown, colours } = view;
   const { recording } = run;
   const { lanes } = shown;
-  const begin = Math.max(origin - 12, y(recording.first[spell.from]));
-  const end = spell.to < 0 ? origin + rows.height : y(recording.first[spell.to]);
+  const begin = Math.max(origin - 12, y(recording.first[interval.from]));
+  const end = interval.to < 0 ? origin + rows.height : y(recording.first[interval.to]);
   if (end < head || begin > pen.height || end <= begin) return;
-  const sideOf = (/** @type {number} */ node) => spell.sides.findIndex((side) => side.includes(node));
+  const sideOf = (/** @type {number} */ node) => interval.sides.findIndex((side) => side.includes(node));
   let isNamed = false;
   for (let place = 0; place + 1 < lanes.length; place++) {
     const [one, other] = [lanes[place], lanes[place + 1]];
     if (sideOf(one) === sideOf(other) || sideOf(one) < 0 || sideOf(other) < 0) continue;
     const middle = (x[one] + x[other]) / 2;
-    const name = spell.oneWay ? "one-way partition" : "partition";
+    const name = interval.oneWay ? "one-way partition" : "partition";
     pen.box(middle - 17, begin, 34, Math.max(8, end - begin), colours["fault-wash"], 8);
     const at = Math.max(begin, head) + 12;
     const width = pen.measure(name, 13, 600);

@@ -32,16 +32,16 @@ const mostValues = ({ zoom }) => (zoom > 1.2 ? 1 : 3);
  * @returns {Doing | null}
  */
 export function doing({ run, step, now, trace }, node) {
-  const { recording, states, spells, hues, operations } = run;
+  const { recording, states, intervals, hues, operations } = run;
   const { first, time } = recording;
   const begun = time[first[step]];
-  const down = spells.find(
-    (spell) =>
-      spell.nodes[0] === node &&
-      spell.begin <= now &&
-      spell.from <= step &&
-      (spell.to < 0 || spell.to > step) &&
-      (spell.kind === "crash" || spell.kind === "pause"),
+  const down = intervals.find(
+    (interval) =>
+      interval.nodes[0] === node &&
+      interval.begin <= now &&
+      interval.from <= step &&
+      (interval.to < 0 || interval.to > step) &&
+      (interval.kind === "crash" || interval.kind === "pause"),
   );
   if (down) return { text: down.kind === "crash" ? "down" : "paused", hue: -1, isNew: down.from === step };
 

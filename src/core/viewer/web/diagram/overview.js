@@ -27,7 +27,7 @@ export function createOverview(canvas, seek) {
   canvas.addEventListener("pointerup", () => (isDragging = false));
   return (/** @type {View} */ view, /** @type {Window} */ [from, to]) => {
     const { run, now, colours, hits } = view;
-    const { recording, spells, violation } = run;
+    const { recording, intervals, violation } = run;
     pen.begin(1);
     const { width, height } = pen;
     const x = (/** @type {number} */ time) => (time / (end || 1)) * width;
@@ -35,8 +35,8 @@ export function createOverview(canvas, seek) {
     end = recording.end;
     if (of !== run || counts.length !== columns) counts = countsOf(run, columns);
     of = run;
-    for (const { begin, end: until } of spells) {
-      if (spells.length <= CALM)
+    for (const { begin, end: until } of intervals) {
+      if (intervals.length <= CALM)
         pen.box(x(begin), 5, Math.max(2, x(until) - x(begin)), height - 10, colours["fault-wash"]);
       pen.box(x(begin), 5, Math.max(2, x(until) - x(begin)), 2, colours.fault);
     }

@@ -174,14 +174,14 @@ export class Stage {
  */
 function headHeight(pen, view) {
   const { run, shown, beside } = view;
-  const { states, operations, spells } = run;
+  const { states, operations, intervals } = run;
   // The longest words of the whole run decide, so that the diagram stays in place from step to step.
   const width = (pen.width - 110) / shown.lanes.length - 20;
   const texts = [...states.longest, ...(beside?.run.states.longest ?? [])];
   const needed = Math.max(1, ...[...new Set(texts)].map((text) => wrappedLines(pen, text, width)));
 
   const hasStatus =
-    operations.count > 0 || spells.length > 0 || beside !== null || states.longest.some(Boolean);
+    operations.count > 0 || intervals.length > 0 || beside !== null || states.longest.some(Boolean);
   const isNarrow = (pen.width - 70) / shown.lanes.length < 88;
   const lines = Math.max(linesOfValues(view, view.zoom), beside ? linesOfValues(beside, view.zoom) : 0);
   return NAME + LINE * ((isNarrow ? 0 : lines) + (hasStatus ? Math.min(STATUS_LINES, needed) : 0));

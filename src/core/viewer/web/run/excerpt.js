@@ -30,11 +30,11 @@ export function exampleOf({ json, operations }) {
  * @returns {import("../view/filter.js").Trace | null}
  */
 export function markExample(run) {
-  const { json, recording, operations, messages, prices, spells } = run;
+  const { json, recording, operations, messages, anomalies, intervals } = run;
   const operation = exampleOf(run);
   if (!json.excerpt?.example || operation < 0) return null;
   const { client, from, to, nodes: named, messages: sent } = json.excerpt.example;
-  prices.ofOperation[operation] = 1;
+  anomalies.ofOperation[operation] = 1;
 
   const own = sent.map((row) => messages.ofRow[row]);
   const nodes = [...new Set([client, ...own.flatMap((message) => [messages.from[message], messages.to[message]]), ...named])];
@@ -42,8 +42,8 @@ export function markExample(run) {
   const ends = own.flatMap((message) => [messages.row[message], messages.end[message], recording.waited.get(messages.row[message]) ?? -1]);
   const rows = [invoked, recording.answer[invoked], ...ends].filter((row) => row >= 0);
 
-  const faults = spells.filter((spell) => spell.begin <= to && from <= spell.end && spell.nodes.some((node) => nodes.includes(node)));
-  const repairs = faults.filter((spell) => spell.to >= 0 && spell.end <= to);
-  const steps = [...rows.map((row) => recording.step[row]), ...faults.map((spell) => spell.from), ...repairs.map((spell) => spell.to)];
+  const faults = intervals.filter((interval) => interval.begin <= to && from <= interval.end && interval.nodes.some((node) => nodes.includes(node)));
+  const repairs = faults.filter((interval) => interval.to >= 0 && interval.end <= to);
+  const steps = [...rows.map((row) => recording.step[row]), ...faults.map((interval) => interval.from), ...repairs.map((interval) => interval.to)];
   return { steps: new Set(steps), nodes, messages: new Set(own), isAlone: true, title: "the messages of this operation" };
 }

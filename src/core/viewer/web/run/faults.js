@@ -15,7 +15,7 @@
 
 /**
  * A fault with its repair.
- * @typedef {object} Spell
+ * @typedef {object} FaultInterval
  * @property {"crash" | "pause" | "partition" | "slow" | "clock" | "disk" | "reset"} kind a killed or terminated
  *   process counts as crashed, and a throttled, lossy or duplicating link or a fault of DNS as slow
  * @property {string} label of its bar
@@ -29,7 +29,7 @@
  * @property {boolean} isOneLink whether it cuts the link between two nodes, which both reach others
  */
 
-/** The kinds of faults, each with the kind of its spell and the label of its bar. */
+/** The kinds of faults, each with the kind of its interval and the label of its bar. */
 const FAULT_KINDS = /** @type {const} */ ({
   crash: ["crash", "down"],
   kill: ["crash", "down"],
@@ -57,9 +57,9 @@ const FAULT_KINDS = /** @type {const} */ ({
 
 /**
  * @param {Recording} recording
- * @returns {Spell[]}
+ * @returns {FaultInterval[]}
  */
-export function spellsOf(recording) {
+export function intervalsOf(recording) {
   const { faults, step, time } = recording;
   const begun = Object.values(faults).filter(({ kind }) => kind in FAULT_KINDS);
   return begun.map((fault) => {
@@ -83,16 +83,16 @@ export function spellsOf(recording) {
 
 /**
  * Joins the crashes, and the pauses, that begin and end together.
- * @param {Spell[]} spells
- * @returns {Spell[]}
+ * @param {FaultInterval[]} intervals
+ * @returns {FaultInterval[]}
  */
-export function bandsOf(spells) {
-  /** @type {Map<string | number, Spell>} */
+export function bandsOf(intervals) {
+  /** @type {Map<string | number, FaultInterval>} */
   const bands = new Map();
-  spells.forEach((spell, place) => {
-    const { kind, begin, end, nodes } = spell;
+  intervals.forEach((interval, place) => {
+    const { kind, begin, end, nodes } = interval;
     const key = kind === "crash" || kind === "pause" ? `${kind} ${begin} ${end}` : place;
-    bands.set(key, { ...spell, nodes: [...(bands.get(key)?.nodes ?? []), ...nodes] });
+    bands.set(key, { ...interval, nodes: [...(bands.get(key)?.nodes ?? []), ...nodes] });
   });
   return [...bands.values()];
 }

@@ -1,14 +1,14 @@
 // A run, with everything that the page derives from its records.
 
 import { captionsOf } from "./captions.js";
-import { bandsOf, spellsOf } from "./faults.js";
+import { bandsOf, intervalsOf } from "./faults.js";
 import { unitOf } from "./format.js";
 import { HUES, huesOf } from "./hues.js";
 import { kindsOf } from "./kinds.js";
 import { messagesOf } from "./messages.js";
 import { gaugesOf } from "./gauges.js";
 import { OUTCOME, operationAt, operationsOf } from "./operations.js";
-import { pricesOf } from "./prices.js";
+import { anomaliesOf } from "./anomalies.js";
 import { queuesOf } from "./queues.js";
 import { decode, stepAt } from "./recording.js";
 import { statesOf } from "./states.js";
@@ -19,11 +19,11 @@ import { stationOf } from "./station.js";
 /** @import { Messages } from "./messages.js" */
 /** @import { Operations } from "./operations.js" */
 /** @import { States } from "./states.js" */
-/** @import { Spell } from "./faults.js" */
+/** @import { FaultInterval } from "./faults.js" */
 /** @import { Kinds } from "./kinds.js" */
 /** @import { Hues } from "./hues.js" */
 /** @import { Gauge } from "./gauges.js" */
-/** @import { Price, Prices } from "./prices.js" */
+/** @import { Anomaly, Anomalies } from "./anomalies.js" */
 /** @import { Queue } from "./queues.js" */
 /** @import { Task } from "../controls/tasks.js" */
 
@@ -103,7 +103,7 @@ import { stationOf } from "./station.js";
  * @property {Cause | null} [cause]
  * @property {boolean} [hidesIds] whether nodes are called only by their names, and never `n0`
  * @property {Moment[]} [moments]
- * @property {Price[]} [prices]
+ * @property {Anomaly[]} [prices]
  * @property {Task[]} [tasks]
  * @property {RecordingJson} recording
  */
@@ -128,14 +128,14 @@ import { stationOf } from "./station.js";
  * @property {Messages} messages
  * @property {Operations} operations
  * @property {States} states
- * @property {Spell[]} spells
- * @property {Spell[]} bands the faults as they are drawn above the lanes
+ * @property {FaultInterval[]} intervals
+ * @property {FaultInterval[]} bands the faults as they are drawn above the lanes
  * @property {Kinds} kinds
  * @property {Hues} hues
  * @property {Gauge[]} gauges
  * @property {Queue[]} queues
  * @property {import("./station.js").Station | null} station
- * @property {Prices} prices
+ * @property {Anomalies} anomalies
  * @property {Caption[]} captions
  * @property {boolean} isChanged whether the reader has changed it
  * @property {string} [effect] what the last change of a short run has caused, in a sentence
@@ -148,7 +148,7 @@ import { stationOf } from "./station.js";
  */
 export function readRun(json) {
   const recording = decode(json.recording);
-  const spells = spellsOf(recording);
+  const intervals = intervalsOf(recording);
   const messages = messagesOf(recording);
   const states = statesOf(recording);
   const operations = operationsOf(recording);
@@ -163,15 +163,15 @@ export function readRun(json) {
     json,
     recording,
     messages,
-    spells,
-    bands: bandsOf(spells),
+    intervals,
+    bands: bandsOf(intervals),
     states,
     unit: unitOf(recording.end),
     operations,
     gauges: gaugesOf(recording, json.point?.gauge),
     queues: queuesOf(recording),
     station,
-    prices: pricesOf(json.prices ?? [], operations, json.point?.slow ?? Infinity),
+    anomalies: anomaliesOf(json.prices ?? [], operations, json.point?.slow ?? Infinity),
     captions: captionsOf(json, recording, station),
     isChanged: false,
     kinds,

@@ -74,10 +74,10 @@ function statusCaptions({ recording, states, violation }) {
  * @returns {Caption[]}
  */
 function faultCaptions(run) {
-  const { spells, violation } = run;
-  const isCalm = spells.length <= 5;
+  const { intervals, violation } = run;
+  const isCalm = intervals.length <= 5;
   const textAt = (/** @type {number} */ step) => `${spoken(run, whatHappened(run, step))}.`;
-  return spells.flatMap(({ from, to, begin, end }) => {
+  return intervals.flatMap(({ from, to, begin, end }) => {
     const weight = violation?.causes.has(from) || isCalm ? 5 : 1;
     const fault = { at: begin, step: from, text: textAt(from), weight };
     return to < 0 || to === from ? [fault] : [fault, { at: end, step: to, text: textAt(to), weight: weight - 2 }];

@@ -5,7 +5,7 @@ import { capitalized, counted, duration, listed, rounded } from "./format.js";
 import { TIMERS } from "./kinds.js";
 import { ROW } from "./recording.js";
 /** @import { Run } from "./run.js" */
-/** @import { Spell } from "./faults.js" */
+/** @import { FaultInterval } from "./faults.js" */
 
 /**
  * A piece of a sentence. Names of nodes are emphasized, and values are set as code.
@@ -169,9 +169,9 @@ export function withNames({ json, recording }, text) {
 /**
  * Names a fault for a bar in the diagram, from long to short.
  * @param {Run} run
- * @param {Spell} spell
+ * @param {FaultInterval} interval
  */
-export function spellLabels({ recording }, { label: what, nodes: concerned }) {
+export function intervalLabels({ recording }, { label: what, nodes: concerned }) {
   const { nodes } = recording;
   const names = listed(concerned.map((node) => nodes[node].name));
   return [`${what}: ${names}`, ...(concerned.length > 1 ? [`${what}: ${concerned.length} nodes`] : []), what, names];

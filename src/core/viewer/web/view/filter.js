@@ -174,9 +174,9 @@ function lanesOf(run, { hidden, trace, order, earlier }, most) {
  * @param {Run} run
  * @param {number[]} lanes in the order in which its messages reach them
  */
-function fromClient({ json, spells }, lanes) {
+function fromClient({ json, intervals }, lanes) {
   const { client = 0, from = 0 } = json.excerpt?.example ?? {};
-  const partition = spells.find(({ kind, end }) => kind === "partition" && end > from);
+  const partition = intervals.find(({ kind, end }) => kind === "partition" && end > from);
   const near = partition?.sides.find((side) => side.includes(client));
   const rank = (/** @type {number} */ node) => Number(near?.includes(node) === false);
   return lanes.toSorted((a, b) => rank(a) - rank(b));
@@ -204,7 +204,7 @@ function involvedIn({ recording, messages }, { steps, nodes }) {
  * @param {Run} run
  * @param {number[]} lanes
  */
-function ordered({ messages, spells }, lanes) {
+function ordered({ messages, intervals }, lanes) {
   const { count, from, to } = messages;
   const weights = lanes.map(() => new Float64Array(lanes.length));
   for (let message = 0; message < count; message++) {
@@ -213,7 +213,7 @@ function ordered({ messages, spells }, lanes) {
     if (a >= 0 && b >= 0) weights[Math.min(a, b)][Math.max(a, b)]++;
   }
   // A partition has its sides beside each other.
-  const sides = spells
+  const sides = intervals
     .filter(({ kind }) => kind === "partition")
     .slice(0, 3)
     .map(({ sides }) => {

@@ -14,7 +14,7 @@ const COLOURS = /** @type {const} */ ([
   "fault-wash",
   "bad",
   "bad-wash",
-  "price",
+  "anomaly",
   "operation",
 ]);
 

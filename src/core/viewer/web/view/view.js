@@ -52,7 +52,7 @@ const SHORT = 150;
  * @returns {View}
  */
 export function opened(run, page, earlier = null) {
-  const { recording, violation, kinds, spells } = run;
+  const { recording, violation, kinds, intervals } = run;
   const { steps, time, first } = recording;
   const { point, moments } = run.json;
   const isLesson = Boolean(point || moments?.length || run.json.sketch || run.json.stop);
@@ -66,7 +66,7 @@ export function opened(run, page, earlier = null) {
   const isShort = steps <= SHORT || (causes !== null && run.json.name.endsWith("Shrunk"));
   const from = run.json.excerpt?.from ?? point?.window[0];
   const opensWhole = run.json.stop || run.captions[0]?.isNarrated;
-  const step = from ? stepAt(recording, from) : opensWhole ? steps - 1 : isLesson ? 0 : violation ? violation.step : isShort ? steps - 1 : (spells[0]?.from ?? 0);
+  const step = from ? stepAt(recording, from) : opensWhole ? steps - 1 : isLesson ? 0 : violation ? violation.step : isShort ? steps - 1 : (intervals[0]?.from ?? 0);
   return {
     ...page,
     ...filter,
@@ -92,11 +92,11 @@ export function opened(run, page, earlier = null) {
  * @returns {Window}
  */
 export function firstWindow(run) {
-  const { json, spells, gauges, states, prices, recording } = run;
+  const { json, intervals, gauges, states, anomalies, recording } = run;
   if (json.excerpt) return [json.excerpt.since, Math.max(recording.end, json.excerpt.since + 1)];
   if (json.point) return json.point.window.length ? [json.point.window[0], json.point.window[1]] : whole(recording.end);
-  const isMarked = prices.points.length > 0 || prices.ofOperation.includes(1);
-  const isEven = !spells.length && !gauges.length && !isMarked && states.spans.every((spans) => !spans.length);
+  const isMarked = anomalies.points.length > 0 || anomalies.ofOperation.includes(1);
+  const isEven = !intervals.length && !gauges.length && !isMarked && states.spans.every((spans) => !spans.length);
   const beginning = near(run, 0);
   return isEven && (json.moments?.[0]?.at ?? Infinity) < beginning[1] ? beginning : whole(recording.end);
 }
@@ -105,8 +105,8 @@ export function firstWindow(run) {
  * Returns the nodes that are down for the whole run.
  * @param {Run} run
  */
-function absentNodes({ spells }) {
-  return spells.flatMap(({ kind, begin, to, nodes }) => (kind === "crash" && begin === 0 && to < 0 ? nodes : []));
+function absentNodes({ intervals }) {
+  return intervals.flatMap(({ kind, begin, to, nodes }) => (kind === "crash" && begin === 0 && to < 0 ? nodes : []));
 }
 
 /**

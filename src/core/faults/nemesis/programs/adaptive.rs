@@ -1,8 +1,10 @@
-//! Ambushes: faults of [`for_programs`](crate::faults::nemesis::for_programs) that adapt to the run.
+//! Adaptive faults: those of [`for_programs`](crate::faults::nemesis::for_programs) that an event can
+//! trigger.
 //!
-//! An ambush is drawn like any other fault, with its kind, nodes, time and duration. It strikes before that time if it meets a moment
-//! that it aims at, so it keeps all limits of the nemesis. If its kind cannot affect its nodes, a substitute strikes in its place.
-//! All random numbers are drawn before the run, and nothing is learnt from other seeds.
+//! An adaptive fault is drawn like any other fault, with its kind, nodes, time and duration. It strikes
+//! before that time if it meets a moment that it aims at, so it keeps all limits of the nemesis. If its kind
+//! cannot affect its nodes, a substitute strikes in its place. All random numbers are drawn before the run,
+//! and nothing is learnt from other seeds.
 
 use crate::base::node::NodeId;
 use crate::base::random::Stream;
@@ -14,7 +16,7 @@ use crate::faults::nemesis::{Action, Drawn};
 
 /// The moments of a request and its response: each is sent and received.
 const EXCHANGE: u64 = 4;
-/// The max number of moments that an ambush counts.
+/// The max number of moments that an adaptive fault counts.
 const MAX_ORDINAL: u64 = 15;
 /// The range of the time from a moment to a fault that does not follow at once, in nanoseconds.
 const DELAYS: (u64, u64) = (30_000, 15_000_000);
@@ -109,7 +111,7 @@ enum Mark {
     Sync,
 }
 
-/// One of the moments that an ambush waits for.
+/// One of the moments that an adaptive fault waits for.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Aim {
     mark: Mark,
@@ -156,7 +158,7 @@ impl Aim {
 
 /// A fault that waits for a moment. Its times count from the start of the nemesis.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Ambush {
+pub(crate) struct AdaptiveFault {
     strike: Strike,
     substitute: Option<Strike>,
     aims: Vec<Aim>,
@@ -165,7 +167,7 @@ pub(crate) struct Ambush {
     pub(crate) is_timed: bool,
 }
 
-impl Ambush {
+impl AdaptiveFault {
     /// Draws the aims of a fault that is due `at`. Returns `None` if the fault does not depend on the run.
     pub(in crate::faults::nemesis) fn draw(
         strike: Strike,
@@ -173,7 +175,7 @@ impl Ambush {
         at: Time,
         whole: u64,
         stream: &mut Stream<'_>,
-    ) -> Option<Ambush> {
+    ) -> Option<AdaptiveFault> {
         let reach = strike.action.every.map_or(whole, nanoseconds_of).min(whole);
         let ends_process = matches!(strike.action.kind.fault(), FaultKind::Kill | FaultKind::Crash);
         let of_links = [(Mark::Reconnect(None), 4), (Mark::Data, 3)];
@@ -186,14 +188,14 @@ impl Ambush {
             }
         }
         let adapts = !aims.is_empty() || substitute.is_some();
-        adapts.then_some(Ambush { strike, substitute, aims, latest: at, is_timed: true })
+        adapts.then_some(AdaptiveFault { strike, substitute, aims, latest: at, is_timed: true })
     }
 
     /// Draws a fault without a duration that happens at a reconnect or not at all.
-    pub(super) fn at_reconnect(strike: Strike, whole: u64, stream: &mut Stream<'_>) -> Ambush {
+    pub(super) fn at_reconnect(strike: Strike, whole: u64, stream: &mut Stream<'_>) -> AdaptiveFault {
         let latest = Time::from_nanoseconds(whole - 1);
         let aims = vec![Aim::draw(Mark::Reconnect(None), latest, whole, stream)];
-        Ambush { strike, substitute: None, aims, latest, is_timed: false }
+        AdaptiveFault { strike, substitute: None, aims, latest, is_timed: false }
     }
 
     /// Returns the faults that suit the run so far.
@@ -227,25 +229,25 @@ impl Drawn {
         self.origins.extend(other.origins);
     }
 
-    /// Takes the ambushes out, together with their timed faults.
-    pub(crate) fn take_ambushes(&mut self) -> Vec<Ambush> {
+    /// Removes the adaptive faults and their timed entries in the plan, and returns the former.
+    pub(crate) fn take_adaptive_faults(&mut self) -> Vec<AdaptiveFault> {
         let mut planned = Vec::from_iter(self.plan.iter().cloned());
-        for ambush in self.ambushes.iter().filter(|ambush| ambush.is_timed) {
-            let timed = ambush.strike.at(ambush.latest);
+        for adaptive in self.adaptive_faults.iter().filter(|adaptive| adaptive.is_timed) {
+            let timed = adaptive.strike.at(adaptive.latest);
             timed.plan.iter().for_each(|fault| remove_one(&mut planned, fault));
             timed.origins.iter().for_each(|origin| remove_one(&mut self.origins, origin));
         }
 
         self.plan = FaultPlan::default();
         planned.into_iter().for_each(|planned| self.plan.add(planned.at, planned.fault));
-        std::mem::take(&mut self.ambushes)
+        std::mem::take(&mut self.adaptive_faults)
     }
 }
 
 /// Two faults can have equal repairs, and each needs its own.
 fn remove_one<T: PartialEq>(items: &mut Vec<T>, item: &T) {
     let index = items.iter().position(|other| other == item);
-    items.remove(index.expect("a timed ambush is in the plan"));
+    items.remove(index.expect("a timed adaptive fault is in the plan"));
 }
 
 #[cfg(test)]
@@ -259,14 +261,15 @@ mod tests {
         [0, 1].map(NodeId::new)
     }
 
-    /// Shows a moment of the first node to an ambush every 20 ms. Returns the time at which it strikes.
-    fn provoke(ambush: &mut Ambush, moment: Moment) -> Option<Time> {
+    /// Shows a moment of the first node to an adaptive fault every 20 ms. Returns the time at which it
+    /// strikes.
+    fn provoke(adaptive: &mut AdaptiveFault, moment: Moment) -> Option<Time> {
         let sighting =
             Sighting { node: nodes()[0], moment, is_reconnect: matches!(moment, Moment::Connect(_)) };
-        let latest = ambush.latest;
+        let latest = adaptive.latest;
         let mut times =
             (0..).map(|step| Time::ZERO + milliseconds(20 * step)).take_while(|now| *now < latest);
-        times.find_map(|now| Some(now + ambush.count(now, sighting, &Seen::new())?))
+        times.find_map(|now| Some(now + adaptive.count(now, sighting, &Seen::new())?))
     }
 
     #[test]
@@ -277,13 +280,13 @@ mod tests {
 
         for moment in [Moment::Connect(nodes()[1]), Moment::Data(nodes()[1]), Moment::Rename, Moment::Sync] {
             let mut strikes = 0;
-            for mut ambush in
-                (0..100).flat_map(|seed| nemesis.draw(&Random::new(seed), &nodes()).take_ambushes())
+            for mut adaptive in
+                (0..100).flat_map(|seed| nemesis.draw(&Random::new(seed), &nodes()).take_adaptive_faults())
             {
-                let Some(at) = provoke(&mut ambush, moment) else { continue };
-                let strike = ambush.strike(&Seen::new());
+                let Some(at) = provoke(&mut adaptive, moment) else { continue };
+                let strike = adaptive.strike(&Seen::new());
                 assert!(strike.faults.iter().all(|fault| allowed.permits(fault)), "{strike:?}");
-                assert!(lasting.contains(&strike.lasting) || !ambush.is_timed, "{strike:?}");
+                assert!(lasting.contains(&strike.lasting) || !adaptive.is_timed, "{strike:?}");
                 assert!(at + strike.lasting <= Time::ZERO + end, "{strike:?} at {at}");
                 strikes += 1;
             }

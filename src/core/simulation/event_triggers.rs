@@ -1,4 +1,4 @@
-//! Cues: faults and edits that wait for an event, such as the third `Vote` that a node receives.
+//! Event-triggered faults and edits. They wait for an event, such as the third `Vote` that a node receives.
 
 use super::Engine;
 use super::pattern::{MAX_NAMES, Pattern, names_of};
@@ -18,7 +18,7 @@ use std::sync::Arc;
 
 type FindFaults = dyn Fn(&World) -> Vec<Fault> + Send + Sync;
 
-/// The consequence of the event of a [`Cue`].
+/// The consequence of the event of an [`EventTrigger`].
 #[derive(Clone)]
 pub enum Reaction {
     /// Faults, which are repaired after `lasting`.
@@ -29,7 +29,7 @@ pub enum Reaction {
 
 /// An event with its reaction, and how often it has occurred.
 #[derive(Clone)]
-pub struct Cue {
+pub struct EventTrigger {
     text: String,
     pub(crate) pattern: Pattern,
     ordinal: usize,
@@ -48,24 +48,28 @@ pub struct Cue {
     caller: Option<&'static Location<'static>>,
 }
 
-impl Cue {
+impl EventTrigger {
     /// Reads an event, and finds its nodes in `world`.
     ///
     /// # Errors
     /// If the text is malformed, names an unknown node, or does not fit the reaction.
-    pub fn new(text: &str, reaction: Reaction, world: &World) -> Result<Cue, String> {
+    pub fn new(text: &str, reaction: Reaction, world: &World) -> Result<EventTrigger, String> {
         if EventText::parse(text)?.verb == Verb::Syncs {
             return Err(ONLY_IN_SCRIPTS.to_string());
         }
-        Cue::of_any_verb(text, reaction, world)
+        EventTrigger::of_any_verb(text, reaction, world)
     }
 
-    /// Creates a cue without a consequence, to which a script passes the events itself.
-    pub(crate) fn of_script(text: &str, world: &World) -> Result<Cue, String> {
-        Cue::of_any_verb(text, Reaction::Faults { find: Arc::new(|_| Vec::new()), lasting: None }, world)
+    /// Creates a trigger without a consequence, to which a script passes the events itself.
+    pub(crate) fn of_script(text: &str, world: &World) -> Result<EventTrigger, String> {
+        EventTrigger::of_any_verb(
+            text,
+            Reaction::Faults { find: Arc::new(|_| Vec::new()), lasting: None },
+            world,
+        )
     }
 
-    fn of_any_verb(text: &str, reaction: Reaction, world: &World) -> Result<Cue, String> {
+    fn of_any_verb(text: &str, reaction: Reaction, world: &World) -> Result<EventTrigger, String> {
         let event @ EventText { verb, ordinal, offset, .. } = EventText::parse(text)?;
         let delay = u64::try_from(offset).map_err(|_| "a fault cannot come earlier than its event")?;
         let is_edit = matches!(reaction, Reaction::Edit(_));
@@ -78,7 +82,7 @@ impl Cue {
             );
         }
 
-        Ok(Cue {
+        Ok(EventTrigger {
             text: text.trim().to_string(),
             pattern: Pattern::new(&event, world)?,
             ordinal,
@@ -132,19 +136,19 @@ impl Cue {
     }
 }
 
-/// The cues of a simulation.
+/// The event triggers of a simulation.
 #[derive(Clone, Default)]
-pub(super) struct Cues {
-    all: Vec<Cue>,
+pub(super) struct EventTriggers {
+    all: Vec<EventTrigger>,
     /// The number of those that still wait for their event.
     waiting: usize,
-    /// The time of the last fault or repair of cues and ambushes so far.
+    /// The time of the last fault or repair of event triggers and adaptive faults so far.
     last: Option<Time>,
     /// See [`Engine::silence_missed_events`].
     is_silent: bool,
 }
 
-impl Cues {
+impl EventTriggers {
     #[inline(always)]
     pub(super) fn are_waiting(&self) -> bool {
         self.waiting > 0
@@ -156,11 +160,12 @@ impl Cues {
     }
 
     pub(super) fn have_faults(&self) -> bool {
-        self.all.iter().any(Cue::has_armed_faults)
+        self.all.iter().any(EventTrigger::has_armed_faults)
     }
 
     pub(super) fn cancel_faults(&mut self) {
-        let cancelled = self.all.extract_if(.., |cue| cue.has_armed_faults() && cue.due.is_none()).count();
+        let cancelled =
+            self.all.extract_if(.., |trigger| trigger.has_armed_faults() && trigger.due.is_none()).count();
         self.waiting = self.waiting.saturating_sub(cancelled);
     }
 
@@ -169,9 +174,9 @@ impl Cues {
         self.waiting = 0;
     }
 
-    /// Returns the event of each cue, and whether it has occurred.
+    /// Returns the event of each trigger, and whether it has occurred.
     pub(super) fn targets(&self) -> impl Iterator<Item = (String, bool)> {
-        self.all.iter().map(|cue| (describe(&cue.text), cue.due().is_ok()))
+        self.all.iter().map(|trigger| (describe(&trigger.text), trigger.due().is_ok()))
     }
 }
 
@@ -179,7 +184,7 @@ fn describe(event: &str) -> String {
     format!("the event \"{event}\"")
 }
 
-/// Cues get events only while there is an observer, so that other runs pay nothing for them.
+/// Triggers get events only while there is an observer, so that other runs pay nothing for them.
 struct Placeholder;
 
 impl Observer for Placeholder {
@@ -215,45 +220,50 @@ impl Engine {
 
     #[track_caller]
     fn react_to(&mut self, event: &str, reaction: Reaction) {
-        match Cue::new(event, reaction, &self.world) {
-            Ok(cue) => self.add_cue(Cue { caller: Some(Location::caller()), ..cue }),
+        match EventTrigger::new(event, reaction, &self.world) {
+            Ok(trigger) => {
+                self.add_event_trigger(EventTrigger { caller: Some(Location::caller()), ..trigger })
+            }
             Err(problem) => panic!("\"{event}\": {problem}"),
         }
     }
 
-    fn add_cue(&mut self, cue: Cue) {
-        self.cues.all.push(cue);
-        self.cues.waiting += 1;
-        self.keep_cues_informed();
+    fn add_event_trigger(&mut self, trigger: EventTrigger) {
+        self.event_triggers.all.push(trigger);
+        self.event_triggers.waiting += 1;
+        self.keep_triggers_informed();
     }
 
-    /// Lets the faults of declared cues happen from this time on.
-    pub(crate) fn arm_cues(&mut self, from: Time) {
-        self.cues.all.iter_mut().for_each(|cue| cue.armed_from = cue.armed_from.min(from));
+    /// Lets the faults of declared event triggers happen from this time on.
+    pub(crate) fn arm_event_triggers(&mut self, from: Time) {
+        self.event_triggers
+            .all
+            .iter_mut()
+            .for_each(|trigger| trigger.armed_from = trigger.armed_from.min(from));
     }
 
     /// Returns what has occurred instead of a [target](Self::targets) that is an event.
     pub(crate) fn why_missed(&self, target: &str) -> Option<String> {
-        self.cues.all.iter().find(|cue| describe(&cue.text) == target)?.due().err()
+        self.event_triggers.all.iter().find(|trigger| describe(&trigger.text) == target)?.due().err()
     }
 
-    /// Returns whether a cue or an ambush waits for an event.
+    /// Returns whether an event trigger or an adaptive fault waits for an event.
     pub(super) fn awaits_events(&self) -> bool {
-        self.cues.are_waiting() || self.programs.ambushes.are_waiting()
+        self.event_triggers.are_waiting() || self.programs.adaptive_faults.are_waiting()
     }
 
     /// Turns off the warnings about scripted events that never come, for a caller that reports these itself.
     pub(crate) fn silence_missed_events(&mut self) {
-        self.cues.is_silent = true;
+        self.event_triggers.is_silent = true;
     }
 
     pub(super) fn warn_of_missed_events(&self) {
-        if self.cues.is_silent {
+        if self.event_triggers.is_silent {
             return;
         }
-        for cue in &self.cues.all {
-            if let (Some(caller), Err(why)) = (cue.caller, cue.due()) {
-                warn_once(caller, &format!("the fault at \"{}\" has not happened: {why}", cue.text));
+        for trigger in &self.event_triggers.all {
+            if let (Some(caller), Err(why)) = (trigger.caller, trigger.due()) {
+                warn_once(caller, &format!("the fault at \"{}\" has not happened: {why}", trigger.text));
             }
         }
         for edit in self.inert_edits() {
@@ -272,63 +282,63 @@ impl Engine {
         }
     }
 
-    /// Returns the time of the last fault or repair of the cues whose events have occurred.
+    /// Returns the time of the last fault or repair of the event triggers whose events have occurred.
     #[inline]
-    pub(crate) fn last_cued(&self) -> Option<Time> {
-        self.cues.last
+    pub(crate) fn last_triggered(&self) -> Option<Time> {
+        self.event_triggers.last
     }
 
-    pub(super) fn keep_cues_informed(&mut self) {
+    pub(super) fn keep_triggers_informed(&mut self) {
         if self.awaits_events() && self.observers.is_empty() {
             self.observers.push(Box::new(Placeholder));
         }
     }
 
-    /// Tells the cues that a message is sent or received.
+    /// Tells the event triggers that a message is sent or received.
     #[cold]
-    pub(super) fn cue_message(&mut self, verb: Verb, address: Address, letter: Letter) {
+    pub(super) fn trigger_on_message(&mut self, verb: Verb, address: Address, letter: Letter) {
         let Address { from, to, .. } = address;
         let (node, peer) = if verb == Verb::Sends { (from, to) } else { (to, from) };
         let kinds = names_of(self.mail.message(letter));
 
-        if let Some(change) = self.cue(node, verb, peer, &kinds) {
+        if let Some(change) = self.trigger_on(node, verb, peer, &kinds) {
             let replaced = self.edits.waiting.insert(address, Edit { address, kind: None, change });
             self.edits.inert.extend(replaced);
         }
     }
 
-    /// Tells the cues that a timer fires or a record is written.
+    /// Tells the event triggers that a timer fires or a record is written.
     #[cold]
-    pub(super) fn cue_local(&mut self, verb: Verb, node: NodeId, name: String) {
-        self.cue(node, verb, node, &[name]);
+    pub(super) fn trigger_on_local(&mut self, verb: Verb, node: NodeId, name: String) {
+        self.trigger_on(node, verb, node, &[name]);
     }
 
     /// Counts an event, and schedules the faults that wait for it. Returns the change that waits for it.
-    fn cue(&mut self, node: NodeId, verb: Verb, peer: NodeId, names: &[String]) -> Option<Change> {
+    fn trigger_on(&mut self, node: NodeId, verb: Verb, peer: NodeId, names: &[String]) -> Option<Change> {
         let mut change = None;
-        for index in 0..self.cues.all.len() {
-            let cue = &mut self.cues.all[index];
+        for index in 0..self.event_triggers.all.len() {
+            let trigger = &mut self.event_triggers.all[index];
             // The faults of a scenario file begin where a script ends.
-            let is_waiting = cue.due.is_none() && (cue.caller.is_some() || self.stage.is_none());
-            if !is_waiting || !cue.pattern.watches(node, verb, peer) || !cue.count(names, self.now) {
+            let is_waiting = trigger.due.is_none() && (trigger.caller.is_some() || self.stage.is_none());
+            if !is_waiting || !trigger.pattern.watches(node, verb, peer) || !trigger.count(names, self.now) {
                 continue;
             }
 
-            let due = self.now + cue.delay;
-            self.cues.waiting -= 1;
-            match cue.reaction.clone() {
+            let due = self.now + trigger.delay;
+            self.event_triggers.waiting -= 1;
+            match trigger.reaction.clone() {
                 Reaction::Edit(_) if change.is_some() => {
-                    cue.obstacle = Some("the same message is changed already")
+                    trigger.obstacle = Some("the same message is changed already")
                 }
                 Reaction::Edit(_) if !self.world.connected(node, peer) => {
-                    cue.obstacle = Some("a partition drops the message anyway")
+                    trigger.obstacle = Some("a partition drops the message anyway")
                 }
                 Reaction::Edit(own) => change = Some(own),
-                Reaction::Faults { find, lasting } if due >= cue.armed_from => {
-                    let target = describe(&cue.text);
-                    let delay = cue.delay;
+                Reaction::Faults { find, lasting } if due >= trigger.armed_from => {
+                    let target = describe(&trigger.text);
+                    let delay = trigger.delay;
                     self.aim(target, delay, lasting, Box::new(move |world| find(world)));
-                    self.cues.expect_fault(due + lasting.unwrap_or_default());
+                    self.event_triggers.expect_fault(due + lasting.unwrap_or_default());
                 }
                 Reaction::Faults { .. } => {}
             }
@@ -337,26 +347,27 @@ impl Engine {
     }
 }
 
-/// Adds a cue whose faults happen only in the runs of seeds. A plan or a case has them already, so they shrink like others.
-pub fn declare_cue(sim: &mut Engine, cue: &Cue) {
-    sim.add_cue(Cue { armed_from: Time::MAX, ..cue.clone() });
+/// Adds a trigger whose faults happen only in the runs of seeds. A plan or a case has them already, so they
+/// shrink like others.
+pub fn declare_event_trigger(sim: &mut Engine, trigger: &EventTrigger) {
+    sim.add_event_trigger(EventTrigger { armed_from: Time::MAX, ..trigger.clone() });
 }
 
-/// Returns the cues, in the order in which they were added.
-pub fn cues(sim: &Engine) -> &[Cue] {
-    &sim.cues.all
+/// Returns the event triggers, in the order in which they were added.
+pub fn event_triggers(sim: &Engine) -> &[EventTrigger] {
+    &sim.event_triggers.all
 }
 
-/// Describes the cues and edits that act in every run, and so are in no case.
-pub fn describe_cues(sim: &Engine) -> Vec<String> {
-    let describe = |Cue { text, reaction, armed_from, .. }: &Cue| match reaction {
+/// Describes the event triggers and edits that act in every run, and so are in no case.
+pub fn describe_event_triggers(sim: &Engine) -> Vec<String> {
+    let describe = |EventTrigger { text, reaction, armed_from, .. }: &EventTrigger| match reaction {
         Reaction::Edit(change) => Some(format!("when {text}, the message {}", change.describe())),
         Reaction::Faults { find, .. } if *armed_from == Time::ZERO => {
             Some(format!("{} when {text}", find(&sim.world).first()?))
         }
         Reaction::Faults { .. } => None,
     };
-    let cues = sim.cues.all.iter().filter_map(describe);
+    let event_triggers = sim.event_triggers.all.iter().filter_map(describe);
     let edits = sim.edits.waiting.values().map(Edit::describe);
-    cues.chain(edits).map(|text| format!("in every run: {text}")).collect()
+    event_triggers.chain(edits).map(|text| format!("in every run: {text}")).collect()
 }

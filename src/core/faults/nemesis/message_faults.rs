@@ -13,7 +13,7 @@ use crate::network::{Address, Fate};
 use std::time::Duration;
 
 /// The message faults of one walk.
-pub(crate) struct Mishaps {
+pub(crate) struct MessageFaults {
     pub(crate) random: Random,
     pub(crate) style: Style,
     pub(crate) allowed: AllowedFaults,
@@ -24,7 +24,7 @@ pub(crate) struct Mishaps {
     pub(crate) edits: Vec<Edit>,
 }
 
-impl Mishaps {
+impl MessageFaults {
     /// Returns the edit of a message that is being sent, if it gets one. Messages of one `class` are treated alike. `fate`
     /// returns what the network would do with it.
     pub(crate) fn draw(

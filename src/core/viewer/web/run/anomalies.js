@@ -1,29 +1,29 @@
-// What happened in a run without breaking a promise, and where.
+// The allowed anomalies of a run, and where they happened.
 
 import { upTo } from "./recording.js";
 /** @import { Operations } from "./operations.js" */
 
 /**
- * Something that was not promised, and that happened. Each moment is a node and a time.
- * @typedef {{name: string, how: string, moments: [number, number][]}} Price
+ * An anomaly that the guarantees allow. Each moment is a node and a time.
+ * @typedef {{name: string, how: string, moments: [number, number][]}} Anomaly
  */
 
 /**
- * @typedef {object} Prices
- * @property {Price[]} all
- * @property {Uint8Array} ofOperation 1 for an operation that shows a price, such as a stale read
+ * @typedef {object} Anomalies
+ * @property {Anomaly[]} all
+ * @property {Uint8Array} ofOperation 1 for an operation that shows an anomaly, such as a stale read
  * @property {{node: number, at: number}[]} points the other moments, in order
  */
 
 /**
- * @param {Price[]} all
+ * @param {Anomaly[]} all
  * @param {Operations} operations
- * @param {number} slow Operations that take longer show a price, too.
- * @returns {Prices}
+ * @param {number} slow Operations that take longer show an anomaly, too.
+ * @returns {Anomalies}
  */
-export function pricesOf(all, { count, ofNode, begin: began, end }, slow) {
+export function anomaliesOf(all, { count, ofNode, begin: began, end }, slow) {
   const ofOperation = new Uint8Array(count).map((_, index) => Number(end[index] - began[index] > slow));
-  /** @type {Prices["points"]} */
+  /** @type {Anomalies["points"]} */
   const points = [];
   for (const [node, at] of all.flatMap(({ moments }) => moments)) {
     const { begin, index } = ofNode[node];

@@ -1,4 +1,4 @@
-//! Ties: the events that faults and edits hit, in terms that outlast a change of timing.
+//! Anchors: the events that faults and edits hit, in terms that outlast a change of timing.
 
 use crate::base::node::NodeId;
 use crate::base::sorted::LargeMap;
@@ -8,7 +8,7 @@ use crate::network::Address;
 use crate::nodes::exchange::Answer;
 use crate::nodes::process::AnyValue;
 use crate::observe::record::{DropReason, Observer, Record, What, is_name, kind_of, write_kind};
-use crate::run::case::Spell;
+use crate::run::case::FaultInterval;
 use std::cmp::Reverse;
 use std::sync::Arc;
 
@@ -59,7 +59,7 @@ impl Event {
 
 /// A time, relative to an occurrence of an event.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Tie {
+pub(super) struct Anchor {
     pub(super) event: Event,
     /// Which occurrence, counted from one.
     pub(super) ordinal: usize,
@@ -155,15 +155,16 @@ impl Timeline {
         self.occurrences.get(event).map_or(&[], Vec::as_slice)
     }
 
-    /// Returns whether any node uses the name in a tie.
-    pub(super) fn has_name(&self, Tie { event, .. }: &Tie) -> bool {
+    /// Returns whether any node uses the name in an anchor.
+    pub(super) fn has_name(&self, Anchor { event, .. }: &Anchor) -> bool {
         let is_record = |event: &Event| event.action == Action::Writes;
         let is_same = |other: &Event| other.name == event.name && is_record(other) == is_record(event);
         event.name.is_empty() || self.occurrences.keys().any(is_same)
     }
 
-    /// Ties a fault of links to the first message that it hit, and a fault of a node to the last event of that node.
-    pub(super) fn tie_fault(&self, Spell { at, until, fault }: &Spell) -> Option<Tie> {
+    /// Anchors a fault of links to the first message that it hit, and a fault of a node to the last event of
+    /// that node.
+    pub(super) fn anchor_fault(&self, FaultInterval { at, until, fault }: &FaultInterval) -> Option<Anchor> {
         let (event, index) = match fault {
             Fault::Partition(links) | Fault::SlowLinks { links, .. } | Fault::Link { links, .. } => {
                 let is_hit = |(time, address): &&(Time, Address)| {
@@ -176,11 +177,12 @@ impl Timeline {
         };
         let offset =
             i128::from(at.as_nanoseconds()) - i128::from(self.of(event)[index].time.as_nanoseconds());
-        Some(Tie { event: event.clone(), ordinal: index + 1, offset: offset.try_into().ok()? })
+        Some(Anchor { event: event.clone(), ordinal: index + 1, offset: offset.try_into().ok()? })
     }
 
-    /// Ties an edit to its message. If that has another kind by now, ties it to the last message of the right kind before.
-    pub(super) fn tie_edit(&self, Edit { address, kind, .. }: &Edit) -> Option<Tie> {
+    /// Anchors an edit to its message. If that has another kind by now, anchors it to the last message of the
+    /// right kind before.
+    pub(super) fn anchor_edit(&self, Edit { address, kind, .. }: &Edit) -> Option<Anchor> {
         let sent = self.sending(*address).map(|(event, _)| event);
         let event = match kind.clone().filter(|kind| is_name(kind)) {
             Some(name) if sent.is_none_or(|sent| sent.kind() != name) => {
@@ -189,7 +191,7 @@ impl Timeline {
             _ => sent?.clone(),
         };
         let ordinal = self.of(&event).partition_point(|sent| sent.number <= address.number).max(1);
-        Some(Tie { event, ordinal, offset: 0 })
+        Some(Anchor { event, ordinal, offset: 0 })
     }
 
     /// Returns the event that sent a message, and the index of the occurrence.
