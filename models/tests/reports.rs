@@ -5,6 +5,7 @@
 //!
 //! Git has only the files that a page links. `hashes.txt` pins the others, and with `summary.json` the digest of a run.
 
+#[path = "../../tests/command/support/mod.rs"]
 mod support;
 
 use netsplit_tests::{is_full, root, sample};

@@ -3,6 +3,7 @@
 
 #[path = "../../tests/faulty_step/mod.rs"]
 mod faulty_step;
+#[path = "../../tests/command/support/mod.rs"]
 mod support;
 
 use faulty_step::Events;

@@ -18,7 +18,7 @@ pub use crate::run::{experiment, faults, twice};
 pub use crate::sweep::timed;
 pub use crate::sweep::{driver, search, seeds, tally};
 pub use crate::testing::budgets::Budgets;
-pub use crate::testing::sweep::expected::MustRun;
+pub use crate::testing::execution::expected::MustRun;
 
 /// Faults that an event triggers.
 pub mod event_triggers {
@@ -56,8 +56,8 @@ pub mod figures {
     pub use crate::plot::run::draw_with;
     pub use crate::plot::spacetime::{SpaceTime, Undrawable};
     pub use crate::plot::spot::{Datum, Spot};
-    pub use crate::plot::sweep::*;
     pub use crate::plot::table::{Cell, Column, Table};
+    pub use crate::plot::varied::*;
     pub use crate::tables::csv::csv_cell;
 }
 
@@ -91,9 +91,9 @@ pub mod tables {
 /// Runs scenarios as a [`Sweep`](crate::check::Sweep).
 pub mod testing {
     pub use crate::run::script::read_faults_with;
+    pub use crate::testing::execution::script::play;
+    pub use crate::testing::execution::{run_without_seeds, tally};
     pub use crate::testing::of_experiment;
-    pub use crate::testing::sweep::script::play;
-    pub use crate::testing::sweep::{run_without_seeds, tally};
 }
 
 /// Lessons, tasks and sliders of the trace viewer.

@@ -134,10 +134,10 @@ pub mod check {
     pub use crate::replay::scene::Scene;
     pub use crate::run::script::{Applied, Script};
     pub use crate::sweep::Way;
+    pub use crate::testing::execution::script::Played;
     pub use crate::testing::report::{Report, Small, Violation};
     #[cfg(feature = "proptest")]
     pub use crate::testing::strategies;
-    pub use crate::testing::sweep::script::Played;
     pub use crate::testing::{Sweep, check};
 
     pub mod seeds {

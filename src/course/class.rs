@@ -4,7 +4,7 @@ use crate::compiler::{self, CannotStart, Failed};
 use crate::control::Control;
 use crate::copy::Place;
 use crate::privacy::Privacy;
-use crate::test::{self, Failure, Test};
+use crate::test::{self, FailedCheck, Test};
 use crate::{solution, submission};
 use anyhow::{Context, Result, bail};
 use netsplit::internal::seeds::in_parallel;
@@ -36,7 +36,7 @@ pub struct Row {
     /// For each test.
     pub points: Vec<u32>,
     /// For each test.
-    pub failures: Vec<Option<Failure>>,
+    pub failures: Vec<Option<FailedCheck>>,
     /// Why there is no program to test.
     pub error: Option<String>,
 }
@@ -128,7 +128,7 @@ impl Row {
         let basic = failures.clone().find(|failure| failure.is_basic());
         // The time of the run at which a program fails says nothing about it.
         let basic = basic.map(|failure| failure.how.clone());
-        let text = basic.or(failures.next().filter(|_| self.sum() == 0).map(Failure::describe));
+        let text = basic.or(failures.next().filter(|_| self.sum() == 0).map(FailedCheck::describe));
         self.error.clone().or(text.map(|text| match text.char_indices().nth(MAX_REASON) {
             Some((end, _)) => format!("{}…", &text[..end]),
             None => text,

@@ -2,7 +2,7 @@
 
 use crate::copy::Temporary;
 use crate::solution;
-use crate::test::{self, Failure, Test};
+use crate::test::{self, FailedCheck, Test};
 use anyhow::{Context, Result, bail};
 use netsplit_scenario::Models;
 use netsplit_scenario::internal::trust::Boundary;
@@ -40,7 +40,10 @@ impl Control<'_> {
             let command = solution::prepare_within(&directory.0, &boundary, self.timeout / 2)?;
             let tests = test::read_within(self.models, &self.files[..1], &command, &boundary)?;
             test::run(&tests, 1, &|| {}, &|| true)?;
-            tests[0].failure().filter(Failure::has_ended).map_or(Ok(()), |failure| bail!(failure.describe()))
+            tests[0]
+                .failure()
+                .filter(FailedCheck::has_ended)
+                .map_or(Ok(()), |failure| bail!(failure.describe()))
         };
         check().with_context(|| {
             format!("the starter code, which needs {}, fails on this machine, too", language.needs())

@@ -25,14 +25,14 @@ pub struct Test {
     pub grade: GradeEntry,
     pub runner: Runner,
     /// The failure with the smallest seed, and how a program has ended in its run.
-    failure: Mutex<Option<(Failure, Option<Ending>)>>,
+    failure: Mutex<Option<(FailedCheck, Option<Ending>)>>,
     /// About how many times as long a run takes as with a program in Python.
     pub slowness: u64,
 }
 
 /// A check that a program violates.
 #[derive(Clone)]
-pub struct Failure {
+pub struct FailedCheck {
     pub seed: u64,
     pub check: String,
     pub(crate) how: String,
@@ -40,8 +40,8 @@ pub struct Failure {
     time: Option<Time>,
 }
 
-impl Failure {
-    fn of(seed: u64, finished: &Finished) -> Option<Failure> {
+impl FailedCheck {
+    fn of(seed: u64, finished: &Finished) -> Option<FailedCheck> {
         // Other violations can be consequences of a basic one.
         let mut violated = finished.checks.iter().filter(|check| !check.holds());
         let basic = violated.clone().find(|check| BASIC.contains(&check.name.as_str()));
@@ -50,9 +50,14 @@ impl Failure {
 
         let name = check.name.clone();
         if check.must_hold(When::Always) && !breach.reason.is_empty() {
-            return Some(Failure { seed, check: name, how: breach.reason.clone(), time: Some(breach.at) });
+            return Some(FailedCheck {
+                seed,
+                check: name,
+                how: breach.reason.clone(),
+                time: Some(breach.at),
+            });
         }
-        Some(Failure { seed, check: name, how: reason(check), time: None })
+        Some(FailedCheck { seed, check: name, how: reason(check), time: None })
     }
 
     /// Says how and when the check is violated.
@@ -73,7 +78,7 @@ impl Failure {
     }
 }
 
-impl fmt::Display for Failure {
+impl fmt::Display for FailedCheck {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "`{}` is violated: {}", self.check, self.describe())
     }
@@ -120,7 +125,7 @@ pub fn run(
     let mut keep = |index: usize, event: Event<Finished>| {
         // The first failing seed of a test is its last.
         if let Event::Ran { seed, run } = event {
-            let failure = Failure::of(seed, &run).map(|failure| (failure, run.ending));
+            let failure = FailedCheck::of(seed, &run).map(|failure| (failure, run.ending));
             *tests[index].failure.lock().unwrap_or_else(PoisonError::into_inner) = failure;
             let skipped = if run.all_hold() { 0 } else { tests[index].seeds().end - seed - 1 };
             (0..=skipped).for_each(|_| tick());
@@ -163,7 +168,7 @@ impl Test {
     /// Returns an error if the program is not to blame for its failure.
     fn confirm(&self) -> Result<()> {
         let Some(failure) = self.failure() else { return Ok(()) };
-        let (title, Failure { seed, check, .. }) = (self.title(), &failure);
+        let (title, FailedCheck { seed, check, .. }) = (self.title(), &failure);
 
         // A program that kills itself does so again.
         if self.ending() == Some(Ending::Killed) {
@@ -186,7 +191,7 @@ impl Test {
         first..first.saturating_add(u64::from(self.grade.runs))
     }
 
-    pub fn failure(&self) -> Option<Failure> {
+    pub fn failure(&self) -> Option<FailedCheck> {
         self.failure.lock().unwrap_or_else(PoisonError::into_inner).clone().map(|(failure, _)| failure)
     }
 

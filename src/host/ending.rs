@@ -85,7 +85,7 @@ fn is_recent(lines: &[&str], index: usize) -> bool {
 const SYNTAX: [&str; 3] = ["SyntaxError:", "IndentationError:", "TabError:"];
 
 /// The innermost place outside of the standard library, such as `node.py:12`, and the error.
-type Cause<'a> = Option<(String, &'a str)>;
+type RaisedError<'a> = Option<(String, &'a str)>;
 
 /// Turns `/home/ada/node.rs:12:5` into `node.rs:12`.
 fn place(text: &str) -> Option<String> {
@@ -100,7 +100,7 @@ fn python_frame(line: &str) -> Option<String> {
     Some(format!("{name}:{}", rest.split([',', ' ']).next()?))
 }
 
-fn python<'a>(stderr: &[&'a str]) -> Cause<'a> {
+fn python<'a>(stderr: &[&'a str]) -> RaisedError<'a> {
     let last = stderr.iter().rposition(|line| python_frame(line).is_some())?;
     let error = last + stderr[last..].iter().position(|line| !line.starts_with(' '))?;
     is_recent(stderr, error).then_some((python_frame(stderr[last])?, stderr[error]))
@@ -117,7 +117,7 @@ fn go_frame(trace: &[&str]) -> Option<String> {
     trace.windows(2).filter(|frame| frame[0].starts_with("main.")).find_map(|frame| place(frame[1]))
 }
 
-fn go<'a>(stderr: &[&'a str]) -> Cause<'a> {
+fn go<'a>(stderr: &[&'a str]) -> RaisedError<'a> {
     let start =
         stderr.iter().rposition(|line| line.starts_with("panic: ") || line.starts_with("fatal error: "))?;
     let trace = &stderr[start..];
@@ -128,14 +128,14 @@ fn go<'a>(stderr: &[&'a str]) -> Cause<'a> {
     ))
 }
 
-fn rust<'a>(stderr: &[&'a str]) -> Cause<'a> {
+fn rust<'a>(stderr: &[&'a str]) -> RaisedError<'a> {
     let is_panic = |lines: &&[&str]| lines[0].starts_with("thread '") && lines[0].contains(" panicked at ");
     let panic = stderr.windows(2).find(is_panic)?;
     Some((place(panic[0].split_once(" panicked at ")?.1)?, panic[1]))
 }
 
 /// Node.js prints frames in the same way.
-fn java<'a>(stderr: &[&'a str]) -> Cause<'a> {
+fn java<'a>(stderr: &[&'a str]) -> RaisedError<'a> {
     let is_frame = |line: &str| line.starts_with(char::is_whitespace) && line.trim_start().starts_with("at ");
     let end = stderr.iter().rposition(|line| is_frame(line)).filter(|end| is_recent(stderr, *end))?;
     let error = stderr[..end].iter().rposition(|line| !is_frame(line))?;

@@ -21,7 +21,7 @@ use netsplit::internal::experiment::{End, Experiment, Faults, NO_PANIC, Reportin
 use netsplit::internal::faults::FaultSchedule;
 #[cfg(feature = "plot")]
 use netsplit::internal::figures::{Folded, Folding, Wanted};
-use netsplit::internal::finding::Trace;
+use netsplit::internal::finding::LeadUp;
 use netsplit::internal::judge::{Breach, CheckKind, Checked, first_violated};
 use netsplit::internal::programs::NO_CRASH_LOOP;
 use netsplit::internal::shrink::{Heard, Listener};
@@ -567,7 +567,7 @@ impl Runner {
 
     /// Repeats a trial that violates `check`, and adds to its recording what led to that.
     pub fn explain(&self, trial: &Trial<'_>, check: &str, is_shrunk: bool, recording: &mut Recording) {
-        Trace::of(&self.experiment, trial, check, is_shrunk).inspect(|trace| trace.add_to(recording));
+        LeadUp::of(&self.experiment, trial, check, is_shrunk).inspect(|trace| trace.add_to(recording));
     }
 
     /// Returns the faults of a run as `--fault` takes them: `crash replica-0, 1s to 2s`.

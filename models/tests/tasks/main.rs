@@ -7,7 +7,7 @@ mod rules;
 mod slider;
 mod station;
 mod steps;
-#[path = "../support/mod.rs"]
+#[path = "../../../tests/command/support/mod.rs"]
 mod support;
 
 use netsplit::internal::viewer::{self, Annotations, Task};

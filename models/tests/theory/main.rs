@@ -7,7 +7,7 @@ mod load;
 #[path = "../queues/theory.rs"]
 mod queueing;
 mod station;
-#[path = "../support/mod.rs"]
+#[path = "../../../tests/command/support/mod.rs"]
 mod support;
 mod sweep;
 mod warnings;

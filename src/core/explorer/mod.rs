@@ -43,7 +43,7 @@ pub use budgets::Budgets;
 pub(crate) use catalogue::envelope_fingerprint;
 pub use history::{History, Operation};
 pub use outcome::{Bound, Counterexample, Explored, Progress, Verdict};
-pub(crate) use outcome::{Cause, PathEvent, PathStep, Trail};
+pub(crate) use outcome::{PathEnd, PathEvent, PathStep, Trail};
 pub use symmetry::{Rename, Renaming};
 
 use crate::base::node::NodeId;

@@ -60,7 +60,7 @@ pub struct Progress {
 
 /// Why a path ends.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Cause {
+pub(crate) enum PathEnd {
     /// A property does not hold.
     Property,
     /// The property with this name panics.
@@ -76,19 +76,19 @@ pub(super) struct Violated {
     pub(super) property: String,
     /// Why it is violated, or an empty string.
     pub(super) reason: String,
-    pub(super) cause: Cause,
+    pub(super) cause: PathEnd,
 }
 
 impl Violated {
     /// Returns a violation without a reason.
     pub(super) fn new(property: String) -> Self {
-        Violated { property, reason: String::new(), cause: Cause::Property }
+        Violated { property, reason: String::new(), cause: PathEnd::Property }
     }
 
     /// Returns the violation of a handler that panics.
     pub(super) fn panic(message: String, limit: Option<Limit>) -> Box<Self> {
         Box::new(Violated {
-            cause: limit.map_or(Cause::HandlerPanics, Cause::Limit),
+            cause: limit.map_or(PathEnd::HandlerPanics, PathEnd::Limit),
             ..Violated::new(message)
         })
     }
@@ -99,7 +99,7 @@ impl Violated {
             Ok(Ok(())) => None,
             Ok(Err(reason)) => Some(Violated { reason, ..Violated::new(property.to_string()) }),
             Err((panic, limit)) => Some(Violated {
-                cause: limit.map_or_else(|| Cause::PropertyPanics(property.to_string()), Cause::Limit),
+                cause: limit.map_or_else(|| PathEnd::PropertyPanics(property.to_string()), PathEnd::Limit),
                 ..Violated::new(format!("{property} (which panics: {panic})"))
             }),
         }
@@ -123,14 +123,14 @@ pub struct Counterexample {
     pub drawing: String,
     /// The steps, for a replay in the timed simulation.
     pub(crate) trail: Trail,
-    pub(crate) cause: Cause,
+    pub(crate) cause: PathEnd,
 }
 
 impl Counterexample {
     /// Returns whether the search failed because a process needs something that exhaustive search lacks, such as a
     /// clock. This says nothing about the scenario.
     pub fn needs_time(&self) -> bool {
-        self.cause == Cause::Limit(Limit::Time)
+        self.cause == PathEnd::Limit(Limit::Time)
     }
 }
 

@@ -8,7 +8,7 @@ use super::catalogue::Missing;
 use super::checker::{Checker, NewStates, StateViolation};
 use super::choices::FEW_OUTCOMES;
 use super::level::{DepthLevel, States, StepOrigin};
-use super::outcome::{Cause, Violated};
+use super::outcome::{PathEnd, Violated};
 use super::path::counterexample;
 use super::pool::ThreadPool;
 use super::reduction::{self, NodeSet};
@@ -442,7 +442,7 @@ impl<'s> StateSearch<'s> {
 
     pub(super) fn explored(&self, depth: usize, verdict: Verdict, stopped: Option<Bound>) -> Explored {
         let (verdict, stopped) = match verdict {
-            Verdict::Violated(path) if path.cause == Cause::Limit(Limit::Outcomes) => {
+            Verdict::Violated(path) if path.cause == PathEnd::Limit(Limit::Outcomes) => {
                 (Verdict::Unknown, Some(Bound::States))
             }
             verdict => (verdict, stopped),

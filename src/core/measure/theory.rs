@@ -9,7 +9,7 @@ pub struct Theory {
     /// Those for the setting itself.
     pub own: Vec<Prediction>,
     /// Those on the way to the next higher value of a key, which make a curve smooth: the name of the key, and a number
-    /// from [`Key::values_after`](crate::plot::sweep::Key::values_after).
+    /// from [`Key::values_after`](crate::plot::varied::Key::values_after).
     pub onward: Vec<(String, f64, Vec<Prediction>)>,
 }
 

@@ -35,10 +35,10 @@ pub(crate) mod run;
 pub(crate) mod spacetime;
 pub(crate) mod spot;
 mod svg;
-pub(crate) mod sweep;
 pub(crate) mod table;
 mod text;
 mod values;
+pub(crate) mod varied;
 mod windows;
 
 pub use crate::measure::counts::{Counts, OverSeeds};
@@ -49,5 +49,5 @@ pub use drawing::{Drawing, PlotError};
 pub use presets::NAMES;
 pub use reference::Reference;
 pub use spacetime::Diagram;
-pub use sweep::model::{Settings, Sweep};
 pub use values::{Kind, Names, Scale, Size, Unit};
+pub use varied::model::{Settings, Sweep};

@@ -2,13 +2,13 @@
 //! the command that replays a failure, and fail the test.
 
 pub(crate) mod budgets;
+pub(crate) mod execution;
 mod experiment;
 mod explain;
 mod harness;
 pub(crate) mod report;
 #[cfg(feature = "proptest")]
 pub mod strategies;
-pub(crate) mod sweep;
 
 use crate::base::caught::caught;
 use crate::base::node::NodeId;
@@ -28,11 +28,11 @@ use crate::sweep::search;
 use crate::sweep::tally::{Allowed, Counter, Policy, Targets};
 use crate::world::World;
 use budgets::Budgets;
+use execution::expected::MustRun;
 use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 use std::{fmt, thread};
-use sweep::expected::MustRun;
 
 /// A sweep that tests a scenario under many seeds. Created by [`check()`].
 ///
@@ -59,7 +59,7 @@ pub struct Sweep<'a> {
     /// See [`sample_checks`](Self::sample_checks).
     check_interval: usize,
     has_script: bool,
-    case: Option<Box<sweep::replay::Reported>>,
+    case: Option<Box<execution::replay::Reported>>,
     /// See [`expect_violation`](Self::expect_violation).
     expected: Option<(String, MustRun)>,
 }
@@ -153,7 +153,7 @@ impl<'a> Sweep<'a> {
     /// Sets the seeds to run. `0..100` by default.
     #[must_use]
     pub fn seeds(mut self, seeds: Range<u64>) -> Self {
-        (self.seeds, self.has_seeds) = (sweep::replay::seeds(seeds), true);
+        (self.seeds, self.has_seeds) = (execution::replay::seeds(seeds), true);
         self
     }
 
@@ -174,7 +174,7 @@ impl<'a> Sweep<'a> {
         // The nemesis is fitted to a run whose length must not depend on earlier calls.
         let settled = std::mem::replace(&mut self.experiment.end, End::At(Time::ZERO + nemesis.end()));
         self.experiment.faults.nemesis = Some(nemesis);
-        if sweep::replay::needs_nemesis() {
+        if execution::replay::needs_nemesis() {
             search::fit_nemesis(&mut self.experiment);
         }
         self.experiment.end = settled;
@@ -461,7 +461,7 @@ pub fn of_experiment<'a>(
     budgets: Budgets,
 ) -> Sweep<'a> {
     let set_up = experiment.scenario;
-    let on_hang = Arc::new(sweep::hang_reporter());
+    let on_hang = Arc::new(execution::hang_reporter());
     experiment.scenario = Box::new(move |seed| {
         let _pulse = pulse::Pulse::of_set_up(on_hang.clone(), seed);
         let mut sim = set_up(seed);

@@ -1,9 +1,9 @@
 //! The results of a sweep, built from its tally and its finding.
 
 use super::Sweep;
+use super::execution::replay::Replay;
+use super::execution::{Swept, describe_stuck};
 use super::harness::{self, is_test};
-use super::sweep::replay::Replay;
-use super::sweep::{Swept, describe_stuck};
 use crate::base::time::Time;
 use crate::faults::fault::{FaultPlan, PlannedFault};
 use crate::faults::nemesis::table::SEEDS_FOR_ALL_KINDS;

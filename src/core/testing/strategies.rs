@@ -34,7 +34,7 @@
 //!
 //! Do not shrink seeds, since small ones are no simpler: use `any::<u64>().no_shrink()`.
 
-use super::sweep::replay;
+use super::execution::replay;
 use crate::base::distribution::{Decimal, constant, exponential};
 use crate::base::node::{NodeId, Nodes};
 use crate::base::time::{Time, microseconds, milliseconds, nanoseconds_of};

@@ -2,12 +2,13 @@
 
 use super::json::Json;
 use super::recording::Recording;
-use crate::observe::cause::Cause;
+use crate::observe::cause::CausalHistory;
 use crate::observe::diagram::{Row, Shape};
 
 impl Recording {
     pub(super) fn write_cause(&self, json: &mut Json) {
-        let Some(Cause { check, ids, steps, diagram, waiting, moment, fields, case, .. }) = &self.cause
+        let Some(CausalHistory { check, ids, steps, diagram, waiting, moment, fields, case, .. }) =
+            &self.cause
         else {
             return json.plain("null");
         };

@@ -9,7 +9,7 @@ use crate::faults::fault::describe;
 use crate::nodes::client::RequestId;
 use crate::nodes::process::{AnyValue, Mark};
 use crate::nodes::station::Snapshot;
-use crate::observe::cause::Cause;
+use crate::observe::cause::CausalHistory;
 use crate::observe::metrics::{Band, BandKind, BandTarget, Metrics};
 use crate::observe::record::{Observer, Record, What};
 use crate::observe::trace::{Detail, Explanation, Kind, LONGEST, Symptom, Trace, shortened};
@@ -34,7 +34,7 @@ pub struct Recording {
     /// The start of an excerpt.
     pub(super) since: Option<Time>,
     pub(super) schedule: Arc<Schedule>,
-    pub(crate) cause: Option<Cause>,
+    pub(crate) cause: Option<CausalHistory>,
     pub(super) hides_ids: bool,
     pub(super) metrics: Metrics,
 }

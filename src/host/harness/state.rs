@@ -40,7 +40,7 @@ pub struct Results {
 pub(super) struct State {
     pub(super) results: BTreeMap<(Kind, String), Results>,
     /// The first failure of each assertion and test command, in their order, with its kind and its name.
-    failures: Vec<(Kind, String, Failure)>,
+    failures: Vec<(Kind, String, FailedAssertion)>,
     /// The names that have a check of their own.
     checked: Set<String>,
     /// When the run's start-up has ended.
@@ -69,7 +69,7 @@ pub(super) struct State {
 }
 
 /// The origin of the failure of an assertion or a test command, and the reason.
-type Failure = (Origin, String);
+type FailedAssertion = (Origin, String);
 
 /// The assertions or test commands that a check is about.
 #[derive(Clone)]
@@ -116,7 +116,7 @@ impl State {
         &mut self,
         kind: Kind,
         name: &str,
-        result: Option<Result<(), Failure>>,
+        result: Option<Result<(), FailedAssertion>>,
         process: Option<u64>,
     ) {
         let results = self.results.entry((kind, name.to_string())).or_default();
@@ -207,7 +207,7 @@ impl Harness {
         self.first_failure(&Selection::Named(name.to_string()), world).map(|(_, reason)| reason)
     }
 
-    pub(crate) fn first_failure(&self, selection: &Selection, world: &World) -> Option<Failure> {
+    pub(crate) fn first_failure(&self, selection: &Selection, world: &World) -> Option<FailedAssertion> {
         let state = &mut *self.lock();
         state.ready_at = world.ready_at();
         if !world.is_whole() {

@@ -237,7 +237,7 @@ impl System<'_> {
     }
 }
 
-/// `models/tests/command_line/refusals.rs` provokes real refusals. These tests have the systems that it cannot imitate.
+/// `tests/command/command_line/refusals.rs` provokes real refusals. These tests have the systems that it cannot imitate.
 #[cfg(test)]
 mod tests {
     use super::*;

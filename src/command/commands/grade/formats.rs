@@ -3,7 +3,7 @@
 use crate::results::junit::{Outcome, Suite};
 use netsplit::internal::figures::csv_cell;
 use netsplit_course::class::Row;
-use netsplit_course::test::{Failure, Test};
+use netsplit_course::test::{FailedCheck, Test};
 use serde_json::{Value, json};
 
 #[derive(Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
@@ -71,7 +71,7 @@ pub(super) struct Feedback<'a> {
 /// Returns the result of each test, with so many hints. Without hints, it has nothing that the program has printed: that could be the
 /// requests of a hidden test.
 pub(super) fn feedback<'a>(tests: &'a [Test], row: &Row, hints: usize) -> Vec<Feedback<'a>> {
-    let explain = |test: &Test, failure: &Failure| match hints {
+    let explain = |test: &Test, failure: &FailedCheck| match hints {
         0 if failure.is_basic() => format!("`{}` is violated", failure.check),
         0 => String::new(),
         _ => {

@@ -1,6 +1,6 @@
 //! The runs that follow a sweep: they confirm, save, shrink, trace and record its failures.
 
-use super::row::Failure;
+use super::row::FailedRun;
 use super::state::{Shared, SweepResults};
 use crate::inspection::{keep, say_logs};
 use crate::results::failure::{save, save_and_shrink};
@@ -32,7 +32,7 @@ pub(super) fn examine(shared: &Shared, shrink: Search, has_page: bool) -> Result
     for (row, runner) in shared.runners().iter().enumerate() {
         // The finding of the search has no seed. It comes first, because only a file can replay it.
         let mut runs: BTreeMap<Option<u64>, Vec<Counterexample>> = BTreeMap::new();
-        for Failure { found, .. } in &shared.lock().rows[row].failures {
+        for FailedRun { found, .. } in &shared.lock().rows[row].failures {
             runs.entry(found.finding.seed()).or_default().push(found.clone());
         }
 
@@ -72,7 +72,7 @@ impl Examination<'_> {
         drop(results);
         let file =
             save_and_shrink(runner, &mut first, self.shrink, &again_line, &mut |found| self.save(found));
-        self.shared.lock().rows[self.row].update(Failure { found: first.clone(), file });
+        self.shared.lock().rows[self.row].update(FailedRun { found: first.clone(), file });
         all.iter().for_each(|found| _ = self.save(found));
 
         if has_page() {
@@ -88,7 +88,7 @@ impl Examination<'_> {
     fn save(&self, found: &Counterexample) -> Option<String> {
         let mut results = self.shared.lock();
         let file = save(self.runner, found, results.directory.as_mut());
-        results.rows[self.row].update(Failure { found: found.clone(), file: file.clone() });
+        results.rows[self.row].update(FailedRun { found: found.clone(), file: file.clone() });
         file
     }
 }
@@ -97,7 +97,7 @@ impl Examination<'_> {
 pub(super) fn rescue(results: &mut SweepResults) {
     for row in &mut results.rows {
         row.keep_pending();
-        for Failure { found, file } in &mut row.failures {
+        for FailedRun { found, file } in &mut row.failures {
             if found.rescue(row.runner) {
                 *file = save(row.runner, found, results.directory.as_mut());
             }
@@ -113,7 +113,7 @@ fn command(shared: &Shared, row: usize, seed: u64) -> String {
 /// Traces the failures that the report tells: the main one of each row, or `all` that are shrunk.
 pub(super) fn describe(shared: &Shared, all: bool) {
     for (row, runner) in shared.runners().iter().enumerate() {
-        let told: Vec<Failure> = shared.lock().rows[row].told(all).cloned().collect();
+        let told: Vec<FailedRun> = shared.lock().rows[row].told(all).cloned().collect();
         for mut failure in told.into_iter().take_while(|_| !interrupt::is_cancelled()) {
             progress::during("tracing the failure", || failure.found.finding.describe(&runner.experiment));
             shared.lock().rows[row].update(failure);
@@ -124,7 +124,7 @@ pub(super) fn describe(shared: &Shared, all: bool) {
 /// Prints the logs of the main failure on request, and keeps them with the files of its nodes.
 pub(super) fn inspect(shared: &Shared, prints_logs: bool) -> Result<()> {
     let main = shared.lock().rows.iter().find_map(|row| Some((row.runner, row.ranked().next()?.clone())));
-    let Some((runner, Failure { found, .. })) = main else {
+    let Some((runner, FailedRun { found, .. })) = main else {
         if prints_logs {
             say_aside(
                 "note: --logs: no seed has failed; `netsplit run --seed N --logs` prints the logs of any seed",

@@ -10,7 +10,7 @@ mod tests;
 mod words;
 
 pub(crate) use builder::Figures;
-pub(super) use failures::Failure;
+pub(super) use failures::FailedRun;
 pub(super) use words::words_of;
 
 use super::measured::Measured;
@@ -45,7 +45,7 @@ pub(crate) struct Row {
     /// A warning for each type of operation that figures select, and the first run lacks.
     pub(super) absent_types: Vec<String>,
     /// The lowest failing seed of each check, and the finding of the search, in the order of the checks.
-    pub(super) failures: Vec<Failure>,
+    pub(super) failures: Vec<FailedRun>,
     /// The violations of seeds that do not count yet, and may never end, by seed.
     pub(super) pending: BTreeMap<u64, Vec<Checked>>,
     /// The failing runs to show on the page of `--out`.
@@ -84,7 +84,7 @@ impl Row {
             }
             Event::Found(Found { case, violated, way }) => {
                 self.tally.add_searched(&violated);
-                self.update(Failure::new(self.runner, way, case, violated));
+                self.update(FailedRun::new(self.runner, way, case, violated));
             }
             Event::Walked(coverage) => self.tally.add_walked(&coverage),
             Event::LeftOut(remark @ Remark::StallsAtSyscalls) => say_aside(&format!("netsplit: {remark}")),

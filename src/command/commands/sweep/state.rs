@@ -2,7 +2,7 @@
 
 use super::part::Progress;
 use super::plan::Plan;
-use super::row::{Failure, Row};
+use super::row::{FailedRun, Row};
 use super::row_input::RowInput;
 use super::saved::Saved;
 use crate::arguments::command_line;
@@ -71,7 +71,7 @@ impl SweepResults {
     }
 
     /// Returns that command if the failure has a file. Otherwise its replay line needs none.
-    pub(super) fn again(&self, row: &Row, failure: &Failure) -> Option<String> {
+    pub(super) fn again(&self, row: &Row, failure: &FailedRun) -> Option<String> {
         failure.file.as_ref()?;
         Some(self.again_line(row, failure.found.finding.seed()))
     }

@@ -1,7 +1,7 @@
 //! The output of `netsplit sweep`: summary, JSON and CSV.
 
 use super::cell::Cell;
-use super::row::{Failure, Row, models};
+use super::row::{FailedRun, Row, models};
 use super::state::SweepResults;
 use super::values::{Stated, billionths, latency, ok_per_second};
 use super::{plotted, table, verdicts};
@@ -94,7 +94,7 @@ fn row_json(sweep: &SweepResults, row: &Row, stated: &[Stated]) -> Json {
         "inert_faults": Vec::from_iter(inert),
         "undecided": gaps::undecided(&gaps),
         "warnings": Vec::from_iter(runs.warnings().iter().map(Warning::name)),
-        "searched": row.searched().map(|Failure { found, file }| json!({
+        "searched": row.searched().map(|FailedRun { found, file }| json!({
             "found": found.finding.origin(),
             "check": found.finding.check(),
             "reason": reason(&found.finding),
@@ -300,7 +300,7 @@ fn count(row: &Row, name: &str) -> Option<String> {
 
 /// Returns whether the summary has the measures. A shrunk failure of the only row takes their place.
 pub(super) fn has_measures(sweep: &SweepResults, is_verbose: bool) -> bool {
-    let is_shrunk = |failure: &Failure| failure.found.finding.shrunk.is_some();
+    let is_shrunk = |failure: &FailedRun| failure.found.finding.shrunk.is_some();
     is_verbose || sweep.rows.iter().all(|row| !row.values.is_empty() || !row.told(false).any(is_shrunk))
 }
 
@@ -328,7 +328,7 @@ pub(crate) fn print(sweep: &SweepResults, plotted: Option<&Table>, is_verbose: b
     say_factors(rows.iter().map(|row| &*row.runner.scenario));
     say("");
 
-    let mut told: Vec<&Failure> = Vec::new();
+    let mut told: Vec<&FailedRun> = Vec::new();
     for row in rows.iter().filter(|row| is_verbose || row.values.is_empty()) {
         for failure in row.told(is_verbose) {
             if !row.values.is_empty() {

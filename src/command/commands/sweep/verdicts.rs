@@ -1,6 +1,6 @@
 //! The verdicts of a sweep, in the terminal.
 
-use super::row::{Failure, Row, models};
+use super::row::{FailedRun, Row, models};
 use super::state::SweepResults;
 use crate::results::{assertions, gaps};
 use crate::system::terminal::{program, say, say_document, say_fitted};
@@ -13,7 +13,7 @@ use netsplit::plot::Measure;
 const DETAIL: &str = "            ";
 
 /// Prints the verdicts of all rows. The failures that are `told` above need no reason.
-pub(super) fn print(sweep: &SweepResults, told: &[&Failure], is_verbose: bool) {
+pub(super) fn print(sweep: &SweepResults, told: &[&FailedRun], is_verbose: bool) {
     for row in &sweep.rows {
         let document = of_row(sweep, row, told, is_verbose);
         if !document.is_empty() {
@@ -35,7 +35,7 @@ pub(super) fn print(sweep: &SweepResults, told: &[&Failure], is_verbose: bool) {
 }
 
 /// Returns the verdicts of a row. Of several rows, it leaves out the checks that hold.
-fn of_row(sweep: &SweepResults, row: &Row, told: &[&Failure], is_verbose: bool) -> Document {
+fn of_row(sweep: &SweepResults, row: &Row, told: &[&FailedRun], is_verbose: bool) -> Document {
     let verdicts = sweep.verdicts(row);
     let mut document = Document::default();
     let mut last_again = None;

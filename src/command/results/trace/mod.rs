@@ -46,7 +46,7 @@ pub(crate) struct TraceOptions {
 }
 
 /// An unfinished trace file.
-pub(crate) struct Trace<'o> {
+pub(crate) struct TraceFile<'o> {
     path: &'o Path,
     output: Output,
 }
@@ -87,7 +87,7 @@ impl TraceOptions {
     }
 
     /// Creates the file before the run, so that a mistake costs no time.
-    pub(crate) fn open(&self, runner: &Runner, out: Option<&Directory>) -> Result<Option<Trace<'_>>> {
+    pub(crate) fn open(&self, runner: &Runner, out: Option<&Directory>) -> Result<Option<TraceFile<'_>>> {
         if let Some((directory, file)) = out.zip(self.trace.as_deref()) {
             directory.refuse_collision("--trace", file)?;
         }
@@ -103,11 +103,11 @@ impl TraceOptions {
             None if self.is_figure() => Output::Figure { file, extension, options: self.clone() },
             None => Output::Lines(Lines::new(file, runner.model.hides_ids().then(|| runner.names.clone()))),
         };
-        Ok(Some(Trace { path, output }))
+        Ok(Some(TraceFile { path, output }))
     }
 }
 
-impl Trace<'_> {
+impl TraceFile<'_> {
     /// Returns what the run must observe for this trace.
     pub(crate) fn observe(&self) -> Observe {
         match self.output {

@@ -14,7 +14,7 @@ use super::diagram::Diagram;
 
 /// The events that led to a violation, and the state of the nodes involved.
 #[derive(Clone, Debug, Default)]
-pub struct Cause {
+pub struct CausalHistory {
     /// A summary of the violation, in one line.
     #[cfg_attr(
         not(feature = "plot"),

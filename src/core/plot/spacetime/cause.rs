@@ -1,7 +1,7 @@
 //! Draws the cause of a violation: the rows of its report, each with its arrows beside it.
 
 use super::words::{self, LARGE, LINE, SMALL};
-use crate::observe::cause::Cause;
+use crate::observe::cause::CausalHistory;
 use crate::observe::diagram::{Row, Shape as Drawn};
 use crate::observe::state::in_lines;
 use crate::plot::canvas::{Anchor, Canvas, Shape};
@@ -27,7 +27,7 @@ struct Sheet {
     y: i32,
 }
 
-pub(super) fn draw(cause: &Cause) -> Canvas {
+pub(super) fn draw(cause: &CausalHistory) -> Canvas {
     let diagram = &cause.diagram;
     let clocks = diagram.clocks();
     let margin = EM + clocks.iter().map(|clock| text_width(clock.trim(), SMALL)).max().unwrap_or(0);

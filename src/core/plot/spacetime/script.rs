@@ -9,7 +9,7 @@ use crate::base::warning::warn;
 use crate::plot::drawing::Drawing;
 use crate::run::experiment::{Experiment, Trial};
 use crate::simulation::pattern::find_nodes;
-use crate::testing::sweep::script::Played;
+use crate::testing::execution::script::Played;
 use crate::world::World;
 use std::fs;
 use std::ops::Range;

@@ -5,26 +5,26 @@
 
 mod adopt;
 mod assumptions;
+mod lead_up;
 mod repeat;
 mod text;
-mod trace;
 
 pub use crate::replay::programs::memo::Memo;
 use crate::replay::reproduce::Reproduction;
 use crate::simulation::event_triggers::describe_event_triggers;
+pub use lead_up::LeadUp;
+pub(crate) use lead_up::MAX_STATE_BYTES;
 pub use repeat::Nondeterminism;
 pub(crate) use repeat::Signature;
 pub(crate) use text::headline_with;
 pub use text::{describe_size, headline};
-pub(crate) use trace::MAX_STATE_BYTES;
-pub use trace::Trace;
 
 use crate::base::caught::caught;
 use crate::base::names::Names;
 use crate::faults::nemesis::Tolerance;
 use crate::properties::judge::Checked;
 use crate::properties::property::When;
-use crate::replay::report::Cause;
+use crate::replay::report::CausalHistory;
 use crate::replay::shrink::{Shrinking, Shrunk};
 use crate::run::case::{Case, Failure};
 use crate::run::experiment::{Experiment, Stop, Trial};
@@ -52,7 +52,7 @@ pub struct Finding {
     pub not_shrunk: Option<&'static str>,
     pub nondeterminism: Option<Nondeterminism>,
     /// The events that led to the violation in the [smallest run](Self::trial).
-    pub trace: Option<Trace>,
+    pub trace: Option<LeadUp>,
     /// Lets its further runs reuse the turns of programs.
     pub memo: Memo,
     tolerance: Option<Tolerance>,
@@ -192,13 +192,13 @@ impl Finding {
         if self.nondeterminism.is_some() {
             return;
         }
-        let trace = || Trace::of(experiment, &self.trial(), self.check(), self.shrunk.is_some());
+        let trace = || LeadUp::of(experiment, &self.trial(), self.check(), self.shrunk.is_some());
         self.trace = self.memo.reuse(trace);
     }
 
     /// Returns the messages and states that led to the violation in the smallest run.
-    pub(crate) fn cause(&self, experiment: &Experiment<'_>) -> Option<Cause> {
-        trace::cause(experiment, &self.up_to_violation(), self.check())
+    pub(crate) fn cause(&self, experiment: &Experiment<'_>) -> Option<CausalHistory> {
+        lead_up::cause(experiment, &self.up_to_violation(), self.check())
     }
 
     pub(crate) fn up_to_violation(&self) -> Trial<'_> {

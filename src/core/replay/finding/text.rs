@@ -1,6 +1,6 @@
 //! Renders a finding for the terminal and for JUnit.
 
-use super::{Finding, Nondeterminism, Trace};
+use super::{Finding, LeadUp, Nondeterminism};
 use crate::observe::account::Entry;
 use crate::properties::origin::ViolationKind;
 use crate::replay::report::Document;
@@ -24,8 +24,8 @@ impl Finding {
     pub(crate) fn details(&self, is_verbose: bool) -> Document {
         let mut document = Document::default();
         match &self.trace {
-            Some(Trace::Cause(cause)) => document.append(cause.document(is_verbose)),
-            Some(Trace::Account(entries)) => document.prose(table(entries)),
+            Some(LeadUp::CausalHistory(cause)) => document.append(cause.document(is_verbose)),
+            Some(LeadUp::Account(entries)) => document.prose(table(entries)),
             None => {}
         }
 

@@ -1,10 +1,10 @@
 //! The cause of a violation in the terminal.
 
 use super::Document;
-use crate::observe::cause::Cause;
+use crate::observe::cause::CausalHistory;
 use crate::observe::state::list;
 
-impl Cause {
+impl CausalHistory {
     /// Returns the diagram, and then the fields that matter, or all that have changed if `is_verbose`.
     pub fn document(&self, is_verbose: bool) -> Document {
         let mut document = self.events();

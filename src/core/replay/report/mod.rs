@@ -7,6 +7,6 @@ pub mod shell;
 pub mod terminal;
 mod wrap;
 
-pub use crate::observe::cause::Cause;
+pub use crate::observe::cause::CausalHistory;
 pub use document::Document;
 pub use progress::ProgressLog;

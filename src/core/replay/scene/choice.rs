@@ -5,7 +5,7 @@ use crate::base::sort::ColdSort;
 use crate::base::sorted::{Map, Set};
 use crate::base::time::{Time, nanoseconds};
 use crate::faults::fault::Fault;
-use crate::observe::cause::{Cause, Lines, Moment, Topic, mentions};
+use crate::observe::cause::{CausalHistory, Lines, Moment, Topic, mentions};
 use crate::observe::trace::{Kind, Trace};
 use crate::properties::involved::{Reason, Seen, describe_nodes, needed, summarize_nodes, unnamed};
 use crate::properties::judge::{Breach, Checked};
@@ -44,7 +44,7 @@ pub(crate) fn observe_parts(experiment: &Experiment<'_>, sim: &mut Engine) -> Ve
 }
 
 impl Ending<'_> {
-    pub(crate) fn cause(&self) -> Cause {
+    pub(crate) fn cause(&self) -> CausalHistory {
         let Ending { experiment, sim, trace, violated, memory, .. } = *self;
         let names = &trace.naming();
         let world = sim.world();
@@ -113,7 +113,7 @@ impl Ending<'_> {
         // The last states that it knows are not the final ones.
         states.retain(|_| !trace.forgets_states());
 
-        names.scope(|| Cause {
+        names.scope(|| CausalHistory {
             headline: how.lines().next().unwrap_or_default().to_string(),
             check: violated.name.clone(),
             ids: ids

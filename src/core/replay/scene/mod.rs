@@ -10,7 +10,7 @@ pub(crate) use choice::{Ending, observe_parts};
 use crate::base::caught::caught;
 use crate::base::names::Names;
 use crate::base::time::Time;
-use crate::observe::cause::Cause;
+use crate::observe::cause::CausalHistory;
 use crate::observe::trace::{Detail, Trace};
 use crate::properties::judge::Checked;
 use crate::run::case::Case;
@@ -40,16 +40,21 @@ impl fmt::Display for Scene {
 }
 
 impl Scene {
-    pub(crate) fn of(cause: &Cause) -> Scene {
+    pub(crate) fn of(cause: &CausalHistory) -> Scene {
         Scene { state: cause.state.clone(), story: cause.events().render(None) }
     }
 }
 
-impl Cause {
+impl CausalHistory {
     /// Repeats a run that violates `violated`, and returns what led to the violation.
-    pub(crate) fn of_trial(experiment: &Experiment<'_>, trial: &Trial<'_>, violated: &Checked) -> Cause {
+    pub(crate) fn of_trial(
+        experiment: &Experiment<'_>,
+        trial: &Trial<'_>,
+        violated: &Checked,
+    ) -> CausalHistory {
         let started = Started::new(experiment, trial, &mut Engine::detach_all);
-        let of_run = |it: Started| Cause::of_run(experiment, it.sim, it.healed, violated, trial.as_case());
+        let of_run =
+            |it: Started| CausalHistory::of_run(experiment, it.sim, it.healed, violated, trial.as_case());
         started.map(of_run).unwrap_or_default()
     }
 
@@ -60,7 +65,7 @@ impl Cause {
         healed: Time,
         violated: &Checked,
         case: Option<&Case>,
-    ) -> Cause {
+    ) -> CausalHistory {
         let names = Names::of(sim.world());
         let trace = sim.observe(Trace::new(Detail::Whole { names: names.clone(), max_bytes: usize::MAX }));
         sim.record_states();

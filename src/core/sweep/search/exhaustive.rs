@@ -11,7 +11,7 @@ use crate::base::names::Names;
 use crate::base::node::NodeId;
 use crate::base::sorted::Set;
 use crate::base::time::Time;
-use crate::explorer::{Cause, Counterexample, Exploration, Explored, Verdict};
+use crate::explorer::{Counterexample, Exploration, Explored, PathEnd, Verdict};
 use crate::faults::fault::{Change, Edit, Fault};
 use crate::properties::judge::{Breach, Checked};
 use crate::properties::origin::Origin;
@@ -86,7 +86,7 @@ impl Untimed {
         match self {
             Untimed::RuledOut(needs) => Remark::RuledOut { check, needs, steps },
             // The explorer has given up, so there is no violation to confirm.
-            _ if matches!(path.cause, Cause::Limit(_)) => Remark::Unsearchable { why: path.property },
+            _ if matches!(path.cause, PathEnd::Limit(_)) => Remark::Unsearchable { why: path.property },
             Untimed::NotFound(obstacle) => Remark::NoTimedRun { check, why: obstacle.to_string(), steps },
             Untimed::Interrupted => {
                 Remark::NoTimedRun { check, why: "the sweep ended first".to_string(), steps }
@@ -244,17 +244,17 @@ fn why_unsearchable(sim: &Engine) -> Option<&'static str> {
 /// Returns the name of the check that a timed run along `path` violates.
 fn check_of(path: &Counterexample) -> String {
     match &path.cause {
-        Cause::Property => path.property.clone(),
-        Cause::PropertyPanics(name) => format!("{name}{PANICS}"),
-        Cause::HandlerPanics | Cause::Limit(_) => NO_PANIC.to_string(),
+        PathEnd::Property => path.property.clone(),
+        PathEnd::PropertyPanics(name) => format!("{name}{PANICS}"),
+        PathEnd::HandlerPanics | PathEnd::Limit(_) => NO_PANIC.to_string(),
     }
 }
 
 /// Returns the violation of a scenario that is not deterministic. No run is known to show it, so its case is empty.
 fn unrepeated(path: &Counterexample) -> Seen {
     let reason = match path.cause {
-        Cause::Property if path.reason.is_empty() => "it does not hold",
-        Cause::Property => &path.reason,
+        PathEnd::Property if path.reason.is_empty() => "it does not hold",
+        PathEnd::Property => &path.reason,
         _ => &path.property,
     };
     let how = format!("{reason}, after {} steps of exhaustive search", path.steps.len());

@@ -11,7 +11,7 @@ use netsplit_scenario::internal::runner::Runner;
 
 /// A violation of a check, with the case that repeats it.
 #[derive(Clone)]
-pub(crate) struct Failure {
+pub(crate) struct FailedRun {
     pub(crate) found: Counterexample,
     /// The path of the failure file, once it is saved.
     pub(crate) file: Option<String>,
@@ -32,9 +32,9 @@ enum Size {
     Unshrunk,
 }
 
-impl Failure {
-    pub(super) fn new(runner: &'static Runner, way: Way, case: Case, violated: Checked) -> Failure {
-        Failure { found: Counterexample::new(runner, way, case, violated), file: None }
+impl FailedRun {
+    pub(super) fn new(runner: &'static Runner, way: Way, case: Case, violated: Checked) -> FailedRun {
+        FailedRun { found: Counterexample::new(runner, way, case, violated), file: None }
     }
 
     /// Returns the command that shows it again: from its file, or else from its seed.
@@ -80,12 +80,12 @@ impl Row {
     pub(super) fn add_failure(&mut self, case: Case, violated: Checked) {
         let mut checks = self.tally.checks.iter();
         if checks.any(|check| check.name == violated.name && check.lowest_failing == Some(case.seed)) {
-            self.update(Failure::new(self.runner, Way::Seed, case, violated));
+            self.update(FailedRun::new(self.runner, Way::Seed, case, violated));
         }
     }
 
     /// Adds a failure, in place of one that has the same check and was found in the same way.
-    pub(crate) fn update(&mut self, failure: Failure) {
+    pub(crate) fn update(&mut self, failure: FailedRun) {
         let key = self.key_of(&failure);
         match self.failures.binary_search_by_key(&key, |known| self.key_of(known)) {
             Ok(index) => self.failures[index] = failure,
@@ -94,31 +94,31 @@ impl Row {
     }
 
     /// Returns the sort key of `failures`: the index of the check, and then seeds before the search.
-    fn key_of(&self, failure: &Failure) -> (Option<usize>, bool) {
+    fn key_of(&self, failure: &FailedRun) -> (Option<usize>, bool) {
         let check = self.tally.checks.iter().position(|check| check.name == failure.check());
         (check, failure.seed().is_none())
     }
 
     /// Returns the failures, with the most informative one first.
-    pub(crate) fn ranked(&self) -> impl Iterator<Item = &Failure> {
+    pub(crate) fn ranked(&self) -> impl Iterator<Item = &FailedRun> {
         let mut failures = Vec::from_iter(&self.failures);
         failures.sort_by_key(|failure| failure.rank());
         failures.into_iter()
     }
 
     /// Returns the failures that a report shows at length: the first one that has details, or `all` of those.
-    pub(crate) fn told(&self, all: bool) -> impl Iterator<Item = &Failure> {
+    pub(crate) fn told(&self, all: bool) -> impl Iterator<Item = &FailedRun> {
         let count = if all { self.failures.len() } else { 1 };
         self.ranked().filter(|failure| failure.has_details()).take(count)
     }
 
     /// Returns the most informative failure of a check.
-    pub(crate) fn failure_of(&self, check: &str) -> Option<&Failure> {
+    pub(crate) fn failure_of(&self, check: &str) -> Option<&FailedRun> {
         self.ranked().find(|failure| failure.check() == check)
     }
 
     /// Returns the finding of the search.
-    pub(crate) fn searched(&self) -> Option<&Failure> {
+    pub(crate) fn searched(&self) -> Option<&FailedRun> {
         self.failures.iter().find(|failure| failure.seed().is_none())
     }
 

@@ -6,13 +6,13 @@ mod rust;
 #[path = "../support/mod.rs"]
 mod support;
 
-use netsplit_tests::skip;
+use netsplit_tests::{root, skip};
 use snapbox::assert::Action;
 use snapbox::{Assert, Data};
 use std::path::{Path, PathBuf};
 
 fn directory() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/snapshots")
+    root().join("tests/command/snapshots")
 }
 
 /// Compares a report with `expected/NAME.txt`.

@@ -51,7 +51,7 @@ fn errors_name_the_scenario_and_tables_are_looked_for_here() {
     let folder = empty_directory("tables");
     let printed = netsplit_line(&folder, "run paxos_aws --set duration=0").text();
     assert!(!printed.contains("models/scenarios"), "{printed}");
-    let matrix = include_str!("../../consensus/scenarios/aws_rtt_2019.csv");
+    let matrix = include_str!("../../../models/consensus/scenarios/aws_rtt_2019.csv");
     fs::write(folder.join("mine.csv"), matrix).expect("a file");
 
     netsplit_line(&folder, "run paxos_aws --set topology.round_trip_times=mine.csv").assert_code(0);

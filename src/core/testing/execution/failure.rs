@@ -6,7 +6,7 @@ use super::replay::{Replay, Reported};
 use crate::base::time::{Duration, Time};
 use crate::faults::nemesis::Drawn;
 use crate::properties::property::When;
-use crate::replay::finding::{Finding, Trace};
+use crate::replay::finding::{Finding, LeadUp};
 use crate::replay::regressions::with_triggers;
 use crate::replay::report::{Document, ProgressLog, terminal};
 use crate::replay::shrink::{Options, Progress, Shrinking};
@@ -162,7 +162,7 @@ impl Sweep<'_> {
 impl Finding {
     /// Makes its diagram show the numbers of events.
     pub(super) fn numbered(&mut self) -> &Finding {
-        if let Some(Trace::Cause(cause)) = &mut self.trace {
+        if let Some(LeadUp::CausalHistory(cause)) = &mut self.trace {
             cause.diagram.has_numbers = true;
         }
         self
@@ -171,8 +171,8 @@ impl Finding {
     /// Returns the line that replays it. Of a long run, that prints the events which end with the last news of the diagram.
     pub(super) fn how_to_replay(&self, replay: &Replay) -> Document {
         let last = match &self.trace {
-            Some(Trace::Cause(cause)) => cause.diagram.last_news.or(cause.diagram.last_event()),
-            Some(Trace::Account(_)) | None => None,
+            Some(LeadUp::CausalHistory(cause)) => cause.diagram.last_news.or(cause.diagram.last_event()),
+            Some(LeadUp::Account(_)) | None => None,
         };
         replay.document(last.and_then(once::trace_up_to))
     }

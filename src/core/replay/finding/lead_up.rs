@@ -3,7 +3,7 @@
 use crate::base::caught::caught;
 use crate::base::names::Names;
 use crate::observe::account::Entry;
-use crate::observe::cause::Cause;
+use crate::observe::cause::CausalHistory;
 use crate::observe::diagram::Diagram;
 use crate::observe::story::Story;
 use crate::properties::judge::violation_of;
@@ -20,45 +20,50 @@ pub(crate) const MAX_STATE_BYTES: usize = 50_000_000;
 
 /// The events that led to a violation.
 #[derive(Clone)]
-pub enum Trace {
+pub enum LeadUp {
     /// Messages and states.
-    Cause(Box<Cause>),
+    CausalHistory(Box<CausalHistory>),
     /// The actions and the output of programs.
     Account(Vec<Entry>),
 }
 
-impl Trace {
+impl LeadUp {
     /// Repeats a trial up to its violation of `check`. Returns `None` if it has none.
-    pub fn of(experiment: &Experiment<'_>, trial: &Trial<'_>, check: &str, is_shrunk: bool) -> Option<Trace> {
+    pub fn of(
+        experiment: &Experiment<'_>,
+        trial: &Trial<'_>,
+        check: &str,
+        is_shrunk: bool,
+    ) -> Option<LeadUp> {
         let trial = &Trial { stop: Stop::At(check), ..*trial };
         let account = account(experiment, trial, check);
         if !account.is_empty() {
-            return Some(Trace::Account(account));
+            return Some(LeadUp::Account(account));
         }
 
         let is_whole = !is_shrunk && trial.as_case().is_none_or(|case| case.base == Base::Drawn);
         let end = is_whole.then(|| end_of_long_run(experiment, trial, check)).flatten();
-        Some(Trace::Cause(Box::new(end.or_else(|| cause(experiment, trial, check))?)))
+        Some(LeadUp::CausalHistory(Box::new(end.or_else(|| cause(experiment, trial, check))?)))
     }
 
     /// Makes the page and the figure of a recorded run show it.
     pub fn add_to(&self, recording: &mut Recording) {
         match self {
-            Trace::Cause(cause) => recording.cause = Some((**cause).clone()),
-            Trace::Account(entries) => recording.annotations.account.clone_from(entries),
+            LeadUp::CausalHistory(cause) => recording.cause = Some((**cause).clone()),
+            LeadUp::Account(entries) => recording.annotations.account.clone_from(entries),
         }
     }
 }
 
 /// Returns the messages and states that led to the violation.
-pub(super) fn cause(experiment: &Experiment<'_>, trial: &Trial<'_>, check: &str) -> Option<Cause> {
+pub(super) fn cause(experiment: &Experiment<'_>, trial: &Trial<'_>, check: &str) -> Option<CausalHistory> {
     let run = experiment.run(trial, &mut Engine::detach_all).ok()?;
     let violated = violation_of(&run.checks, check)?;
-    Some(Cause::of_trial(experiment, trial, violated))
+    Some(CausalHistory::of_trial(experiment, trial, violated))
 }
 
 /// Returns the last events of a whole run, if following its states would take too long.
-fn end_of_long_run(experiment: &Experiment<'_>, trial: &Trial<'_>, check: &str) -> Option<Cause> {
+fn end_of_long_run(experiment: &Experiment<'_>, trial: &Trial<'_>, check: &str) -> Option<CausalHistory> {
     let sim = caught(|| (experiment.scenario)(trial.seed)).ok()?;
     if sim.programs().are_costly {
         return None;
@@ -81,5 +86,5 @@ fn end_of_long_run(experiment: &Experiment<'_>, trial: &Trial<'_>, check: &str) 
     let breach = violation_of(&run.checks, check)?.breach.as_ref()?;
     let headline = breach.how.lines().next().unwrap_or_default().to_string();
     let steps = Listing::of(&run.sim).text;
-    Some(Cause { headline, check: check.to_string(), steps, diagram, ..Cause::default() })
+    Some(CausalHistory { headline, check: check.to_string(), steps, diagram, ..CausalHistory::default() })
 }

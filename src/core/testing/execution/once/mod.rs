@@ -157,7 +157,7 @@ impl Sweep<'_> {
             let (healed, case) = (healed(experiment, &run.plan, &run.drawn, trial), trial.as_case());
             let ending =
                 Ending { experiment, sim, trace, promises, healed, violated: &violated, memory, case };
-            finding.trace = Some(Trace::Cause(Box::new(ending.cause())));
+            finding.trace = Some(Trace::CausalHistory(Box::new(ending.cause())));
         }
 
         let mut report = finding.numbered().document(true).after("netsplit: ");

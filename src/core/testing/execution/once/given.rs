@@ -10,8 +10,8 @@ use crate::run::experiment::{Run, Stop, Trial, is_built_in};
 use crate::simulation::Engine;
 use crate::sweep::tally::{Allowed, Extent, Tally};
 use crate::testing::Sweep;
-use crate::testing::sweep::place::Place;
-use crate::testing::sweep::replay::Reported;
+use crate::testing::execution::place::Place;
+use crate::testing::execution::replay::Reported;
 
 impl Sweep<'_> {
     /// Runs only this case, in place of the seeds and their faults. The text is that of `NETSPLIT_CASE` in a replay line.
@@ -29,7 +29,7 @@ impl Sweep<'_> {
     }
 
     #[track_caller]
-    pub(in crate::testing::sweep) fn run_given(mut self, reported: &Reported, place: &Place) {
+    pub(in crate::testing::execution) fn run_given(mut self, reported: &Reported, place: &Place) {
         assert!(self.expected.is_none(), "a case cannot expect a violation; use `#[should_panic]`");
         self.budgets.shrink_runs = 0;
         self = self.adapted_to(reported);

@@ -86,7 +86,7 @@ fn nodes(name: &str, names: &Names) -> Result<Vec<NodeId>, String> {
 }
 
 /// Returns the variable that prints a short trace up to a little after an event, unless the default does.
-pub(in crate::testing::sweep) fn trace_up_to(event: u64) -> Option<Variable> {
+pub(in crate::testing::execution) fn trace_up_to(event: u64) -> Option<Variable> {
     let last = event + SHORT / 10;
     (event > SHORT).then(|| (TRACE, format!("{}..{last}", last - SHORT + 1)))
 }

@@ -5,9 +5,9 @@
 use crate::base::fingerprint::fingerprint;
 use crate::observe::trace::{Detail, TEMPLATES, Trace};
 use crate::run::experiment::{Experiment, Trial};
+use crate::testing::execution::place::Place;
+use crate::testing::execution::replay::Replay;
 use crate::testing::harness;
-use crate::testing::sweep::place::Place;
-use crate::testing::sweep::replay::Replay;
 use std::fs;
 use std::path::PathBuf;
 
@@ -34,7 +34,7 @@ fn path(replay: &Replay, place: &Place) -> PathBuf {
 }
 
 /// Runs a failure, and saves its events for its replay.
-pub(in crate::testing::sweep) fn record(
+pub(in crate::testing::execution) fn record(
     experiment: &Experiment<'_>,
     trial: &Trial<'_>,
     replay: &Replay,
