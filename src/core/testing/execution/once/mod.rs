@@ -17,7 +17,7 @@ use crate::base::names::Names;
 use crate::base::warning::warn;
 use crate::faults::fault::FaultPlan;
 use crate::properties::judge::Checked;
-use crate::replay::finding::{Finding, Trace};
+use crate::replay::finding::{Finding, LeadUp};
 use crate::replay::report::{Document, terminal};
 use crate::replay::scene::Ending;
 use crate::run::case::{Case, Failure, as_item};
@@ -157,7 +157,7 @@ impl Sweep<'_> {
             let (healed, case) = (healed(experiment, &run.plan, &run.drawn, trial), trial.as_case());
             let ending =
                 Ending { experiment, sim, trace, promises, healed, violated: &violated, memory, case };
-            finding.trace = Some(Trace::CausalHistory(Box::new(ending.cause())));
+            finding.trace = Some(LeadUp::CausalHistory(Box::new(ending.cause())));
         }
 
         let mut report = finding.numbered().document(true).after("netsplit: ");
