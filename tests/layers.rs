@@ -6,7 +6,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// The directories of `src/core`. Each imports only those before it.
-const LAYERS: [&str; 20] = [
+const LAYERS: [&str; 21] = [
     "base",
     "scheduler",
     "network",
@@ -23,6 +23,7 @@ const LAYERS: [&str; 20] = [
     "run",
     "sweep",
     "replay",
+    "stored",
     "testing",
     "measure",
     "plot",

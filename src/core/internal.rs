@@ -7,13 +7,13 @@ pub use crate::base::fingerprint::Fingerprinter;
 pub use crate::base::variables;
 pub use crate::base::{mask, units};
 pub use crate::faults::fault::failures::flaw_of_failures;
-pub use crate::faults::fault::nesting::NESTS_FROM_ENGINE;
 pub use crate::properties::judge;
 pub use crate::properties::programs::{assertions, ending};
 pub use crate::replay::explain::explanation::{Partial, explain_in_steps};
 pub use crate::replay::{finding, regressions, report};
 pub use crate::run::script::Steps;
 pub use crate::run::{experiment, faults, twice};
+pub use crate::stored::faults::{convert_case, convert_plan};
 #[cfg(feature = "explorer")]
 pub use crate::sweep::timed;
 pub use crate::sweep::{driver, search, seeds, tally};

@@ -99,6 +99,7 @@ mod properties;
 mod replay;
 mod run;
 mod scheduler;
+mod stored;
 mod sweep;
 mod tables;
 mod testing;

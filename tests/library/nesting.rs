@@ -2,6 +2,7 @@
 
 use netsplit::check::shrink::{Case, FaultInterval};
 use netsplit::fault::{Fault, FaultPlan};
+use netsplit::internal::{convert_case, convert_plan};
 use netsplit::prelude::*;
 use netsplit::simulation::time::Time;
 use proptest::prelude::*;
@@ -68,8 +69,8 @@ proptest! {
         let plan = case.plan();
         let was_absent = |now| plan.iter().filter(|it| it.at <= now).last().is_some_and(|it| it.fault.kind().is_some());
         let expected = Vec::from_iter((0..20).map(at).map(was_absent));
-        prop_assert_eq!(&absences(&plan.unnested()), &expected);
-        prop_assert_eq!(&absences(&case.unnested().plan()), &expected);
+        prop_assert_eq!(&absences(&convert_plan(&plan, 6)), &expected);
+        prop_assert_eq!(&absences(&convert_case(&case, 6).plan()), &expected);
     }
 }
 

@@ -16,8 +16,6 @@ pub(crate) mod quantity;
 mod ratio;
 pub(crate) mod runs;
 mod shift;
-#[cfg(feature = "data")]
-mod stored;
 pub(crate) mod theory;
 mod trend;
 pub(crate) mod windows;

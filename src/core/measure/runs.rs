@@ -55,7 +55,7 @@ pub struct Runs {
     pub(super) stale: Counts,
     gauges: Map<String, GaugeCounts>,
     /// The faults that occurred at the same time in every run.
-    #[cfg_attr(feature = "data", serde(default, deserialize_with = "super::stored::bands"))]
+    #[cfg_attr(feature = "data", serde(default, deserialize_with = "crate::stored::bands::deserialize"))]
     bands: Option<Vec<Band>>,
     /// The deadline of the runs that were saved without `deadlines`.
     deadline: Option<Duration>,

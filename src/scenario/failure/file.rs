@@ -4,9 +4,9 @@
 //! drawn. It stays reproducible when the scenario file changes, or the way in which a nemesis draws faults. Of executables,
 //! it contains only hashes, and of secrets only their sources and hashes.
 
+use super::NO_DIGEST;
 use super::redaction::{Redaction, Restoration};
 use super::secret_files::SecretFiles;
-use super::{NO_DIGEST, engine_7};
 use crate::executables::Executables;
 use crate::file::nodes::{attachable, toml_string};
 use crate::file::overrides::Setting;
@@ -16,13 +16,14 @@ use crate::file::{Matrix, Scenario, read_text, shipped};
 use crate::models::{Models, Registry};
 use crate::page::{of_case, whole};
 use crate::runner::{Finished, Observe, Runner, check_plan, reason};
+use crate::stored;
 use crate::trust::{Boundary, Refusal, Resource};
 use anyhow::{Context, Result, anyhow, bail};
 use netsplit::check::shrink::{Case, Failure};
 use netsplit::fault::FaultPlan;
-use netsplit::internal::NESTS_FROM_ENGINE;
 use netsplit::internal::experiment::{Faults, Trial};
 use netsplit::internal::judge::{CheckKind, Checked, first_violated};
+use netsplit::internal::{convert_case, convert_plan};
 use netsplit::simulation::page::Run;
 use netsplit::simulation::time::Time;
 use serde::{Deserialize, Serialize};
@@ -377,9 +378,7 @@ impl FailureFile {
         let parsed =
             serde_json::from_value(json).map_err(|error| anyhow!("{}: {error}; {EXPECTED}", place(1)));
         let mut file: FailureFile = parsed?;
-        if file.engine <= 7 {
-            file.text = engine_7::convert(&file.text);
-        }
+        file.text = stored::convert_text(&file.text, file.engine);
         file.elsewhere = file.secret_files.elsewhere(file.directory());
         Ok(file)
     }
@@ -461,11 +460,9 @@ impl Saved {
         let parse = |lines: String| {
             lines.parse::<Case>().or_else(|_| crate::names::with_ids(&lines, &runner.names).parse())
         };
-        let mut case = lines.map(parse).transpose().with_context(|| format!("{name}, in its shrunk case"))?;
-        if file.engine < NESTS_FROM_ENGINE {
-            file.plan = file.plan.unnested();
-            case = case.as_ref().map(Case::unnested);
-        }
+        let case = lines.map(parse).transpose().with_context(|| format!("{name}, in its shrunk case"))?;
+        let case = case.map(|case| convert_case(&case, file.engine));
+        file.plan = convert_plan(&file.plan, file.engine);
 
         runner.model.check_saved(&runner.scenario)?;
         check_plan(&file.plan, (runner.experiment.scenario)(file.seed).world())?;

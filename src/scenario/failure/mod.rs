@@ -1,6 +1,5 @@
 //! The one way from a violated run to its finding, its failure file and its page.
 
-mod engine_7;
 pub mod file;
 mod redaction;
 mod secret_files;

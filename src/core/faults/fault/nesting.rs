@@ -1,6 +1,6 @@
 //! Overlapping faults of one node nest: it is down until its last crash ends, and paused until its last pause ends.
 
-use super::{Fault, FaultPlan, PlannedFault};
+use super::Fault;
 use crate::base::node::NodeId;
 use crate::base::sorted::Map;
 
@@ -40,22 +40,3 @@ impl Nesting {
         }
     }
 }
-
-impl FaultPlan {
-    /// Converts a plan of an [earlier engine](NESTS_FROM_ENGINE), in which the first repair of a node ended all its faults.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn unnested(&self) -> FaultPlan {
-        let (mut plan, mut nesting) = (FaultPlan::default(), Nesting::default());
-        for PlannedFault { at, fault } in self.iter() {
-            for _ in 0..nesting.depth(fault).max(1) {
-                nesting.admit(fault);
-                plan.add(*at, fault.clone());
-            }
-        }
-        plan
-    }
-}
-
-/// The first engine in which faults nest.
-pub const NESTS_FROM_ENGINE: u32 = 7;

@@ -162,23 +162,6 @@ impl Case {
         plan
     }
 
-    /// Like [`FaultPlan::unnested`]. The faults keep their places.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn unnested(&self) -> Case {
-        let mut case = self.clone();
-        for (place, interval) in case.faults.iter_mut().enumerate() {
-            let repair @ Some(Fault::Restart(_) | Fault::Resume(_)) = interval.fault.repair() else {
-                continue;
-            };
-            let alike = self.faults.iter().zip(0..).filter(|(other, _)| other.fault.repair() == repair);
-            // At equal times, the order of the faults decides.
-            let ends = alike.filter_map(|(other, index)| Some((other.until?, index)));
-            interval.until = ends.filter(|end| *end >= (interval.at, place)).min().map(|(until, _)| until);
-        }
-        case
-    }
-
     /// Returns the time of the last fault or repair, and that of the last operation that it lists.
     pub(crate) fn last_times(&self) -> [Option<Time>; 2] {
         let faults = self.faults.iter().map(|interval| interval.until.unwrap_or(interval.at));

@@ -3,19 +3,19 @@
 //! The failure files of the command have another format: they contain the scenario, which a Rust test has only as code.
 //!
 //! A file names its test, and the sweep in that test. If it does not fit that sweep, the test fails. Other sweeps of the test run
-//! the recorded case if it fits them. Files of version 0.1.0 name no sweep, so they must fit the first one.
+//! the recorded case if it fits them. A [bare](is_bare) file names no sweep, so it must fit the first one.
 
 use super::place::{Place, as_file_name};
 use super::replay::{Reported, is_generated};
 use crate::base::caught::caught;
 use crate::base::sorted::Set;
-use crate::faults::fault::nesting::NESTS_FROM_ENGINE;
 use crate::replay::finding::{Finding, headline_with};
 use crate::replay::regressions::{Again, Kept, Misfit, field, lines, one_line};
 use crate::replay::report::{Document, terminal};
 use crate::run::experiment::Experiment;
 use crate::run::variables::{CASE, KEEP, is_set};
 use crate::simulation::Engine;
+use crate::stored::kept::{convert, is_bare};
 use crate::sweep::tally::Extent;
 use crate::testing::Sweep;
 use crate::testing::harness::{self, Test};
@@ -28,11 +28,6 @@ pub(super) const UNNAMED: &str = "the sweep runs in a thread without the name of
 
 /// The number of a line of a file, and what is wrong with it.
 type Flaw = (usize, String);
-
-/// Returns whether a text has the format of version 0.1.0.
-fn is_old(text: &str) -> bool {
-    field(text, "seed").is_some() && ["sweep", "time", "when"].iter().all(|word| field(text, word).is_none())
-}
 
 /// Returns how the names of the files of a test begin.
 pub(super) fn prefix(test: &str) -> String {
@@ -141,8 +136,8 @@ impl Sweep<'_> {
                 Ok(None) => _ = passed().insert(path.clone()),
                 Ok(Some(failure)) => terminal::fail(&failure.after("netsplit: ")),
                 Err(_) if is_own == Some(false) => {}
-                Err(_) if is_old(text) && passed().contains(path) => {}
-                Err((line, problem)) if is_old(text) => panic!(
+                Err(_) if is_bare(text) && passed().contains(path) => {}
+                Err((line, problem)) if is_bare(text) => panic!(
                     "netsplit: {file}:{line}: {problem}\nCorrect this kept failure, or delete it. If it is of a later sweep, add a \
                      line such as `sweep 2 in {}`.",
                     place.source.file_name().unwrap_or_default().display()
@@ -158,10 +153,7 @@ impl Sweep<'_> {
         let seed = field(text, "seed").and_then(|seed| seed.parse().ok()).unwrap_or_default();
         let sim = set_up(&self.experiment, seed).map_err(|problem| (1, problem))?;
         let mut kept = Kept::read(text, sim.world()).map_err(|error| (error.line, error.problem))?;
-        if field(text, "engine").and_then(|it| it.parse().ok()).is_some_and(|it: u32| it < NESTS_FROM_ENGINE)
-        {
-            kept.case = kept.case.unnested();
-        }
+        convert(&mut kept, text);
         Ok(kept)
     }
 
@@ -201,7 +193,7 @@ impl Sweep<'_> {
             );
         }
         let mut kept = self.read_kept(text)?;
-        if is_old(text) {
+        if is_bare(text) {
             kept = Kept::new(&self.experiment, &kept.recorded(), &kept.property)
                 .map_err(|misfit| locate(text, misfit))?;
         }
@@ -219,7 +211,7 @@ impl Sweep<'_> {
         {
             return Ok(Some(format!("{} is {}", path.display(), self.describe_gap(gap)).into()));
         }
-        if is_old(text) && is_set(KEEP) {
+        if is_bare(text) && is_set(KEEP) {
             let same = again.as_ref().filter(|again| one_line(&again.check.name) == kept.property);
             let case = same.map_or(&kept.case, |again| &again.case);
             self.upgrade(path, place, case, &kept.property, field(text, "how").unwrap_or_default());

@@ -1,4 +1,4 @@
-//! Converts the saved measures of earlier releases on reading.
+//! Converts the bands of faults in saved runs, which had only labels up to engine 10.
 
 use crate::base::time::Time;
 use crate::observe::metrics::{Band, BandKind, BandTarget};
@@ -17,7 +17,7 @@ enum StoredBand {
     },
 }
 
-pub(super) fn bands<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Vec<Band>>, D::Error> {
+pub(crate) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Vec<Band>>, D::Error> {
     let stored = Option::<Vec<StoredBand>>::deserialize(deserializer)?;
     stored.map(|bands| bands.into_iter().map(convert_band).collect()).transpose()
 }

@@ -1,0 +1,6 @@
+//! Converts what earlier releases have stored, when it is read.
+
+#[cfg(all(feature = "plot", feature = "data"))]
+pub(crate) mod bands;
+pub(crate) mod faults;
+pub(crate) mod kept;
