@@ -47,6 +47,7 @@ pub mod figures {
     pub use crate::measure::counts::{estimate_cells, share_text};
     pub use crate::measure::examples::Examples;
     pub use crate::measure::fold::{Folded, Folding, Wanted};
+    pub use crate::measure::of_sweep::RunsOfSweep;
     pub use crate::measure::theory::Theory;
     pub use crate::measure::windows::default_window;
     pub use crate::plot::basis::Basis;

@@ -10,6 +10,7 @@ pub(crate) mod fold;
 pub(crate) mod grouping;
 pub(crate) mod groups;
 mod levels;
+pub(crate) mod of_sweep;
 pub(crate) mod pool;
 mod pooled;
 pub(crate) mod quantity;

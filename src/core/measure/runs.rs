@@ -44,7 +44,7 @@ pub struct Runs {
     #[cfg_attr(feature = "data", serde(default))]
     pub(super) spread: Spread,
     /// The number of operations of all runs.
-    operations: u64,
+    pub(super) operations: u64,
     latencies: Counts,
     percentiles: [Counts; 3],
     pub(super) load: Counts,
@@ -132,37 +132,9 @@ impl Runs {
         Runs { counted, ..self }
     }
 
-    /// Sets the variables that reference curves can use. They are neither merged nor serialized.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn with_variables(self, variables: Variables) -> Runs {
-        Runs { variables, ..self }
-    }
-
-    /// Says that zero stands for infinity in a varied key, such as `no limit`. That is neither merged nor serialized.
-    #[doc(hidden)]
-    pub fn set_unlimited(&mut self, key: &str, words: &str) {
-        self.unlimited.insert(key.to_string(), words.to_string());
-    }
-
-    /// Says that these values of a varied key are names, which figures draw as typed. They are neither merged nor serialized.
-    #[doc(hidden)]
-    pub fn add_given_names(&mut self, names: &[String]) {
-        self.given_names.extend_from_slice(names);
-    }
-
     /// Sets the words that the models of the sweep declare. They are neither merged nor serialized.
     pub fn set_words(&mut self, words: &Words) {
         self.words = words.clone();
-    }
-
-    /// Sets what theory predicts. It is neither merged nor serialized.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn with_theory(self, theory: Theory) -> Runs {
-        let theory =
-            self.pooled.method.types.as_deref().map_or(theory.clone(), |types| theory.of_types(types));
-        Runs { theory, ..self }
     }
 
     /// Fills an empty summary with a run that is measured until `end`.
@@ -261,12 +233,6 @@ impl Runs {
         }
     }
 
-    /// Returns whether all runs have kept their values over time.
-    #[doc(hidden)]
-    pub fn has_windows(&self) -> bool {
-        self.window.is_some()
-    }
-
     fn add_deadlines(&mut self, others: Deadlines) {
         self.deadlines = Some(self.deadlines().unwrap_or(others).join(others));
     }
@@ -277,12 +243,6 @@ impl Runs {
             return Some(Deadlines::only(self.deadline.unwrap_or(Duration::MAX)));
         }
         self.deadlines
-    }
-
-    /// Returns whether a version with another definition of availability saved any operations.
-    #[doc(hidden)]
-    pub fn has_earlier_availability(&self) -> bool {
-        self.operations > 0 && self.pooled.runs_by_deadline < self.pooled.runs
     }
 
     fn add_bands(&mut self, others: &[Band]) {

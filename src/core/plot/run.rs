@@ -14,6 +14,7 @@ use super::windows;
 use crate::base::time::{Duration, Time, format_span, nanoseconds_of};
 use crate::base::units::significant;
 use crate::base::variables::Variables;
+use crate::measure::of_sweep::RunsOfSweep;
 use crate::measure::quantity::Measure;
 use crate::measure::runs::Runs;
 use crate::measure::windows::widened;

@@ -9,6 +9,7 @@ use crate::system::output::Directory;
 use crate::system::terminal::{program, quoted, report};
 use anyhow::{Context, Result, ensure};
 use netsplit::internal::figures;
+use netsplit::internal::figures::RunsOfSweep;
 use netsplit::internal::figures::SweepData;
 use netsplit::plot::{Drawing, Measure, Plot};
 use netsplit::simulation::time::Time;

@@ -12,6 +12,7 @@ use crate::system::terminal::say_aside;
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use netsplit::check::seeds::Part;
 use netsplit::internal::figures::Examples;
+use netsplit::internal::figures::RunsOfSweep;
 use netsplit::internal::tally::Tally;
 use netsplit::process::fingerprint;
 use netsplit_scenario::internal::file::Scenario;

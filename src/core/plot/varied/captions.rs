@@ -4,6 +4,7 @@ use super::compare::lacks_latencies;
 use super::data::SweepData;
 use super::warning::Warning;
 use crate::base::units::in_words;
+use crate::measure::of_sweep::RunsOfSweep;
 use crate::measure::quantity::Measure;
 use crate::measure::runs::Runs;
 use crate::plot::basis::Basis;

@@ -7,6 +7,7 @@ use crate::commands::sweep::plan::Plan;
 use crate::commands::sweep::row_input::{RowInput, Values};
 use crate::commands::sweep::{choice, comparison, theory};
 use anyhow::{Result, bail};
+use netsplit::internal::figures::RunsOfSweep;
 use netsplit::internal::figures::{Examples, Key, Theory};
 use netsplit::plot::Runs;
 use netsplit_scenario::Models;
