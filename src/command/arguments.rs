@@ -6,7 +6,7 @@ use crate::results::failure::watch_seed;
 use crate::settings::{Settings, contradiction, flags, warn_of_overridden, warn_of_parameters};
 use crate::system::memory;
 use crate::system::progress::preparing;
-use crate::system::terminal::{program, quoted, quoted_path};
+use crate::system::terminal::{program, quoted, quoted_path, warn_once};
 use anyhow::{Context, Result, bail, ensure};
 use netsplit::check::shrink::Options as Search;
 use netsplit::internal::Budgets;
@@ -16,28 +16,28 @@ use netsplit_scenario::internal::file::overrides::{SHORT_KEYS, Setting};
 use netsplit_scenario::internal::file::{Scenario, read_text};
 use netsplit_scenario::internal::models::Registry;
 use netsplit_scenario::internal::runner::{Observe, Runner};
-use serde::{Deserialize, Serialize};
+use netsplit_scenario::internal::stored::StoredScenario;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::thread;
 
 /// A scenario and changes to it.
-#[derive(Clone, clap::Args, Serialize, Deserialize)]
+#[derive(Clone, clap::Args)]
 pub(crate) struct ScenarioArguments {
     /// A model (paxos), a subject (2pc, cap) or a scenario of `netsplit list`; or a scenario, compose or failure file
     pub(crate) scenario: PathBuf,
     #[command(flatten)]
     pub(crate) set: Settings,
-    // The file of a part cannot give consent.
     #[command(flatten)]
-    #[serde(skip)]
     pub(crate) consent: Consent,
     /// Whether they come from a saved sweep, which must open even if a table is refused today.
     #[arg(skip)]
-    #[serde(skip)]
     pub(crate) is_saved: bool,
     #[arg(skip = Rules::FollowingTimers)]
-    #[serde(default)]
     pub(crate) rules: Rules,
+    /// The scenario that a saved sweep contains, which takes the place of the named one.
+    #[arg(skip)]
+    pub(crate) stored: Option<Arc<StoredScenario>>,
 }
 
 impl ScenarioArguments {
@@ -45,8 +45,9 @@ impl ScenarioArguments {
     pub(crate) fn read(&self, models: &Models, varied: &[(String, String)]) -> Result<Scenario> {
         let varied = varied.iter().map(|(key, value)| Setting::new("--vary", &format!("{key}={value}")));
         let settings: Vec<Setting> = Setting::all(&self.set.0).into_iter().chain(varied).collect();
-        let read = |settings: &[Setting]| {
-            resolve::read(models, &self.scenario, settings, self.rules, &self.consent, self.is_saved)
+        let read = |settings: &[Setting]| match &self.stored {
+            Some(stored) => self.rules.apply(models, settings, &|it| stored.scenario(models, it, &warn_once)),
+            None => resolve::read(models, &self.scenario, settings, self.rules, &self.consent, self.is_saved),
         };
         let mut scenario = read(&settings)?;
         scenario.drop_words_if_changed();

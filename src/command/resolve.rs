@@ -26,14 +26,30 @@ pub(crate) enum Named {
 }
 
 /// How settings change a scenario.
-#[derive(Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Rules {
-    /// Those of sweeps that engine 9 or earlier has saved: timers are fixed, and a key of a table resets its other keys.
-    #[default]
-    Released,
+    /// Timers are fixed, and a key of a table resets its other keys. Only saved sweeps have these.
+    #[serde(rename = "released")]
+    AsWritten,
     FixedTimers,
     FollowingTimers,
+}
+
+impl Rules {
+    /// Calls `read` with the settings that `settings` stand for.
+    pub(crate) fn apply(
+        self,
+        models: &Models,
+        settings: &[Setting],
+        read: &dyn Fn(&[Setting]) -> Result<Scenario>,
+    ) -> Result<Scenario> {
+        match self {
+            Rules::AsWritten => with_short_keys_as_written(models, settings, read),
+            Rules::FixedTimers => with_short_keys(models, settings, read),
+            Rules::FollowingTimers => with_following_times(models, settings, read),
+        }
+    }
 }
 
 /// Looks for a file, a built-in scenario, a model and the subject of a lesson, in this order.
@@ -87,24 +103,19 @@ pub(crate) fn read(
 ) -> Result<Scenario> {
     let named = resolve(models, name)?;
     let is_saved = is_saved || matches!(named, Named::Failure(_));
-    let with_settings = match rules {
-        Rules::Released => with_short_keys_as_written,
-        Rules::FixedTimers => with_short_keys,
-        Rules::FollowingTimers => with_following_times,
-    };
 
     let typed = name.display().to_string();
     let (scenario, meaning) = match named {
         Named::Scenario(file) => {
             let source = Source::read(&file)?;
-            let scenario = with_settings(models, settings, &|settings| read_source(&source, settings))?;
+            let scenario = rules.apply(models, settings, &|settings| read_source(&source, settings))?;
             let meaning = format!("the scenario {}", scenario.name);
             (scenario, (file.file_stem() != name.file_stem()).then_some(meaning))
         }
         Named::Model(model) => {
             let meaning =
                 format!("the model with its defaults; `netsplit list {model}` shows them, and its scenarios");
-            (with_settings(models, settings, &|settings| of_model(model, settings))?, Some(meaning))
+            (rules.apply(models, settings, &|settings| of_model(model, settings))?, Some(meaning))
         }
         Named::Failure(file) => {
             // It keeps the timers that it ran with.

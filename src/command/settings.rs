@@ -7,7 +7,6 @@ use netsplit_scenario::internal::file::changes::is_same;
 use netsplit_scenario::internal::file::overrides::{ADD_FAULT, path_of};
 use netsplit_scenario::internal::file::{Content, Scenario};
 use netsplit_scenario::internal::models::AnyModel;
-use serde::{Deserialize, Serialize};
 
 #[derive(Args)]
 struct Flags {
@@ -32,7 +31,7 @@ struct Flags {
 }
 
 /// Changes of a scenario as `KEY=VALUE`, in the order in which they apply.
-#[derive(Clone, Serialize, Deserialize)]
+#[derive(Clone)]
 pub(crate) struct Settings(pub(crate) Vec<String>);
 
 impl Settings {

@@ -42,6 +42,11 @@ pub mod short_forms {
     pub use crate::short_forms::*;
 }
 
+#[cfg(feature = "plot")]
+pub mod stored {
+    pub use crate::stored::*;
+}
+
 pub mod trust {
     pub use crate::trust::*;
 }

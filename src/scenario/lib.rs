@@ -36,6 +36,7 @@ mod page;
 #[allow(missing_docs, missing_debug_implementations, reason = "internal")]
 mod runner;
 mod short_forms;
+#[cfg(feature = "plot")]
 mod stored;
 mod timer;
 #[allow(missing_docs, reason = "internal")]

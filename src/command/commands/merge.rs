@@ -5,11 +5,13 @@ use super::sweep::plan::Plan;
 use super::sweep::row::{Figures, Row};
 use crate::Exit;
 use crate::arguments::PlotOptions;
-use crate::commands::sweep::part::{FINISHED, Progress, parts_in};
+use crate::commands::sweep::part::{FINISHED, parts_in, scenarios_of};
 use crate::commands::sweep::results::ReportOptions;
 use crate::commands::sweep::state::Shared;
 use crate::commands::sweep::{figures, question, running};
 use crate::consent::Consent;
+use crate::stored::fingerprints::{EARLIER_TIMES, may_have_other_times};
+use crate::stored::header::Header;
 use crate::system::interrupt;
 use crate::system::output::say_written;
 use crate::system::terminal::say_aside;
@@ -41,14 +43,14 @@ pub(crate) fn merge(models: &Models, options: &Options) -> Result<Exit> {
     if let [directory] = &paths[..]
         && directory.is_dir()
         && parts_in(directory)?.is_empty()
-        && let Some(finished) = Progress::read(&directory.join(FINISHED))?
+        && let Some(finished) = Header::read(&directory.join(FINISHED))?
     {
         return redraw(models, directory, &finished, options);
     }
-    let mut parts: BTreeMap<u64, (PathBuf, Progress)> = BTreeMap::new();
+    let mut parts: BTreeMap<u64, (PathBuf, Header)> = BTreeMap::new();
     for path in files(&paths)? {
         inputs::record(&path);
-        let Some(progress) = Progress::read(&path)? else { continue };
+        let Some(progress) = Header::read(&path)? else { continue };
         if let Some((first, other)) = parts.values().next() {
             progress.check_same(&path, other, &first.display().to_string())?;
         }
@@ -62,7 +64,7 @@ pub(crate) fn merge(models: &Models, options: &Options) -> Result<Exit> {
         parts.insert(progress.part, (path, progress));
     }
     // Parts from other machines may name a file that only those have.
-    let has_scenario = |(_, part): &&(PathBuf, Progress)| part.plan().input.scenario.is_file();
+    let has_scenario = |(_, part): &&(PathBuf, Header)| part.sweep.command.scenario.is_file();
     let sample = parts.values().find(has_scenario).or(parts.values().next());
     let (first, sample) = sample.context("there is no part among these files and directories")?;
     let (ref plan, mut rows) = restore(models, first, sample, &options.consent, &options.report.plots)?;
@@ -102,7 +104,7 @@ pub(crate) fn merge(models: &Models, options: &Options) -> Result<Exit> {
 }
 
 /// Draws the figures of the finished sweep in `directory` without any run, by default into the same directory.
-fn redraw(models: &Models, directory: &Path, finished: &Progress, options: &Options) -> Result<Exit> {
+fn redraw(models: &Models, directory: &Path, finished: &Header, options: &Options) -> Result<Exit> {
     let Options { report: options, consent, .. } = options;
     let path = directory.join(FINISHED);
     ensure!(!options.json, "{}: this sweep is finished; its JSON is in summary.json", directory.display());
@@ -141,34 +143,36 @@ fn redraw(models: &Models, directory: &Path, finished: &Progress, options: &Opti
     Ok(Exit::Success)
 }
 
-/// Returns the plan of a saved sweep, and its rows without runs. Fails if its scenario has changed.
+/// Returns the plan of a saved sweep, and its rows without runs.
+///
+/// It prefers the scenario as it is now, whose titles and figures may have been edited.
 fn restore(
     models: &Models,
     path: &Path,
-    saved: &Progress,
+    saved: &Header,
     consent: &Consent,
     plots: &PlotOptions,
 ) -> Result<(Plan, Vec<Row>)> {
-    let check_same = |plan: &Plan, rows: &[Row]| {
-        saved.check_same(path, &Progress::new(plan, rows, saved.part())?, "the scenario as it is now")
-    };
+    let mut plan = Plan::of_stored(&saved.sweep.command);
+    plan.input.consent = consent.clone();
 
-    let mut plan = saved.plan().with_consent(consent);
-    plan.input.is_saved = true;
     let changed = match plan.rows(models, Figures::Later, plots) {
-        Ok(rows) => match check_same(&plan, &rows) {
-            Ok(()) => return Ok((plan, rows)),
-            Err(_) if saved.may_have_other_times(&rows) => Ok(rows),
+        Ok(rows) => match compare(path, saved, &plan, &rows) {
+            Ok(now) if saved.has_other_values(&now) => return as_saved(models, path, saved, &plan, plots),
+            Ok(_) => return Ok((plan, rows)),
+            Err(_) if may_have_other_times(&saved.sweep, &scenarios_of(&rows)) => Ok(rows),
             Err(error) => Err(error),
         },
         Err(error) => Err(error),
     };
+    if !saved.scenarios.is_empty() {
+        return as_saved(models, path, saved, &plan, plots);
+    }
 
-    // Up to version 0.1.3, the times of `mm1` did not follow its service time.
     let mut earlier = plan.clone();
-    earlier.input.set.0.push("times_follow={}".to_string());
+    earlier.input.set.0.push(EARLIER_TIMES.to_string());
     if let Ok(rows) = earlier.rows(models, Figures::Later, plots)
-        && check_same(&earlier, &rows).is_ok()
+        && compare(path, saved, &earlier, &rows).is_ok()
     {
         return Ok((earlier, rows));
     }
@@ -176,6 +180,30 @@ fn restore(
     let rows = changed?;
     let why = "the scenario has changed, or an earlier version read other times from its tables";
     say_aside(&format!("warning: {}: {why}; these are the saved results", path.display()));
+    Ok((plan, rows))
+}
+
+/// Returns the header that these rows would have. Fails if their scenario is not the saved one.
+fn compare(path: &Path, saved: &Header, plan: &Plan, rows: &[Row]) -> Result<Header> {
+    let now = Header::new(plan, rows, saved.part())?;
+    saved.check_identity(path, &now, "the scenario as it is now")?;
+    Ok(now)
+}
+
+/// Like [`restore`], with the scenarios and the values that the file contains.
+fn as_saved(
+    models: &Models,
+    path: &Path,
+    saved: &Header,
+    plan: &Plan,
+    plots: &PlotOptions,
+) -> Result<(Plan, Vec<Row>)> {
+    let plan = plan.as_saved(saved);
+    let rows = plan.rows(models, Figures::Later, plots)?;
+    say_aside(&format!(
+        "note: {}: the scenario or a default has changed; using the saved one",
+        path.display()
+    ));
     Ok((plan, rows))
 }
 

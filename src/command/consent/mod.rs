@@ -53,7 +53,7 @@ impl Consent {
         if let Some(request) = request {
             self.ask(&request).with_context(|| path.display().to_string())?;
         }
-        file.scenario_text()
+        file.scenario_text(models)
     }
 
     fn ask(&self, request: &str) -> Result<()> {

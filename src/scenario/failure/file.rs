@@ -1,7 +1,7 @@
 //! Failure files: a violated run with everything that it depends on.
 //!
-//! A file contains the scenario after `--set`, the matrix of round-trip times, the seed, and the faults as they were
-//! drawn. It stays reproducible when the scenario file changes, or the way in which a nemesis draws faults. Of executables,
+//! A file contains the scenario after `--set`, its defaults, the matrix of round-trip times, the seed, and the faults as they
+//! were drawn. It stays reproducible when the scenario file changes, a default, or the way in which a nemesis draws faults. Of executables,
 //! it contains only hashes, and of secrets only their sources and hashes.
 
 use super::NO_DIGEST;
@@ -16,7 +16,7 @@ use crate::file::{Matrix, Scenario, read_text, shipped};
 use crate::models::{Models, Registry};
 use crate::page::{of_case, whole};
 use crate::runner::{Finished, Observe, Runner, check_plan, reason};
-use crate::stored;
+use crate::stored::{self, Values};
 use crate::trust::{Boundary, Refusal, Resource};
 use anyhow::{Context, Result, anyhow, bail};
 use netsplit::check::shrink::{Case, Failure};
@@ -34,7 +34,7 @@ use std::fs::File;
 use std::io::Read;
 use std::path::{Path, PathBuf};
 
-const VERSION: u64 = 2;
+const VERSION: u64 = 3;
 const FORMAT: &str = "netsplit failure";
 const REASON_WITH_SECRETS: &str = "the reason is not saved, because the scenario has secrets";
 
@@ -48,6 +48,8 @@ pub struct FailureFile {
     pub scenario: String,
     /// The text of the scenario.
     text: String,
+    #[serde(default, skip_serializing_if = "Values::is_empty")]
+    values: Values,
     matrix: Option<Matrix>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     programs: Option<Executables>,
@@ -115,6 +117,7 @@ impl FailureFile {
             engine: netsplit::ENGINE,
             scenario: scenario.name.clone(),
             text,
+            values: Values::of(&*runner.model, scenario),
             matrix,
             programs: runner.model.executables(scenario),
             secrets: Vec::new(),
@@ -254,6 +257,17 @@ impl FailureFile {
         Ok(Matrix { file: path.display().to_string(), text: read_text(&path, what)? })
     }
 
+    /// States in its scenario the values whose defaults have changed since it was saved.
+    fn keep_values(&mut self, models: &Models) -> Result<()> {
+        if self.values.is_empty() {
+            return Ok(());
+        }
+        let (scenario, _) = self.scenario(models, &[])?;
+        let today = Values::of(&*models.of(&scenario)?, &scenario);
+        self.text = self.values.state_changed(&self.text, &today)?;
+        Ok(())
+    }
+
     /// Parses the scenario, and lists what its nodes would read.
     fn scenario(&self, models: &Models, settings: &[Setting]) -> Result<(Scenario, BTreeSet<Resource>)> {
         self.scenario_in(self.directory(), models, settings)
@@ -320,8 +334,11 @@ impl FailureFile {
         FailureFile::parse(&path.display().to_string(), &read_text(path, "the failure file")?)
     }
 
-    /// Returns the text of its scenario, with its seed and the timers that it ran with.
-    pub fn scenario_text(&self) -> Result<String> {
+    /// Returns the text of its scenario, with its seed and the values that it ran with.
+    pub fn scenario_text(mut self, models: &Models) -> Result<String> {
+        // A scenario that does not run here, as without its programs, is still printed.
+        _ = self.keep_values(models);
+
         let seed = Setting::all(&[format!("seed={}", self.seed)]);
         let text = Scenario::text_with(&self.scenario, self.text.clone(), &seed)?.to_string();
 
@@ -370,7 +387,13 @@ impl FailureFile {
             bail!("{}: {EXPECTED}", place(1));
         }
         match json.get("version").and_then(serde_json::Value::as_u64) {
-            Some(VERSION) => {}
+            Some(stored::FIRST_FAILURE_VERSION..=VERSION) => {}
+            Some(later) if later > VERSION => {
+                bail!(
+                    "{}: a later netsplit saved this file, in version {later}; upgrade to read it",
+                    place(1)
+                )
+            }
             Some(other) => bail!("{}: unsupported version {other}; expected version {VERSION}", place(1)),
             None => bail!("{}: missing key \"version\"; {EXPECTED}", place(1)),
         }
@@ -446,6 +469,7 @@ impl Saved {
             restoration = Restoration::read(&file.secrets, file.directory()).with_context(inner)?;
             file.restore(&restoration).with_context(inner)?;
         }
+        file.keep_values(models).with_context(inner)?;
         let (mut scenario, reads) = file.scenario(models, &[]).with_context(inner)?;
         admit(reads)?;
         scenario.boundary = Some(boundary);

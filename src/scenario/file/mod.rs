@@ -112,6 +112,8 @@ pub struct Scenario {
     pub env_files: Vec<PathBuf>,
     /// The files of its tables, except for reference curves.
     pub(crate) table_files: Vec<PathBuf>,
+    /// How it names each of these. Empty if it was given as text.
+    pub(crate) table_names: Vec<String>,
     /// The values that stay out of its failure files, besides those of [`private`] files.
     pub secrets: secrets::Values,
     /// The values that have replaced the placeholders of its failure file.

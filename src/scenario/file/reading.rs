@@ -39,7 +39,7 @@ impl Scenario {
         check_placeholders(&document, &file)?;
 
         let directory = path.parent().unwrap_or(Path::new(""));
-        let files = NamedFiles { directory, paths: RefCell::default() };
+        let files = NamedFiles { directory, names: RefCell::default(), paths: RefCell::default() };
         let mut scenario = Scenario::parse_with_tables(
             file,
             name,
@@ -49,6 +49,7 @@ impl Scenario {
             Some(directory),
         )?;
         scenario.table_files = files.paths.borrow().clone();
+        scenario.table_names = files.names.take();
 
         #[cfg(feature = "plot")]
         {
@@ -119,6 +120,7 @@ impl Scenario {
             is_from_compose: false,
             env_files: Vec::new(),
             table_files: Vec::new(),
+            table_names: Vec::new(),
             secrets: secrets::Values::default(),
             restored: secrets::Values::default(),
             stored_text: String::new(),
@@ -151,6 +153,7 @@ impl Scenario {
 /// Reads the files that a scenario names, and records their paths.
 struct NamedFiles<'d> {
     directory: &'d Path,
+    names: RefCell<Vec<String>>,
     paths: RefCell<Vec<PathBuf>>,
 }
 
@@ -159,6 +162,7 @@ impl NamedFiles<'_> {
         let path = shipped::table(self.directory, named);
         let text = read_text(&path, what)?;
         let file = path.display().to_string();
+        self.names.borrow_mut().push(named.to_string());
         self.paths.borrow_mut().push(path);
         Ok(Matrix { file, text })
     }

@@ -56,6 +56,7 @@ mod same_in_rust;
 mod shipped;
 mod slides;
 mod space_time;
+mod stored;
 #[path = "../support/mod.rs"]
 mod support;
 mod sweep;

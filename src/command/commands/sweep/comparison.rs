@@ -15,7 +15,7 @@ use std::collections::{BTreeMap, BTreeSet};
 /// Returns the inputs of the rows with these values.
 pub(super) fn inputs(plan: &Plan, models: &Models, rows: &[Values]) -> Result<Vec<RowInput>> {
     let mut inputs = Vec::from_iter(rows.iter().map(|values| plan.input_of(values)));
-    if plan.input.rules == Rules::Released {
+    if plan.input.rules == Rules::AsWritten {
         inputs.iter_mut().for_each(|row| row.keep_timers(models));
         return Ok(inputs);
     }

@@ -10,7 +10,7 @@ use netsplit_scenario::internal::runner::Finished;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// The files of parts store it, so its serialized form is released.
+/// The files of parts store it, so its keys are part of [their format](crate::stored::header::FORMAT).
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Measured {
     pub(crate) operations: Operations,

@@ -33,6 +33,7 @@ mod values;
 mod verdicts;
 
 use crate::Exit;
+use crate::stored::header::Header;
 use crate::system::interrupt;
 use crate::system::output::{Directory, say_written};
 use crate::system::progress::preparing;
@@ -45,7 +46,6 @@ use netsplit::internal::tally::Extent;
 use netsplit::simulation::time::{format_span, parse_span};
 use netsplit_scenario::Models;
 use page::SweepPage;
-use part::Progress;
 use plan::Plan;
 use question::Question;
 use results::ReportOptions;
@@ -80,11 +80,11 @@ pub(crate) fn sweep(models: &Models, mut options: Options) -> Result<Exit> {
     let Options { plan, part, resume, time: limit, report, .. } = &mut options;
     let mut plan = plan.with_all_sets(models)?;
     // A sweep goes on with the timers that it began with, even if it would be refused today.
-    if *resume && let Some(earlier) = report.out.as_deref().and_then(Progress::any_in) {
-        plan.input.rules = earlier.plan().input.rules;
+    let earlier = if *resume { report.out.as_deref().and_then(Header::any_in) } else { None };
+    if let Some(earlier) = &earlier {
+        plan.input.rules = earlier.sweep.command.rules;
         plan.input.is_saved = true;
     }
-    let plan = &plan;
     let time = limit.map(|limit| TimeLimit::start(limit, !report.shrink.no_shrink));
     let figures = match part {
         _ if report.out.is_none() && !plan.only_measures => Figures::None,
@@ -92,10 +92,17 @@ pub(crate) fn sweep(models: &Models, mut options: Options) -> Result<Exit> {
         Some(_) => Figures::Later,
     };
     let rows = || -> Result<_> {
-        let rows = plan.rows(models, figures, &report.plots)?;
-        idle::check(plan, &rows)?;
+        let mut rows = plan.rows(models, figures, &report.plots)?;
+        if let Some(earlier) = &earlier
+            && earlier.is_changed_by_release(&Header::new(&plan, &rows, earlier.part())?)
+        {
+            plan = plan.as_saved(earlier);
+            rows = plan.rows(models, figures, &report.plots)?;
+        }
+
+        idle::check(&plan, &rows)?;
         if figures == Figures::Now {
-            drawable::check(plan, &rows)?;
+            drawable::check(&plan, &rows)?;
         }
         Ok(rows)
     };
@@ -103,10 +110,10 @@ pub(crate) fn sweep(models: &Models, mut options: Options) -> Result<Exit> {
 
     let question;
     if report.out.is_none() && plan.only_measures {
-        question = Question::open(plan, &rows, &report.plots.plot, *limit)?;
+        question = Question::open(&plan, &rows, &report.plots.plot, *limit)?;
         report.out = Some(question.directory.clone());
     }
-    run(&options, plan, rows, time)
+    run(&options, &plan, rows, time)
 }
 
 /// Runs the prepared rows of a plan, and reports them.
@@ -123,7 +130,7 @@ fn run(options: &Options, plan: &Plan, mut rows: Vec<Row>, time: Option<TimeLimi
         Some(_) => out.map(Directory::for_failures).transpose()?,
         None => report.directory(plan, &rows)?,
     };
-    let mut progress = Progress::new(plan, &rows, part.unwrap_or(Part::WHOLE))?;
+    let mut progress = Header::new(plan, &rows, part.unwrap_or(Part::WHOLE))?;
     let saved = out.map(|out| Saved::open(out, &mut progress, &mut rows, *resume)).transpose()?;
     figures::check_windows(plan, &rows, &report.plots)?;
 

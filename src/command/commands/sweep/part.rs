@@ -7,15 +7,15 @@
 use super::measured::Measured;
 use super::plan::Plan;
 use super::row::Row;
-use crate::released;
+use crate::stored::header::{self, FORMAT, Header, Identity};
+use crate::stored::{fingerprints, rows};
 use crate::system::terminal::say_aside;
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use netsplit::check::seeds::Part;
 use netsplit::internal::figures::Examples;
-use netsplit::internal::figures::RunsOfSweep;
 use netsplit::internal::tally::Tally;
-use netsplit::process::fingerprint;
 use netsplit_scenario::internal::file::Scenario;
+use netsplit_scenario::internal::stored::{StoredScenario, Values};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -23,44 +23,11 @@ use std::fs::{self, File};
 use std::io::{self, BufRead, BufReader, ErrorKind, Lines, Write};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
-use std::sync::Once;
 
 /// The file with all runs of a sweep whose results are written, from which `netsplit merge` draws its figures again.
 pub(crate) const FINISHED: &str = "sweep.jsonl";
 
-/// The first line: which runs belong to the part, and how many of them are finished.
-#[derive(Serialize, Deserialize)]
-pub(crate) struct Progress {
-    sweep: Sweep,
-    pub(crate) part: u64,
-    /// The numbers of its runs. The rows take turns.
-    runs: Range<u64>,
-    /// The number of finished runs, which are the first ones.
-    pub(crate) finished: u64,
-    /// The `--plot` flags of a finished sweep.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) plots: Vec<String>,
-}
-
-/// What all parts of a sweep have in common.
-#[derive(Serialize, Deserialize)]
-struct Sweep {
-    netsplit: String,
-    engine: u32,
-    parts: u64,
-    #[serde(flatten)]
-    plan: Plan,
-    /// A fingerprint of the scenarios of all rows.
-    scenario_fingerprint: String,
-    /// The same, but without comments and everything else that no run depends on. netsplit 0.1.0 did not save it.
-    #[serde(default)]
-    meaning_fingerprint: Option<String>,
-    /// The same for the built-in scenarios as they were released, and for tables with their own line ends.
-    #[serde(skip)]
-    released_fingerprint: Option<String>,
-}
-
-/// One of the other lines.
+/// The line of a row.
 #[derive(Serialize)]
 struct Line<'r> {
     #[serde(flatten)]
@@ -78,63 +45,44 @@ struct SavedExamples {
     examples: Examples,
 }
 
-/// The keys of a scenario that no run depends on.
-const SHOWN: [&str; 5] = ["allow", "description", "moments", "plots", "point"];
-
-/// Returns the text of a valid scenario without comments, layout, and keys that no run depends on.
-fn meaning(scenario: &str) -> String {
-    without(scenario, &SHOWN)
-}
-
-fn without(scenario: &str, keys: &[&str]) -> String {
-    let mut table: toml::Table = scenario.parse().unwrap_or_default();
-    keys.iter().for_each(|key| drop(table.remove(*key)));
-    table.to_string()
-}
-
-/// Git on Windows changes the line ends of a table.
-fn with_line_feeds(table: &str) -> String {
-    table.replace("\r\n", "\n")
-}
-
-fn released_meaning(scenario: &Scenario) -> String {
-    if released::has_new_deadline(scenario) {
-        return scenario.text_with_requests(|text| without(&meaning(text), &["deadline"]));
-    }
-    scenario.text_with_requests(meaning)
-}
-
-impl Progress {
+impl Header {
     /// Describes a part without runs.
-    pub(crate) fn new(plan: &Plan, rows: &[Row], part: Part) -> Result<Progress> {
+    pub(crate) fn new(plan: &Plan, rows: &[Row], part: Part) -> Result<Header> {
         let seeds = plan.seeds.end - plan.seeds.start;
         let runs = seeds.checked_mul(rows.len() as u64).context("--seeds: too many runs")?;
-        let of_rows = |what: fn(&Scenario) -> String, table: fn(&str) -> String| {
-            let of_row = |row: &Row| {
-                let scenario = &row.runner.scenario;
-                (what(scenario), scenario.matrix.as_ref().map(|matrix| table(&matrix.text)))
-            };
-            format!("{:032x}", fingerprint(&rows.iter().map(of_row).collect::<Vec<_>>()))
-        };
-        let sweep = Sweep {
-            netsplit: env!("CARGO_PKG_VERSION").to_string(),
-            engine: netsplit::ENGINE,
-            parts: part.of,
-            plan: plan.with_portable_paths(),
-            scenario_fingerprint: of_rows(|it| it.text_with_requests(str::to_string), str::to_string),
-            meaning_fingerprint: Some(of_rows(|it| it.text_with_requests(meaning), with_line_feeds)),
-            released_fingerprint: Some(of_rows(released_meaning, str::to_string)),
-        };
-        Ok(Progress { sweep, part: part.number, runs: part.share(0..runs), finished: 0, plots: Vec::new() })
-    }
 
-    pub(crate) fn plan(&self) -> &Plan {
-        &self.sweep.plan
+        let scenarios = scenarios_of(rows);
+        let mut header = Header {
+            format: FORMAT,
+            sweep: Identity {
+                netsplit: env!("CARGO_PKG_VERSION").to_string(),
+                engine: netsplit::ENGINE,
+                parts: part.of,
+                command: plan.to_stored(),
+                scenario_fingerprint: fingerprints::of_texts(&scenarios),
+                meaning_fingerprint: Some(fingerprints::of_meanings(&scenarios)),
+                earlier_fingerprint: Some(fingerprints::of_earlier_meanings(&scenarios)),
+            },
+            part: part.number,
+            runs: part.share(0..runs),
+            finished: 0,
+            plots: Vec::new(),
+            scenarios: sources_of(plan, rows).unwrap_or_default(),
+            values: values_of(rows),
+        };
+
+        // It stays the same sweep, although its rows now state what were defaults.
+        if let Some(saved) = &plan.saved {
+            header.sweep.scenario_fingerprint.clone_from(&saved.sweep.scenario_fingerprint);
+            header.sweep.meaning_fingerprint.clone_from(&saved.sweep.meaning_fingerprint);
+            header.scenarios.clone_from(&saved.scenarios);
+        }
+        Ok(header)
     }
 
     /// Returns a text that all parts of a sweep share, and that comments and titles in its scenario do not change.
     pub(super) fn identity(&self) -> String {
-        json!([self.sweep.plan, self.sweep.meaning_fingerprint]).to_string()
+        json!([self.sweep.command, self.sweep.meaning_fingerprint]).to_string()
     }
 
     pub(crate) fn part(&self) -> Part {
@@ -151,14 +99,16 @@ impl Progress {
     }
 
     /// Reads the first line of a file. Returns `None` if there is no file.
-    pub(crate) fn read(path: &Path) -> Result<Option<Progress>> {
+    pub(crate) fn read(path: &Path) -> Result<Option<Header>> {
         let Some(line) = lines(path)?.and_then(|mut lines| lines.next()) else { return Ok(None) };
-        parse(path, &line?).map(Some)
+        let line = line?;
+        header::check_format(path, &parse(path, &line)?)?;
+        parse(path, &line).map(Some)
     }
 
     /// Reads the first line of some part in a directory.
-    pub(crate) fn any_in(directory: &Path) -> Option<Progress> {
-        parts_in(directory).ok()?.iter().find_map(|path| Progress::read(path).ok()?)
+    pub(crate) fn any_in(directory: &Path) -> Option<Header> {
+        parts_in(directory).ok()?.iter().find_map(|path| Header::read(path).ok()?)
     }
 
     /// Warns if another engine has run a part.
@@ -171,18 +121,44 @@ impl Progress {
         }
     }
 
-    /// Returns whether the fingerprint has recorded times as releases before engine 9 read them, each file with its own clock.
-    pub(crate) fn may_have_other_times(&self, rows: &[Row]) -> bool {
-        let mut scenarios = rows.iter().map(|row| &row.runner.scenario);
-        self.sweep.engine < 9
-            && scenarios.any(|it| !it.requests.is_empty() || it.count_recorded_failures() != [0; 3])
+    /// Returns whether a row has other values than in `other`.
+    pub(crate) fn has_other_values(&self, other: &Header) -> bool {
+        let mut rows = (0..).map_while(|index| self.values_of(index).zip(other.values_of(index)));
+        rows.any(|(own, others)| !own.changed(&others).is_empty())
+    }
+
+    /// Returns whether `now` is another sweep only because a release has changed a default or a built-in scenario.
+    pub(super) fn is_changed_by_release(&self, now: &Header) -> bool {
+        if self.sweep.command != now.sweep.command {
+            return false;
+        }
+        if self.sweep.meaning_fingerprint == now.sweep.meaning_fingerprint {
+            return self.has_other_values(now);
+        }
+
+        let is_untouched =
+            |(then, now): (&StoredScenario, &StoredScenario)| then == now || then.built_in && now.built_in;
+        !self.scenarios.is_empty()
+            && self.scenarios.len() == now.scenarios.len()
+            && self.scenarios.iter().zip(&now.scenarios).all(is_untouched)
     }
 
     /// Checks that both are parts of the same sweep. The names of its files do not matter, only their contents. An earlier version
     /// may have begun it.
-    pub(crate) fn check_same(&self, path: &Path, other: &Progress, of: &str) -> Result<()> {
+    pub(crate) fn check_same(&self, path: &Path, other: &Header, of: &str) -> Result<()> {
+        self.check_identity(path, other, of)?;
+        ensure!(
+            !self.has_other_values(other),
+            "{}: a part of another sweep: its defaults differ from those of {of}",
+            path.display()
+        );
+        Ok(())
+    }
+
+    /// Like [`check_same`](Self::check_same), but defaults may differ.
+    pub(crate) fn check_identity(&self, path: &Path, other: &Header, of: &str) -> Result<()> {
         let has_same_meaning = self.sweep.meaning_fingerprint.is_some()
-            && [&other.sweep.meaning_fingerprint, &other.sweep.released_fingerprint]
+            && [&other.sweep.meaning_fingerprint, &other.sweep.earlier_fingerprint]
                 .contains(&&self.sweep.meaning_fingerprint);
         let [this, other] = [self, other].map(|progress| json!(progress.sweep));
         let differs = |key: &&String| match key.as_str() {
@@ -206,45 +182,20 @@ impl Progress {
     /// Adds the runs that are saved in the file of this part to the rows.
     pub(crate) fn add_runs(&self, path: &Path, rows: &mut [Row]) -> Result<()> {
         let mut lines = lines(path)?.into_iter().flatten().skip(1);
-        let keys = self.plan().free_keys();
+        let keys = Plan::of_stored(&self.sweep.command).free_keys();
         for (index, row) in rows.iter_mut().enumerate() {
             let line =
                 lines.next().with_context(|| format!("{}: the file is truncated", path.display()))??;
-            let mut tally = parse(path, &line)?;
-            check_values(path, index, &tally, &Plan::free_values(&keys, index))?;
-            if released::add_evidence(&mut tally, self.plan().seeds.start) {
-                released::add_answers(&mut tally, &row.runner.scenario);
+            let mut stored = parse(path, &line)?;
+            check_values(path, index, &stored, &Plan::free_values(&keys, index))?;
+            rows::convert(path, &mut stored, &self.sweep, &row.runner.scenario);
 
-                static TOLD: Once = Once::new();
-                let why = "which did not count whether checks had anything to check, each client got an answer, \
-                           or all records were readable; sweep again to check that";
-                say_earlier(&TOLD, path, why);
-            }
-
-            let keeps_gauges = released::keeps_gauges_in_crashes(&tally);
-            let mut tally = Tally::deserialize(&tally).map_err(|error| invalid(path, &error))?;
+            let mut tally = Tally::deserialize(&stored).map_err(|error| invalid(path, &error))?;
             unmask_names(&mut tally, &row.tally);
-            row.has_other_engine |= self.sweep.engine != netsplit::ENGINE;
             let measured: Measured = parse(path, &line)?;
-            if measured.runs.has_earlier_availability() {
-                static TOLD: Once = Once::new();
-                say_earlier(&TOLD, path, "whose availability can hide outages; sweep again to correct it");
-            } else if self.sweep.engine < 10 && measured.operations.ok > 0 {
-                static TOLD: Once = Once::new();
-                say_earlier(
-                    &TOLD,
-                    path,
-                    "so the warning start-bias cannot appear; sweep again to check the warm-up",
-                );
-            }
-            if keeps_gauges && !tally.faults.is_empty() && measured.runs.gauges().next().is_some() {
-                static TOLD: Once = Once::new();
-                say_earlier(
-                    &TOLD,
-                    path,
-                    "in which a crashed node kept its gauges; sweep again to correct them",
-                );
-            }
+            rows::note_flaws(path, &stored, &self.sweep, &tally, &measured.runs);
+
+            row.has_other_engine |= self.sweep.engine != netsplit::ENGINE;
             row.merge(&tally, &measured);
             // The seeds of another engine may give other runs.
             if let Some(examples) = row.examples.as_mut().filter(|_| self.sweep.engine == netsplit::ENGINE) {
@@ -275,6 +226,32 @@ impl Progress {
     }
 }
 
+/// Returns the scenario of each row.
+pub(crate) fn scenarios_of(rows: &[Row]) -> Vec<&Scenario> {
+    rows.iter().map(|row| &*row.runner.scenario).collect()
+}
+
+/// Returns the source of each scenario of a plan. Programs have none: they can have secrets, and need consent.
+fn sources_of(plan: &Plan, rows: &[Row]) -> Option<Vec<StoredScenario>> {
+    if rows.iter().any(|row| row.runner.model.runs_programs()) {
+        return None;
+    }
+
+    let mut sources = Vec::new();
+    for path in plan.scenarios() {
+        let own = rows.iter().filter(|row| row.input.input.scenario == *path);
+        sources.push(StoredScenario::of(&Vec::from_iter(own.map(|row| &*row.runner.scenario)))?);
+    }
+    Some(sources)
+}
+
+/// Returns the values of the rows as a header has them.
+fn values_of(rows: &[Row]) -> Vec<Values> {
+    let mut all = rows.iter().map(|row| Values::of(&*row.runner.model, &row.runner.scenario));
+    let Some(first) = all.next() else { return Vec::new() };
+    [first.clone()].into_iter().chain(all.map(|values| values.without(&first))).collect()
+}
+
 const DAMAGED: &str = "it was changed after netsplit saved it, so restore it, or sweep again";
 
 /// Fails unless the `line` of the row at `index` has the runs of these `values`.
@@ -288,11 +265,6 @@ fn check_values(path: &Path, index: usize, line: &serde_json::Value, values: &[S
         index + 2
     );
     Ok(())
-}
-
-/// Says once what follows from a file being of an earlier version.
-fn say_earlier(told: &Once, path: &Path, why: &str) {
-    told.call_once(|| say_aside(&format!("note: {} was saved by an earlier version, {why}", path.display())));
 }
 
 /// Returns the files of parts in a directory. If `path` is a file, returns it unless it cannot be a part.

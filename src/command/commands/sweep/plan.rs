@@ -3,6 +3,8 @@
 use super::row_input::RowInput;
 use crate::arguments::{ScenarioArguments, command_line};
 use crate::consent::Consent;
+use crate::settings::Settings;
+use crate::stored::header::{Command, Header, Varied};
 use crate::system::terminal::{quoted, quoted_path, warn_once};
 use crate::varied::{EXPECTED_VALUES, vary};
 use anyhow::{Context, Result, anyhow, bail, ensure};
@@ -11,10 +13,10 @@ use netsplit::internal::figures::{Key, varied_key};
 use netsplit_scenario::Models;
 use netsplit_scenario::internal::did_you_mean::unknown;
 use netsplit_scenario::internal::models::Registry;
-use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::path::{MAIN_SEPARATOR, PathBuf};
+use std::sync::Arc;
 
 /// The seeds of a sweep that only `--time` ends.
 const ENDLESS: &str = "0..1000000000000";
@@ -23,14 +25,12 @@ const ENDLESS: &str = "0..1000000000000";
 const MAX_ROWS: u128 = 100_000;
 
 /// What a sweep runs. All of its parts have the same plan.
-#[derive(Clone, clap::Args, Serialize, Deserialize)]
+#[derive(Clone, clap::Args)]
 pub(crate) struct Plan {
     #[command(flatten)]
-    #[serde(flatten)]
     pub(crate) input: ScenarioArguments,
     /// More scenarios, to compare with the first in the table and in its figures. --set and --vary apply to all
     #[arg(value_name = "SCENARIO")]
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) others: Vec<PathBuf>,
     /// A number of seeds, or a range without its end: 100..200
     #[arg(long, value_name = "N|A..B", value_parser = seeds, default_value = "0..100")]
@@ -41,31 +41,53 @@ pub(crate) struct Plan {
     pub(crate) vary: Vec<Key>,
     /// Vary these keys in step: their first values, then their second ones, and so on. Figures show the first key. A variable of the scenario does the same, with names
     #[arg(long, value_name = "KEY,KEY")]
-    #[serde(default)]
     together: Vec<String>,
     /// Whether it is that of `netsplit plot`.
     #[arg(skip)]
-    #[serde(default)]
     pub(crate) only_measures: bool,
+    /// The sweep whose scenarios and values take the place of today's.
+    #[arg(skip)]
+    pub(crate) saved: Option<Arc<Header>>,
 }
 
 impl Plan {
-    /// Returns a saved plan with the consent of this command.
-    pub(crate) fn with_consent(&self, consent: &Consent) -> Plan {
-        let mut plan = self.clone();
-        plan.input.consent = consent.clone();
-        plan
+    /// Returns the plan of a saved sweep. A file cannot give consent.
+    pub(crate) fn of_stored(command: &Command) -> Plan {
+        let Command { scenario, set, rules, others, seeds, vary, together, only_measures } = command.clone();
+        let input = ScenarioArguments {
+            scenario,
+            set: Settings(set),
+            consent: Consent::default(),
+            is_saved: true,
+            rules,
+            stored: None,
+        };
+        let vary = vary.into_iter().map(|Varied { name, values }| Key { name, values }).collect();
+        Plan { input, others, seeds, vary, together, only_measures, saved: None }
     }
 
-    /// Returns the plan with `/` in the paths of its scenarios, so that other systems find them.
-    pub(super) fn with_portable_paths(&self) -> Plan {
-        let mut plan = self.clone();
-        for path in [&mut plan.input.scenario].into_iter().chain(&mut plan.others) {
-            if let Some(text) = path.to_str() {
-                *path = text.replace(MAIN_SEPARATOR, "/").into();
-            }
+    pub(super) fn to_stored(&self) -> Command {
+        let Plan { input, others, seeds, vary, together, only_measures, saved: _ } = self.clone();
+        Command {
+            scenario: portable(input.scenario),
+            set: input.set.0,
+            rules: input.rules,
+            others: others.into_iter().map(portable).collect(),
+            seeds,
+            vary: vary.into_iter().map(|Key { name, values }| Varied { name, values }).collect(),
+            together,
+            only_measures,
         }
-        plan
+    }
+
+    /// Returns the plan with the scenarios and the values of a saved sweep.
+    pub(crate) fn as_saved(&self, saved: &Header) -> Plan {
+        Plan { saved: Some(Arc::new(saved.clone())), ..self.clone() }
+    }
+
+    /// Returns the names of its scenarios.
+    pub(super) fn scenarios(&self) -> impl Iterator<Item = &PathBuf> {
+        [&self.input.scenario].into_iter().chain(&self.others)
     }
 
     /// Returns the plan in which each key without values has all the sets of its variable, models have their full names, and
@@ -101,13 +123,15 @@ impl Plan {
 
     /// Returns the varied keys. The last of them is `scenario` if there are several.
     pub(crate) fn keys(&self) -> Vec<Key> {
-        let paths = || [&self.input.scenario].into_iter().chain(&self.others);
-        let name =
-            |path: &PathBuf| match paths().filter(|other| other.file_stem() == path.file_stem()).count() {
-                1 => path.file_stem().unwrap_or_default().display().to_string(),
-                _ => path.display().to_string(),
-            };
-        let scenarios = Key { name: "scenario".to_string(), values: paths().map(name).collect() };
+        let name = |path: &PathBuf| match self
+            .scenarios()
+            .filter(|other| other.file_stem() == path.file_stem())
+            .count()
+        {
+            1 => path.file_stem().unwrap_or_default().display().to_string(),
+            _ => path.display().to_string(),
+        };
+        let scenarios = Key { name: "scenario".to_string(), values: self.scenarios().map(name).collect() };
         self.vary.iter().cloned().chain((!self.others.is_empty()).then_some(scenarios)).collect()
     }
 
@@ -215,6 +239,12 @@ impl Plan {
         let other =
             names.iter().skip(1).zip(&self.others).find(|(name, _)| scenario.iter().any(|it| it.1 == **name));
         other.into_iter().for_each(|(_, path)| input.scenario.clone_from(path));
+
+        if let Some(saved) = &self.saved {
+            let mut scenarios = self.scenarios().zip(&saved.scenarios);
+            let own = scenarios.find(|(path, _)| **path == input.scenario);
+            input.stored = own.map(|(_, stored)| Arc::new(stored.clone()));
+        }
         RowInput { input, varied: varied.to_vec() }
     }
 
@@ -230,6 +260,14 @@ impl Plan {
         }
         flags.extend(self.together.iter().map(|keys| format!("--together {}", quoted(keys))));
         command_line(program, "plot", &self.input.scenario, &flags.join(" "))
+    }
+}
+
+/// Returns a path with `/`, so that other systems find it.
+fn portable(path: PathBuf) -> PathBuf {
+    match path.to_str() {
+        Some(text) => text.replace(MAIN_SEPARATOR, "/").into(),
+        None => path,
     }
 }
 

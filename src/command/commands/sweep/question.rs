@@ -3,9 +3,10 @@
 //! A question is a command with its scenario. Another question about the same keys gets `loss-2`. A directory tells its question
 //! by the name of an empty file, which the parts of a sweep can create at the same time.
 
-use super::part::{FINISHED, Progress, parts_in};
+use super::part::{FINISHED, parts_in};
 use super::plan::Plan;
 use super::row::Row;
+use crate::stored::header::Header;
 use crate::system::written::numbered;
 use anyhow::{Context, Result, bail};
 use netsplit::check::seeds::Part;
@@ -35,7 +36,7 @@ impl Question {
         plots: &[String],
         time: Option<Duration>,
     ) -> Result<Question> {
-        let identity = Progress::new(plan, rows, Part::WHOLE)?.identity();
+        let identity = Header::new(plan, rows, Part::WHOLE)?.identity();
         let mark = format!("{MARK}{:032x}", fingerprint(&(identity, plots, time)));
         let parent = Path::new(DIRECTORY).join(plan.input.scenario.file_stem().unwrap_or_default());
         let name = name(plan);

@@ -1,7 +1,7 @@
 //! The output of `sweep` and `merge`: its flags, the report, and the files.
 
 use super::page::SweepPage;
-use super::part::{FINISHED, Progress};
+use super::part::FINISHED;
 use super::plan::Plan;
 use super::row::Row;
 use super::state::{Shared, SweepResults};
@@ -9,6 +9,7 @@ use super::{cases, failures, figures, summary};
 use crate::Exit;
 use crate::arguments::{Jobs, PlotOptions, ShrinkOptions};
 use crate::results::{gaps, junit, timers};
+use crate::stored::header::Header;
 use crate::system::interrupt;
 use crate::system::output::Directory;
 use crate::system::terminal::{report, say, warn};
@@ -145,7 +146,7 @@ impl ReportOptions {
 
         // Drawing figures again needs no examples, which take much room.
         results.rows.iter_mut().for_each(|row| row.examples = None);
-        let mut progress = Progress::new(&results.plan, &results.rows, Part::WHOLE)?;
+        let mut progress = Header::new(&results.plan, &results.rows, Part::WHOLE)?;
         progress.finished = results.runs();
         progress.plots.clone_from(&self.plots.plot);
         directory.add_large(FINISHED, |writer| progress.write(writer, &results.rows))?;

@@ -6,6 +6,10 @@ use anyhow::Result;
 use netsplit_scenario::Models;
 use netsplit_scenario::internal::file::overrides::path_of;
 use netsplit_scenario::internal::file::{Content, Scenario};
+use netsplit_scenario::internal::models::Registry;
+use netsplit_scenario::internal::stored;
+
+const FIXED_TIMES: &str = "times_follow={}";
 
 /// Keys and their values.
 pub(super) type Values = Vec<(String, String)>;
@@ -26,12 +30,31 @@ impl RowInput {
         self.input.run_line_with(program, seed, &self.varied)
     }
 
-    /// Adds the flag that lets the commands of a released sweep run with its timers, if they need it.
+    /// Adds the flag that lets the commands of a saved sweep run with its timers, if they need it.
     pub(super) fn keep_timers(&mut self, models: &Models) {
         let today = ScenarioArguments { rules: Rules::FollowingTimers, ..self.input.clone() };
         if today.read(models, &self.varied).is_ok_and(|it| it.text.time_scale.factor.is_some()) {
-            self.input.set.0.push("times_follow={}".to_string());
+            self.input.set.0.push(FIXED_TIMES.to_string());
         }
+    }
+
+    /// Adds flags for the values that it was saved with, if they would be others today.
+    pub(super) fn keep_values(&mut self, models: &Models, saved: &stored::Values) -> Result<()> {
+        if saved.changed(&self.values(models)?).is_empty() {
+            return Ok(());
+        }
+
+        // Otherwise, each of these flags could move the times that follow it.
+        self.input.set.0.push(FIXED_TIMES.to_string());
+        for (key, value) in saved.changed(&self.values(models)?) {
+            self.input.set.0.push(format!("{key}={value}"));
+        }
+        Ok(())
+    }
+
+    fn values(&self, models: &Models) -> Result<stored::Values> {
+        let scenario = self.read(models)?;
+        Ok(stored::Values::of(&*models.of(&scenario)?, &scenario))
     }
 
     /// Removes the flags that set a parameter, or a key inside it.

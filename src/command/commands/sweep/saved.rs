@@ -1,7 +1,8 @@
 //! The file to which `netsplit sweep` saves its runs.
 
-use super::part::Progress;
 use super::row::Row;
+use crate::stored::ANY_PART;
+use crate::stored::header::Header;
 use crate::system::output::PartialFile;
 use crate::system::terminal::say_aside;
 use anyhow::{Context, Result, anyhow, bail};
@@ -22,19 +23,19 @@ pub(crate) struct Saved {
 
 impl Saved {
     /// Opens the file of a part in the directory `out`. With `resume`, continues from its runs.
-    pub(crate) fn open(out: &Path, progress: &mut Progress, rows: &mut [Row], resume: bool) -> Result<Saved> {
+    pub(crate) fn open(out: &Path, progress: &mut Header, rows: &mut [Row], resume: bool) -> Result<Saved> {
         let Part { number, of } = progress.part();
         let whole = out.join("part.jsonl");
-        let path = if of == 1 { whole.clone() } else { out.join(format!("part-{number}-of-{of}.jsonl")) };
+        let path = if of == 1 { whole } else { out.join(format!("part-{number}-of-{of}.jsonl")) };
         netsplit_scenario::internal::file::inputs::set_apart(out);
         // Reports a directory that cannot be written before the runs.
         PartialFile::create(&path)?;
         let mut saved = Saved { path, is_current: false, is_earlier: false, old: None };
-        let mut earlier = Progress::read(&saved.path)?;
+        let mut earlier = Header::read(&saved.path)?;
         if earlier.is_none() && resume {
-            // netsplit 0.1.0 gave all parts the same name.
-            earlier = Progress::read(&whole)?.filter(|earlier| earlier.part() == progress.part());
-            saved.path = if earlier.is_some() { whole } else { saved.path };
+            let any = out.join(ANY_PART);
+            earlier = Header::read(&any)?.filter(|earlier| earlier.part() == progress.part());
+            saved.path = if earlier.is_some() { any } else { saved.path };
         }
         saved.is_earlier = earlier.is_some();
         let Some(earlier) = earlier.filter(|earlier| earlier.finished > 0) else { return Ok(saved) };
@@ -58,7 +59,7 @@ impl Saved {
     }
 
     /// Saves the runs so far.
-    pub(crate) fn save(&mut self, progress: &Progress, rows: &[Row]) -> Result<()> {
+    pub(crate) fn save(&mut self, progress: &Header, rows: &[Row]) -> Result<()> {
         if !self.is_earlier && self.path.exists() && !is_same(&self.path, progress) {
             bail!("{}: another sweep saves its runs here; choose another directory", self.path.display());
         }
@@ -84,7 +85,7 @@ impl Saved {
     }
 
     /// Says how to continue from the saved runs, if there are any.
-    pub(crate) fn say_how_to_resume(&self, progress: &Progress) {
+    pub(crate) fn say_how_to_resume(&self, progress: &Header) {
         if is_same(&self.path, progress) {
             let path = self.path.display();
             say_aside(&format!("{path}: runs are saved here; the same command with --resume continues them"));
@@ -92,7 +93,7 @@ impl Saved {
     }
 
     /// Removes the runs of a sweep whose results are written.
-    pub(crate) fn discard(&self, progress: &Progress) {
+    pub(crate) fn discard(&self, progress: &Header) {
         self.discard_old(progress);
         if is_same(&self.path, progress) {
             let _ = fs::remove_file(&self.path);
@@ -100,7 +101,7 @@ impl Saved {
     }
 
     /// Removes the runs of an earlier command that did the same as this one.
-    pub(crate) fn discard_old(&self, progress: &Progress) {
+    pub(crate) fn discard_old(&self, progress: &Header) {
         let all = (1..).map(|number| old(&self.path, number)).take_while(|old| old.exists());
         for old in all.collect::<Vec<_>>().into_iter().filter(|old| is_same(old, progress)) {
             let _ = fs::remove_file(old);
@@ -109,8 +110,8 @@ impl Saved {
 }
 
 /// Returns whether a file has runs of the same part.
-fn is_same(path: &Path, progress: &Progress) -> bool {
-    let saved = Progress::read(path).ok().flatten();
+fn is_same(path: &Path, progress: &Header) -> bool {
+    let saved = Header::read(path).ok().flatten();
     saved.is_some_and(|saved| saved.part() == progress.part() && saved.check_same(path, progress, "").is_ok())
 }
 

@@ -1,11 +1,11 @@
 //! The results of a sweep so far. They can be reported at any moment, also while a run is stuck.
 
-use super::part::Progress;
 use super::plan::Plan;
 use super::row::{FailedRun, Row};
 use super::row_input::RowInput;
 use super::saved::Saved;
 use crate::arguments::command_line;
+use crate::stored::header::Header;
 use crate::system::interrupt;
 use crate::system::output::Directory;
 use crate::system::terminal::program;
@@ -29,7 +29,7 @@ pub(crate) struct SweepResults {
     /// The directory of `--out`.
     pub(crate) directory: Option<Directory>,
     /// The file from which the sweep can be resumed, and its first line.
-    pub(super) checkpoint: Option<(Saved, Progress)>,
+    pub(super) checkpoint: Option<(Saved, Header)>,
 }
 
 /// The results, which no thread may lock while a model runs.

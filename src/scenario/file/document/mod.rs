@@ -73,6 +73,11 @@ impl Document {
         })
     }
 
+    /// Returns the text of its file, before all settings.
+    pub(crate) fn source(&self) -> &str {
+        &self.file.text
+    }
+
     pub(super) fn root(&self) -> &Node {
         &self.root
     }

@@ -33,7 +33,12 @@ impl Plan {
     pub(crate) fn rows(&self, models: &Models, figures: Figures, plots: &PlotOptions) -> Result<Vec<Row>> {
         self.check_keys()?;
         let combinations = self.combinations()?;
-        let inputs = comparison::inputs(self, models, &combinations)?;
+        let mut inputs = comparison::inputs(self, models, &combinations)?;
+        for (index, input) in inputs.iter_mut().enumerate() {
+            if let Some(values) = self.saved.as_ref().and_then(|saved| saved.values_of(index)) {
+                input.keep_values(models, &values)?;
+            }
+        }
 
         let has_figures = figures != Figures::None;
         let keeps_words = !has_figures || self.vary.is_empty() || words::fit_rows(models, &inputs);

@@ -1,0 +1,162 @@
+//! Failure files and saved sweeps have formats of their own, and contain all that they ran with.
+//!
+//! A file of a release with other defaults is one that was saved with flags, and no longer has these flags.
+
+use crate::support::{empty_directory, netsplit_line};
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::Path;
+
+const OTHER_DEFAULTS: &str = "--set replicas=5 --set client.timeout=70ms --set network.delay=3ms \
+                              --set storage.sync_latency=2ms --set warm_up=100ms --set deadline=12ms";
+const STORE: &str = "model = 'dynamo'\nduration = '1s'\nchecks = ['no read is stale']\n\
+                     [nemesis]\nkinds = ['partitions']\nuntil = '500ms'\n";
+const SWEEP: &str = "sweep store.toml --seeds 2 --vary clients=1,2 --search-states 0 --no-shrink";
+
+fn read(path: &Path) -> String {
+    fs::read_to_string(path).expect("a file")
+}
+
+fn write(path: &Path, text: &str) {
+    fs::write(path, text).expect("a file");
+}
+
+/// Changes the first line of a saved sweep.
+fn edit_header(path: &Path, edit: impl FnOnce(&mut Value)) {
+    let text = read(path);
+    let (header, rows) = text.split_once('\n').expect("rows");
+    let mut header: Value = serde_json::from_str(header).expect("JSON");
+    edit(&mut header);
+    write(path, &format!("{header}\n{rows}"));
+}
+
+#[test]
+fn a_failure_replays_with_the_defaults_that_it_ran_with() {
+    let directory = empty_directory("stored_failure");
+    write(&directory.join("store.toml"), STORE);
+    let sweep = format!("sweep store.toml --seeds 20 --search-states 0 --no-shrink {OTHER_DEFAULTS}");
+    netsplit_line(&directory, &sweep).assert_code(1);
+
+    let mut files = fs::read_dir(directory.join("netsplit-failures")).expect("failures").flatten();
+    let file = files.find(|file| file.path().extension().is_some_and(|it| it == "json")).expect("a file");
+    let mut json: Value = serde_json::from_str(&read(&file.path())).expect("JSON");
+    let digest = json["digest"].as_str().expect("a digest")[..8].to_string();
+    let replay = |json: &Value| {
+        write(&directory.join("failure.json"), &json.to_string());
+        netsplit_line(&directory, "replay failure.json").text()
+    };
+    let expected = replay(&json);
+    assert!(expected.contains(&digest), "{expected}");
+
+    json["text"] = json!(STORE);
+    assert_eq!(replay(&json), expected);
+    netsplit_line(&directory, "template failure.json").assert_contains("replicas = 5");
+
+    json["version"] = json!(2);
+    json.as_object_mut().expect("an object").remove("values");
+    let without_values = replay(&json);
+    assert!(without_values != expected && !without_values.contains("error"), "{without_values}");
+}
+
+#[test]
+fn a_sweep_resumes_and_merges_with_the_defaults_and_the_built_in_scenario_that_it_began_with() {
+    let directory = empty_directory("stored_defaults");
+    let sweep = "sweep abd --duration 1s --seeds 4 --search-states 0";
+    netsplit_line(&directory, &format!("{sweep} {OTHER_DEFAULTS} --out whole")).assert_code(0);
+    netsplit_line(&directory, &format!("{sweep} {OTHER_DEFAULTS} --part 1/2 --out out")).assert_code(0);
+
+    // The first half of the runs, as a sweep that was killed.
+    let part = directory.join("out/part.jsonl");
+    fs::rename(directory.join("out/part-1-of-2.jsonl"), &part).expect("a part");
+    edit_header(&part, |header| {
+        header["sweep"]["set"] = json!(["duration=1s"]);
+        header["sweep"]["parts"] = json!(1);
+        header["runs"]["end"] = json!(4);
+    });
+    netsplit_line(&directory, &format!("{sweep} --resume --out out")).assert_code(0);
+    assert_eq!(read(&directory.join("out/sweep.csv")), read(&directory.join("whole/sweep.csv")));
+
+    netsplit_line(&directory, "merge out").assert_code(0).assert_contains("using the saved one");
+}
+
+#[test]
+fn parts_merge_without_their_scenario_and_its_table() {
+    let directory = empty_directory("stored_scenario");
+    let topology = "[topology]\nround_trip_times = 'rtt.csv'\nplace.replica = ['A', 'B']\n";
+    write(&directory.join("store.toml"), &format!("{STORE}{topology}"));
+    write(&directory.join("rtt.csv"), "region,A,B\nA,1,20\nB,20,1\n");
+    netsplit_line(&directory, &format!("{SWEEP} --out whole"));
+    netsplit_line(&directory, &format!("{SWEEP} --part 1/1 --out part")).assert_code(0);
+
+    for file in ["store.toml", "rtt.csv"] {
+        fs::remove_file(directory.join(file)).expect("a file");
+    }
+    let merged = netsplit_line(&directory, "merge part --search-states 0 --no-shrink --out merged");
+    merged.assert_contains("using the saved one");
+    assert_eq!(read(&directory.join("merged/sweep.csv")), read(&directory.join("whole/sweep.csv")));
+}
+
+#[test]
+fn a_saved_scenario_reads_no_file_and_runs_no_program() {
+    let directory = empty_directory("stored_guards");
+    write(&directory.join("store.toml"), STORE);
+    write(&directory.join("rtt.csv"), "region,A\nA,1\n");
+    netsplit_line(&directory, &format!("{SWEEP} --part 1/1 --out part")).assert_code(0);
+    fs::remove_file(directory.join("store.toml")).expect("a file");
+
+    for (text, error) in [
+        (format!("{STORE}[topology]\nround_trip_times = 'rtt.csv'"), "does not contain rtt.csv"),
+        ("duration = '1s'\nnodes.a.command = ['true']".to_string(), "cannot choose programs"),
+        ("duration = '1s'\nmodel = 'maelstrom'".to_string(), "cannot choose programs"),
+    ] {
+        edit_header(&directory.join("part/part.jsonl"), |it| it["scenarios"][0]["text"] = json!(text));
+        netsplit_line(&directory, "merge part").assert_code(2).assert_contains(error);
+    }
+}
+
+#[test]
+fn a_sweep_of_a_later_format_is_refused() {
+    let directory = empty_directory("stored_format");
+    write(&directory.join("part.jsonl"), "{\"format\": 99}\n");
+    let merged = netsplit_line(&directory, "merge part.jsonl");
+    merged.assert_code(2).assert_contains("a later netsplit saved this sweep, in format 99");
+}
+
+/// Adds the path of each key. Keys that are numbers are data.
+fn add_keys(value: &Value, path: &str, keys: &mut BTreeSet<String>) {
+    match value {
+        Value::Array(items) => items.iter().for_each(|item| add_keys(item, path, keys)),
+        Value::Object(entries) => {
+            for (key, value) in entries {
+                let key = if key.parse::<i64>().is_ok() { "N" } else { key };
+                let path = format!("{path}/{key}");
+                add_keys(value, &path, keys);
+                keys.insert(path);
+            }
+        }
+        _ => {}
+    }
+}
+
+/// The keys of rows are the names of private fields. A renamed field needs `serde(rename)`, and other changes need a new format.
+#[test]
+fn the_keys_of_a_saved_sweep_are_those_of_its_format() {
+    let directory = empty_directory("stored_keys");
+    let faults = "[[faults]]\nat = '100ms'\nfor = '200ms'\ncrash = 'replica-0'\n";
+    write(&directory.join("store.toml"), &format!("{STORE}{faults}"));
+    let sweep = "sweep store.toml raft mm1 --duration 2s --seeds 3 --part 1/1 --out part";
+    netsplit_line(&directory, sweep).assert_code(0);
+
+    let mut keys = BTreeSet::new();
+    for (index, line) in read(&directory.join("part/part.jsonl")).lines().enumerate() {
+        let line: Value = serde_json::from_str(line).expect("JSON");
+        add_keys(&line, if index == 0 { "header" } else { "row" }, &mut keys);
+    }
+    keys.retain(|key| !key.starts_with("header/values/parameters."));
+    write(&directory.join("keys.txt"), &String::from_iter(keys.iter().map(|key| format!("{key}\n"))));
+
+    let expected = BTreeSet::from_iter(include_str!("stored_keys.txt").lines().map(str::to_string));
+    let differences = Vec::from_iter(keys.symmetric_difference(&expected));
+    assert!(differences.is_empty(), "{differences:#?}\nall keys are in {}/keys.txt", directory.display());
+}
