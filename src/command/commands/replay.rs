@@ -134,7 +134,7 @@ fn describe(saved: &Saved, finished: &Finished) -> Option<Finding> {
     // The file of a seed has a case only after shrinking. Without one, its plan runs, as in the report.
     let is_shrunk = saved.case.is_some() && !saved.file.violations.is_empty();
     finding.trace = progress::during("tracing the failure", || {
-        finding::TraceFile::of(experiment, &saved.trial(), finding.check(), is_shrunk)
+        finding::LeadUp::of(experiment, &saved.trial(), finding.check(), is_shrunk)
     });
     Some(finding)
 }
@@ -176,7 +176,7 @@ fn compare(saved: &Saved, edits: &[Edit], finished: &Finished, say: &dyn Fn(&str
 }
 
 /// Runs the failure again for its trace. A shrunk case ends with its violation, as in the trace viewer.
-fn write_trace(saved: &Saved, trace: TraceFile<'_>, told: Option<finding::TraceFile>) -> Result<()> {
+fn write_trace(saved: &Saved, trace: TraceFile<'_>, told: Option<finding::LeadUp>) -> Result<()> {
     let trial = Trial { stop: saved.check().map_or(Stop::Never, Stop::At), ..saved.trial() };
     let mut finished =
         saved.runner.run_with(&trial, &trace.observe(), Reporting::AT_END, &|sim| trace.attach(sim))?;

@@ -3,7 +3,7 @@
 use super::*;
 use netsplit::check::{Property, Sweep};
 use netsplit::internal::experiment::{End, Experiment, Trial};
-use netsplit::internal::finding::Trace;
+use netsplit::internal::finding::LeadUp;
 use netsplit::simulation::time::Time;
 use netsplit_host::harness::Harness;
 use netsplit_host::internal::checks::{ends_with_status, no_program_fails};
@@ -70,7 +70,7 @@ fn account(script: &str, property: Property<'static>) -> Vec<String> {
         promises: Vec::new(),
         end: End::At(Time::ZERO + seconds(2)),
     };
-    let Some(Trace::Account(entries)) = Trace::of(&experiment, &Trial::of(0), &name, false) else {
+    let Some(LeadUp::Account(entries)) = LeadUp::of(&experiment, &Trial::of(0), &name, false) else {
         return Vec::new();
     };
     entries.iter().map(|entry| format!("{} {}", entry.node, entry.text)).collect()
