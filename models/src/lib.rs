@@ -17,6 +17,8 @@
 //! known bugs of all families.
 #![cfg(feature = "built-in")]
 
+#![warn(unreachable_pub)]
+
 pub mod prelude;
 pub mod zoo;
 

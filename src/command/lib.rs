@@ -8,6 +8,8 @@
 //!
 //! [`model`] shows how to write a model. The manual, which `netsplit guide` prints, describes the commands and scenario files.
 
+#![warn(unreachable_pub)]
+
 mod arguments;
 #[cfg(target_os = "wasi")]
 mod browser;

@@ -1,5 +1,7 @@
 //! Container images and compose files, for the command `netsplit`. This crate is internal: its API may change in any release.
 
+#![warn(unreachable_pub)]
+
 mod defaults;
 mod env_files;
 mod harness;

@@ -76,7 +76,7 @@
 //!
 //! `docs/architecture.md`, which `netsplit guide architecture` prints, describes the layers and invariants of the source.
 
-#![warn(missing_debug_implementations)]
+#![warn(missing_debug_implementations, unreachable_pub)]
 #![cfg_attr(docsrs, feature(doc_cfg))]
 
 mod base;

@@ -4,6 +4,8 @@
 //! `netsplit`, and can change in any version.
 #![allow(missing_docs, reason = "the crate has no stable API")]
 
+#![warn(unreachable_pub)]
+
 pub mod class;
 pub mod compiler;
 pub mod control;

@@ -28,7 +28,7 @@
 //! | `harness` | assertions and test commands |
 //! | `maelstrom` | tests of such programs: clients, services and checks |
 
-#![warn(missing_debug_implementations)]
+#![warn(missing_debug_implementations, unreachable_pub)]
 
 mod colors;
 mod ending;

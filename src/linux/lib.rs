@@ -2,6 +2,8 @@
 //!
 #![doc = include_str!("README.md")]
 
+#![warn(unreachable_pub)]
+
 mod cancel;
 pub mod limits;
 mod packet;

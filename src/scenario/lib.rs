@@ -3,7 +3,7 @@
 //! [`test::Scenario`] runs a model in a Rust test, and [`protocol`] makes a model of one function.
 //! Implement [`Model`](model::Model) and add it to [`Models`] to run it from scenario files.
 
-#![warn(missing_debug_implementations)]
+#![warn(missing_debug_implementations, unreachable_pub)]
 // The build with all features finds unused code.
 #![cfg_attr(not(feature = "plot"), allow(dead_code))]
 

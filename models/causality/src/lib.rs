@@ -3,6 +3,8 @@
 //! Processes that crash take no further part here, as in the textbook of Cachin, Guerraoui and Rodrigues ("Introduction to Reliable
 //! and Secure Distributed Programming", 2011), which calls this the fail-silent model.
 
+#![warn(unreachable_pub)]
+
 pub mod broadcast;
 pub mod chandy_lamport;
 pub mod clocks;

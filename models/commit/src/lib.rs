@@ -1,5 +1,7 @@
 //! Commit protocols, snapshot isolation and sagas for the netsplit simulator.
 
+#![warn(unreachable_pub)]
+
 pub mod counting;
 pub mod paxos_commit;
 pub mod prelude;

@@ -1,6 +1,6 @@
 //! Parts of netsplit's models that several families use.
 
-#![warn(missing_debug_implementations)]
+#![warn(missing_debug_implementations, unreachable_pub)]
 
 pub mod hashing;
 pub mod key_value;

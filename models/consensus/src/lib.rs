@@ -2,7 +2,7 @@
 //!
 //! Without the default feature `models`, this crate has only [`raft`], for use as a part of your own simulation.
 
-#![warn(missing_debug_implementations)]
+#![warn(missing_debug_implementations, unreachable_pub)]
 // The build with all features finds unused code.
 #![cfg_attr(not(feature = "models"), allow(dead_code, unused_imports))]
 

@@ -1,5 +1,7 @@
 //! Services that call each other, for the netsplit simulator.
 
+#![warn(unreachable_pub)]
+
 pub mod balancing;
 pub mod calls;
 pub mod mm1;

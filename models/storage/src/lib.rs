@@ -1,5 +1,7 @@
 //! Replicated stores, shards, caches and texts for the netsplit simulator.
 
+#![warn(unreachable_pub)]
+
 pub mod cache;
 pub mod chord;
 pub mod crdt;

@@ -2,7 +2,7 @@
 
 /// What a property remembers of the data that a receiver has delivered.
 #[derive(Clone, Debug, Default, Hash)]
-pub struct Delivery {
+pub(crate) struct Delivery {
     /// How many items of the receiver's list it has seen.
     seen: usize,
     /// The number that follows the last one.
@@ -11,7 +11,7 @@ pub struct Delivery {
 
 impl Delivery {
     /// Returns the number after the last delivered one.
-    pub fn next(&self) -> u64 {
+    pub(crate) fn next(&self) -> u64 {
         self.next
     }
 
@@ -20,7 +20,7 @@ impl Delivery {
     ///
     /// # Errors
     /// Names the first item that is out of place.
-    pub fn check(&mut self, delivered: &[u64], batch: u64) -> Result<(), String> {
+    pub(crate) fn check(&mut self, delivered: &[u64], batch: u64) -> Result<(), String> {
         self.seen = if delivered.len() < self.seen { 0 } else { self.seen };
         for &number in &delivered[self.seen..] {
             if number < self.next || (number > self.next && !number.is_multiple_of(batch)) {

@@ -1,5 +1,7 @@
 //! TCP, HTTP and their ancestors for the netsplit simulator.
 
+#![warn(unreachable_pub)]
+
 pub mod arq;
 mod delivery;
 pub mod http;

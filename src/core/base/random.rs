@@ -35,7 +35,7 @@ const ROUNDS: usize = 10;
 
 /// The random number generator of a run.
 #[derive(Clone, Debug)]
-pub struct Random {
+pub(crate) struct Random {
     seed: u64,
     /// The round keys of each domain.
     keys: [[u64; ROUNDS]; DOMAINS],
@@ -49,7 +49,7 @@ const SLOT_BITS: u64 = 24;
 
 impl Random {
     /// Creates the generator for `seed`.
-    pub fn new(seed: u64) -> Self {
+    pub(crate) fn new(seed: u64) -> Self {
         let mut state = seed;
         let mut expanded = [0; 32];
         for word in expanded.as_chunks_mut::<8>().0 {
@@ -109,7 +109,7 @@ impl Random {
     }
 
     /// Returns the seed.
-    pub fn seed(&self) -> u64 {
+    pub(crate) fn seed(&self) -> u64 {
         self.seed
     }
 

@@ -22,14 +22,14 @@ mod as_text {
 
     type Pairs = Vec<(u64, u64)>;
 
-    pub fn serialize<S: Serializer>(counts: &[(u64, u64)], serializer: S) -> Result<S::Ok, S::Error> {
+    pub(super) fn serialize<S: Serializer>(counts: &[(u64, u64)], serializer: S) -> Result<S::Ok, S::Error> {
         if !serializer.is_human_readable() {
             return serializer.collect_map(counts.iter().copied());
         }
         serializer.serialize_str(&rows_text(counts.iter().map(|&(value, count)| [value, count])))
     }
 
-    pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Pairs, D::Error> {
+    pub(super) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Pairs, D::Error> {
         if !deserializer.is_human_readable() {
             return deserializer.deserialize_map(TextOrMap);
         }

@@ -61,7 +61,7 @@ fn resized<const FROM: usize, const TO: usize>(sums: [u64; FROM]) -> [u64; TO] {
 
 impl<const SUMS: usize> Durations<SUMS> {
     /// Returns the sums of a run with these nanoseconds.
-    pub fn of_run(mut values: Vec<u64>, round: impl Fn(u64) -> u64) -> Self {
+    pub(crate) fn of_run(mut values: Vec<u64>, round: impl Fn(u64) -> u64) -> Self {
         let all = values.len() as u64;
         let sum: u128 = values.iter().copied().map(u128::from).sum();
 
@@ -79,7 +79,7 @@ impl<const SUMS: usize> Durations<SUMS> {
         Durations { steps: Steps(steps), mean: Ratio::of_run(sum, all) }
     }
 
-    pub fn merge(&mut self, others: &Self) {
+    pub(crate) fn merge(&mut self, others: &Self) {
         self.mean.merge(&others.mean);
         merge_sorted(&mut self.steps.0, others.steps.0.iter().copied(), |sums, rise| {
             for place in 0..sums.len() {
@@ -89,12 +89,12 @@ impl<const SUMS: usize> Durations<SUMS> {
     }
 
     /// Returns each value with the number of its occurrences.
-    pub fn counts(&self) -> impl Iterator<Item = (u64, u64)> {
+    pub(crate) fn counts(&self) -> impl Iterator<Item = (u64, u64)> {
         self.steps.0.iter().map(|(value, rise)| (*value, rise[0]))
     }
 
     /// Returns the percentile at `rank` without the values of `part`, which must be among its own.
-    pub fn percentile_without(&self, part: &Durations<WITHOUT_BANDS>, rank: f64) -> Option<u64> {
+    pub(crate) fn percentile_without(&self, part: &Durations<WITHOUT_BANDS>, rank: f64) -> Option<u64> {
         let wanted = (rank * (self.mean.whole() - part.mean.whole())).ceil().max(1.0) as u64;
         let mut left_out = &part.steps.0[..];
         let mut below = 0;
@@ -117,7 +117,7 @@ impl<const SUMS: usize> Durations<SUMS> {
 
 impl Durations {
     /// Returns the sums of so many `runs`, without their mean.
-    pub fn of_steps(steps: Vec<(u64, [u64; 3])>, runs: u64) -> Durations {
+    pub(crate) fn of_steps(steps: Vec<(u64, [u64; 3])>, runs: u64) -> Durations {
         let sum = |place: usize| steps.iter().map(|(_, rise)| u128::from(rise[place])).sum();
         Durations { mean: Ratio([runs.into(), 0, sum(0), 0, 0, sum(1)]), steps: Steps(steps) }
     }
@@ -140,7 +140,7 @@ impl Durations {
     }
 
     /// Returns how many values are worth one independent sample, judging by how the slowest tenth cluster in runs.
-    pub fn cluster_size(&self) -> f64 {
+    pub(crate) fn cluster_size(&self) -> f64 {
         // One run has no variance, so the search is not needed.
         if self.mean.runs() < 2 {
             return 1.0;
@@ -154,7 +154,7 @@ impl Durations {
     }
 
     /// Returns the percentile at `rank`, from 0 to 1. For `unseen`, see [`Ratio::fraction_band`].
-    pub fn percentile(&self, rank: f64, unseen: f64) -> Option<OverSeeds> {
+    pub(crate) fn percentile(&self, rank: f64, unseen: f64) -> Option<OverSeeds> {
         let (index, fraction) = self.fraction_at(rank)?;
         let steps = &self.steps.0;
         let band = |fraction: &Fraction| fraction.ratio().fraction_band(unseen);
@@ -179,7 +179,7 @@ impl Durations {
         Some(OverSeeds { billionths: steps[index].0, band: Some(band) })
     }
 
-    pub fn mean(&self) -> Option<OverSeeds> {
+    pub(crate) fn mean(&self) -> Option<OverSeeds> {
         let count = self.mean.whole();
         let band = self.mean.mean_band(self.mean.value()? * unseen(count));
         self.mean.estimate(

@@ -175,11 +175,11 @@ impl Hash for Facts {
 
 impl Facts {
     /// Returns whether the latencies of its period include it.
-    pub fn has_latency(self) -> bool {
+    pub(crate) fn has_latency(self) -> bool {
         matches!(self.ending, Ending::Ok | Ending::Late) && !self.is_carried
     }
 
-    pub fn is_served(self) -> bool {
+    pub(crate) fn is_served(self) -> bool {
         matches!(self.ending, Ending::Ok | Ending::Refused)
     }
 }

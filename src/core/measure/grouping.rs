@@ -17,14 +17,14 @@ pub(crate) enum Grouping {
 }
 
 impl Grouping {
-    pub const ALL: [Grouping; 4] = [Grouping::Region, Grouping::Side, Grouping::Operation, Grouping::Stage];
+    pub(crate) const ALL: [Grouping; 4] = [Grouping::Region, Grouping::Side, Grouping::Operation, Grouping::Stage];
 
-    pub fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         ["region", "side", "operation", "stage"][self as usize]
     }
 
     /// Returns what runs must have for there to be groups.
-    pub fn needs(self) -> &'static str {
+    pub(crate) fn needs(self) -> &'static str {
         match self {
             Grouping::Region => "clients that a topology places in regions",
             Grouping::Side => "a partition that separates clients",

@@ -32,7 +32,7 @@ impl Default for Groups {
 
 impl Groups {
     /// Returns the sums of each group, given those of `all` operations, or `None` if there are too many.
-    pub fn each<'a>(&'a self, all: &'a Pool) -> Option<Vec<(&'a str, &'a Pool)>> {
+    pub(crate) fn each<'a>(&'a self, all: &'a Pool) -> Option<Vec<(&'a str, &'a Pool)>> {
         match self {
             Groups::One(name) => Some(vec![(name, all)]),
             Groups::Named(groups) => Some(groups.iter().map(|(name, pool)| (name.as_str(), pool)).collect()),
@@ -40,7 +40,7 @@ impl Groups {
         }
     }
 
-    pub fn names(&self) -> Vec<&str> {
+    pub(crate) fn names(&self) -> Vec<&str> {
         if let Groups::Named(groups) = self {
             groups.keys().map(String::as_str).collect()
         } else {
@@ -48,12 +48,12 @@ impl Groups {
         }
     }
 
-    pub fn get(&self, name: &str) -> Option<&Pool> {
+    pub(crate) fn get(&self, name: &str) -> Option<&Pool> {
         if let Groups::Named(groups) = self { groups.get(name) } else { None }
     }
 
     /// Adds the groups of other runs. `all` and `all_others` are the sums of all operations on either side, before they are merged.
-    pub fn merge(&mut self, all: &Pool, others: &Groups, all_others: &Pool) {
+    pub(crate) fn merge(&mut self, all: &Pool, others: &Groups, all_others: &Pool) {
         let is_empty = |groups: &Groups| matches!(groups, Groups::Named(named) if named.is_empty());
         if is_empty(others) || matches!(others, Groups::One(_)) && self == others {
             return;

@@ -11,7 +11,7 @@ use std::ops::Range;
 pub(super) struct Integral(Vec<(Range<Time>, Area)>);
 
 impl Integral {
-    pub fn over(intervals: impl IntoIterator<Item = Range<Time>>) -> Integral {
+    pub(super) fn over(intervals: impl IntoIterator<Item = Range<Time>>) -> Integral {
         Integral(intervals.into_iter().map(|interval| (interval, Area::default())).collect())
     }
 
@@ -24,7 +24,7 @@ impl Integral {
         }
     }
 
-    pub fn levels(&self) -> impl Iterator<Item = Level> {
+    pub(super) fn levels(&self) -> impl Iterator<Item = Level> {
         self.0.iter().map(|(interval, area)| area.level(interval))
     }
 }
@@ -52,7 +52,7 @@ pub(super) struct Levels {
 }
 
 impl Levels {
-    pub fn new(empty_total: Total, empty_anomaly: Integral) -> Levels {
+    pub(super) fn new(empty_total: Total, empty_anomaly: Integral) -> Levels {
         Levels {
             until: Time::ZERO,
             empty_total,
@@ -63,7 +63,7 @@ impl Levels {
     }
 
     /// Adds the time before `until`.
-    pub fn add(&mut self, metrics: &Metrics, until: Time) {
+    pub(super) fn add(&mut self, metrics: &Metrics, until: Time) {
         let part = std::mem::replace(&mut self.until, until)..until;
 
         for (name, gauge) in metrics.totals() {
@@ -87,7 +87,7 @@ impl Levels {
         }
     }
 
-    pub fn queues(&self) -> impl Iterator<Item = &Integral> {
+    pub(super) fn queues(&self) -> impl Iterator<Item = &Integral> {
         self.anomaly_gauges.values().filter(|(_, is_queue)| *is_queue).map(|(integral, _)| integral)
     }
 }

@@ -54,7 +54,7 @@ impl<const SUMS: usize> Sums<SUMS> {
         }
     }
 
-    pub fn merge(&mut self, others: &Self) {
+    pub(crate) fn merge(&mut self, others: &Self) {
         self.ratios.iter_mut().zip(&others.ratios).for_each(|(ratio, others)| ratio.merge(others));
         self.latencies.merge(&others.latencies);
         self.invoked += others.invoked;
@@ -68,7 +68,7 @@ impl<const SUMS: usize> Sums<SUMS> {
         }
     }
 
-    pub fn runs(&self) -> u64 {
+    pub(crate) fn runs(&self) -> u64 {
         self.ratios[0].runs()
     }
 
@@ -83,7 +83,7 @@ impl<const SUMS: usize> Sums<SUMS> {
     }
 
     /// Returns a measure in billionths, without a `part` of the interval.
-    pub fn value_without(&self, part: &Sums<WITHOUT_BANDS>, measure: &Measure) -> Option<u64> {
+    pub(crate) fn value_without(&self, part: &Sums<WITHOUT_BANDS>, measure: &Measure) -> Option<u64> {
         let scale = match measure {
             Measure::Latency => return self.latencies.percentile_without(&part.latencies, 0.5),
             Measure::Percentile(rank) => {
@@ -163,7 +163,7 @@ pub(super) struct Start {
 }
 
 impl Start {
-    pub fn merge(&mut self, others: &Start) {
+    pub(super) fn merge(&mut self, others: &Start) {
         self.quarter.merge(&others.quarter);
         self.latency.0.merge(&others.latency.0);
         self.has_faults |= others.has_faults;
@@ -206,7 +206,7 @@ impl Pool {
         }
     }
 
-    pub fn merge(&mut self, others: &Pool) {
+    pub(crate) fn merge(&mut self, others: &Pool) {
         self.whole.merge(&others.whole);
         self.start.merge(&others.start);
         self.windows.resize(self.windows.len().max(others.windows.len()), Sums::default());
@@ -221,31 +221,31 @@ impl Pool {
     }
 
     /// Returns whether durations that had not ended make up over 1 % of the time of all. The end of a run always cuts a few short ones.
-    pub fn is_lower_bound(&self) -> bool {
+    pub(crate) fn is_lower_bound(&self) -> bool {
         let latencies = self.whole.latencies.mean;
         latencies.runs() > 0 && 100 * u128::from(self.unfinished[1]) > latencies.0[1]
     }
 
     /// Sets the stale reads of one run to a fraction that was measured elsewhere.
-    pub fn set_stale(&mut self, billionths: u64) {
+    pub(crate) fn set_stale(&mut self, billionths: u64) {
         let [.., stale] = &mut self.whole.ratios;
         *stale = Ratio::of_run(billionths, 1_000_000_000);
     }
 
     /// Lets the rates of a group count the time of `all` runs, also of those in which the group has no operation.
-    pub fn spread_over(&mut self, all: &Pool) {
+    pub(crate) fn spread_over(&mut self, all: &Pool) {
         self.whole.spread_over(&all.whole);
         self.start.quarter.spread_over(&all.start.quarter);
         self.windows.iter_mut().zip(&all.windows).for_each(|(sums, all)| sums.spread_over(all));
     }
 
     /// Returns by how many operations a count can be off: the edges of the measured interval cut one of each closed loop.
-    pub fn cut_operations(&self) -> f64 {
+    pub(crate) fn cut_operations(&self) -> f64 {
         self.whole.closed_loops.max(self.whole.runs()) as f64
     }
 
     /// Returns the index, the estimate and the number of runs of each window that has a value.
-    pub fn by_window(&self, measure: &Measure, random_faults: Option<u64>) -> Vec<(u64, OverSeeds, u64)> {
+    pub(crate) fn by_window(&self, measure: &Measure, random_faults: Option<u64>) -> Vec<(u64, OverSeeds, u64)> {
         // The size in a single window is so noisy that the band would look like a signal.
         let sizes = self.windows.iter().map(|sums| sums.latencies.cluster_size());
         let doubt = Doubt {
@@ -260,12 +260,12 @@ impl Pool {
     }
 
     /// Estimates a measure over the measured interval, in billionths.
-    pub fn value(&self, measure: &Measure, random_faults: Option<u64>) -> Option<OverSeeds> {
+    pub(crate) fn value(&self, measure: &Measure, random_faults: Option<u64>) -> Option<OverSeeds> {
         Some(self.with_small_bias(measure, self.estimate(measure, random_faults)?))
     }
 
     /// Like [`value`](Self::value), with a band that allows only for chance.
-    pub fn estimate(&self, measure: &Measure, random_faults: Option<u64>) -> Option<OverSeeds> {
+    pub(crate) fn estimate(&self, measure: &Measure, random_faults: Option<u64>) -> Option<OverSeeds> {
         match measure {
             Measure::LongestOutage => self.outages.mean(),
             Measure::Recovery if self.unrecovered > 0 => {

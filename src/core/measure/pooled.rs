@@ -74,7 +74,7 @@ pub(crate) struct Pooled {
 
 impl Pooled {
     /// Returns the sums of a run, without its groups and its trends.
-    pub fn of_run(all: Pool, metrics: &Metrics) -> Pooled {
+    pub(crate) fn of_run(all: Pool, metrics: &Metrics) -> Pooled {
         let anomaly_gauges = metrics.anomaly_gauges.iter().map(|name| name.to_string()).collect();
         let types = metrics.selected_types().map(<[String]>::to_vec);
         let mut pooled = Pooled {
@@ -111,7 +111,7 @@ impl Pooled {
         pooled
     }
 
-    pub fn merge(&mut self, others: &Pooled) {
+    pub(crate) fn merge(&mut self, others: &Pooled) {
         if self.runs == 0 {
             return self.clone_from(others);
         }
@@ -138,12 +138,12 @@ impl Pooled {
     }
 
     /// Returns the sums of each named duration.
-    pub fn durations(&self) -> &Groups {
+    pub(crate) fn durations(&self) -> &Groups {
         &self.groups[Grouping::Stage as usize]
     }
 
     /// Returns the name and the sums of each group, or `None` if there are too many.
-    pub fn named_pools(&self, grouping: Grouping) -> Option<Vec<(&str, &Pool)>> {
+    pub(crate) fn named_pools(&self, grouping: Grouping) -> Option<Vec<(&str, &Pool)>> {
         let mut groups = self.groups[grouping as usize].each(&self.all)?;
         if grouping == Grouping::Stage && !groups.is_empty() {
             let is_queue = groups.iter().any(|(name, _)| *name == STAGES[1]);
@@ -153,7 +153,7 @@ impl Pooled {
     }
 
     /// Returns the sums that a measure is taken from, and which measure of these it is.
-    pub fn source<'m>(&self, measure: &'m Measure) -> Option<(&Pool, &'m Measure)> {
+    pub(crate) fn source<'m>(&self, measure: &'m Measure) -> Option<(&Pool, &'m Measure)> {
         let side = |place: usize| self.groups[Grouping::Side as usize].get(SIDES[place]);
         match measure {
             Measure::SmallerSide => Some((side(0)?, &Measure::Availability)),
@@ -163,7 +163,7 @@ impl Pooled {
     }
 
     /// Estimates a measure in billionths.
-    pub fn value(&self, measure: &Measure, has_random_faults: bool) -> Option<OverSeeds> {
+    pub(crate) fn value(&self, measure: &Measure, has_random_faults: bool) -> Option<OverSeeds> {
         let per_operation = |ratio: Ratio| {
             let slack = ratio.value()?.max(1.0) * self.all.cut_operations() / ratio.whole();
             ratio.estimate(ratio.mean_band(slack), 1e9)

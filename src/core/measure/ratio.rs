@@ -29,7 +29,7 @@ impl TryFrom<String> for Ratio {
 
 impl Ratio {
     /// Returns the mean of a value over so many `runs`. Those without one count as zero.
-    pub fn mean_of(values: &Counts, runs: u64) -> Ratio {
+    pub(crate) fn mean_of(values: &Counts, runs: u64) -> Ratio {
         let mut mean = Ratio::default();
         for (value, count) in values.iter().chain([(0, runs.saturating_sub(values.total()))]) {
             mean.merge(&Ratio(Ratio::of_run(value, 1).0.map(|sum| sum.saturating_mul(count.into()))));
@@ -38,7 +38,7 @@ impl Ratio {
     }
 
     /// Returns the sums of one run. A run whose whole is zero does not count.
-    pub fn of_run(part: impl Into<u128>, whole: u64) -> Ratio {
+    pub(crate) fn of_run(part: impl Into<u128>, whole: u64) -> Ratio {
         let (y, x) = (part.into(), u128::from(whole));
         if x == 0 {
             Ratio::default()
@@ -47,36 +47,36 @@ impl Ratio {
         }
     }
 
-    pub fn merge(&mut self, others: &Ratio) {
+    pub(crate) fn merge(&mut self, others: &Ratio) {
         self.0.iter_mut().zip(others.0).for_each(|(sum, other)| *sum = sum.saturating_add(other));
     }
 
     /// Returns the same parts of the wholes of `all`, which may have further runs.
-    pub fn within(self, all: Ratio) -> Ratio {
+    pub(crate) fn within(self, all: Ratio) -> Ratio {
         let ([_, y, _, yy, xy, _], [runs, _, x, _, _, xx]) = (self.0, all.0);
         Ratio([runs, y, x, yy, xy, xx])
     }
 
-    pub fn runs(self) -> u64 {
+    pub(crate) fn runs(self) -> u64 {
         self.0[0] as u64
     }
 
-    pub fn whole(self) -> f64 {
+    pub(crate) fn whole(self) -> f64 {
         self.0[2] as f64
     }
 
-    pub fn value(self) -> Option<f64> {
+    pub(crate) fn value(self) -> Option<f64> {
         (self.whole() > 0.0).then(|| self.0[1] as f64 / self.whole())
     }
 
     /// Returns the value without the events of `part`, which must be among its own.
-    pub fn value_without(self, part: Ratio) -> Option<f64> {
+    pub(crate) fn value_without(self, part: Ratio) -> Option<f64> {
         let [y, x] = [1, 2].map(|place| self.0[place].saturating_sub(part.0[place]));
         (x > 0).then(|| y as f64 / x as f64)
     }
 
     /// Returns the variance of the value, by linearization. It needs two runs, and sums that have not overflowed.
-    pub fn variance(self) -> Option<f64> {
+    pub(crate) fn variance(self) -> Option<f64> {
         let ratio = self.value().filter(|_| self.runs() > 1 && !self.0.contains(&u128::MAX))?;
         let [runs, _, x, yy, xy, xx] = self.0.map(|sum| sum as f64);
         let squares = yy - 2.0 * ratio * xy + ratio * ratio * xx;
@@ -85,7 +85,7 @@ impl Ratio {
     }
 
     /// Returns the quantile of Student's t that corresponds to `z`, by Wallace's approximation.
-    pub fn student(self, z: f64) -> f64 {
+    pub(crate) fn student(self, z: f64) -> f64 {
         let freedom = self.runs() as f64 - 1.0;
         let z = z * (8.0 * freedom + 3.0) / (8.0 * freedom + 1.0);
         (freedom * libm::expm1(z * z / freedom)).sqrt()
@@ -93,7 +93,7 @@ impl Ratio {
 
     /// Returns the interval of a fraction: Wilson's, for the sample size that has the same variance. It is widened in case the
     /// `unseen` fraction of all possible samples is entirely different.
-    pub fn fraction_band(self, unseen: f64) -> Option<[f64; 2]> {
+    pub(crate) fn fraction_band(self, unseen: f64) -> Option<[f64; 2]> {
         let (fraction, variance) = (self.value()?, self.variance().filter(|_| self.runs() >= BAND_FROM)?);
         let (t, spread) = (self.student(Z), fraction * (1.0 - fraction));
         let weight = if spread > 0.0 { t * t * variance / spread } else { 0.0 };
@@ -108,7 +108,7 @@ impl Ratio {
 
     /// Returns the interval of a positive quantity: Student's, widened by `slack`. It reaches further up than down, because a
     /// sample that lacks the rare large values also underestimates the variance.
-    pub fn mean_band(self, slack: f64) -> Option<[f64; 2]> {
+    pub(crate) fn mean_band(self, slack: f64) -> Option<[f64; 2]> {
         let (mean, variance) = (self.value()?, self.variance().filter(|_| self.runs() >= BAND_FROM)?);
         let margin = self.student(Z) * variance.sqrt();
         let skew = if mean > 0.0 { (2.0 * margin / mean).min(1.0) } else { 0.0 };
@@ -116,14 +116,14 @@ impl Ratio {
     }
 
     /// Returns the value with a band, both multiplied by `scale`.
-    pub fn estimate(self, band: Option<[f64; 2]>, scale: f64) -> Option<OverSeeds> {
+    pub(crate) fn estimate(self, band: Option<[f64; 2]>, scale: f64) -> Option<OverSeeds> {
         // Infinity saturates to `OverSeeds::OPEN`.
         let scaled = |value: f64| (value * scale).round() as u64;
         Some(OverSeeds { billionths: scaled(self.value()?), band: band.map(|ends| ends.map(scaled).into()) })
     }
 
     /// Returns the mean of one value for each run. If all are equal, they say nothing about others, and there is no band.
-    pub fn mean(self) -> Option<OverSeeds> {
+    pub(crate) fn mean(self) -> Option<OverSeeds> {
         self.estimate(self.mean_band(0.0).filter(|[low, high]| low < high), 1.0)
     }
 }

@@ -23,13 +23,13 @@ pub(super) fn first_quarter(Range { start, end }: &Range<Time>) -> Range<Time> {
 
 impl Pool {
     /// Returns whether a longer warm-up moves a measure out of its band, and by more than the tolerance.
-    pub fn is_biased(&self, measure: &Measure, random_faults: Option<u64>) -> bool {
+    pub(crate) fn is_biased(&self, measure: &Measure, random_faults: Option<u64>) -> bool {
         let Some(value) = self.estimate(measure, random_faults) else { return false };
         self.after_warm_up(measure).is_some_and(|later| is_far(value, later))
     }
 
     /// Widens a band by a bias that is too small for a warning. Otherwise, many seeds would narrow it until it misses the true value.
-    pub fn with_small_bias(&self, measure: &Measure, value: OverSeeds) -> OverSeeds {
+    pub(crate) fn with_small_bias(&self, measure: &Measure, value: OverSeeds) -> OverSeeds {
         let Some(((low, high), later)) = value.band.zip(self.after_warm_up(measure)) else { return value };
         let is_real = self.start.latency.beyond(SIGNIFICANT).is_some() || !(low..=high).contains(&later);
         if !is_real || is_far(value, later) {
@@ -47,7 +47,7 @@ impl Pool {
 
     /// Returns whether a longer run makes a measure worse by more than its band and the tolerance, given that the backlog keeps
     /// growing.
-    pub fn worsens(&self, measure: &Measure, random_faults: Option<u64>) -> bool {
+    pub(crate) fn worsens(&self, measure: &Measure, random_faults: Option<u64>) -> bool {
         // Runs that an earlier version saved have only their backlog to go by.
         if !self.has_start() {
             return true;

@@ -28,7 +28,7 @@ impl Contrast {
     }
 
     /// Compares the first latencies of a run with the later ones.
-    pub fn of_start(latencies: &[u64]) -> Contrast {
+    pub(super) fn of_start(latencies: &[u64]) -> Contrast {
         if latencies.len() < PARTS / 2 {
             return Contrast::default();
         }
@@ -39,13 +39,13 @@ impl Contrast {
     }
 
     /// Returns the contrast, unless it is small or the normal quantile `z` allows it by chance. Fewer than three runs cannot tell chance.
-    pub fn beyond(self, z: f64) -> Option<f64> {
+    pub(super) fn beyond(self, z: f64) -> Option<f64> {
         let contrast = self.0.value()? - 1.0;
         let chance = if self.is_tested() { self.0.student(z) * self.0.variance()?.sqrt() } else { 0.0 };
         (contrast.abs() > MIN_CONTRAST.max(chance)).then_some(contrast)
     }
 
-    pub fn rises(self, z: f64) -> bool {
+    pub(super) fn rises(self, z: f64) -> bool {
         self.beyond(z).is_some_and(|contrast| contrast > 0.0)
     }
 
@@ -65,7 +65,7 @@ pub(crate) struct Trend {
 }
 
 impl Trend {
-    pub fn of_run(backlog: [f64; 4], operations: u64) -> Trend {
+    pub(crate) fn of_run(backlog: [f64; 4], operations: u64) -> Trend {
         Trend {
             backlog: backlog.map(|it| (it * SCALE) as u64),
             operations,
@@ -73,14 +73,14 @@ impl Trend {
         }
     }
 
-    pub fn merge(&mut self, others: &Trend) {
+    pub(crate) fn merge(&mut self, others: &Trend) {
         self.backlog.iter_mut().zip(others.backlog).for_each(|(sum, other)| *sum = sum.saturating_add(other));
         self.operations += others.operations;
         self.growth.0.merge(&others.growth.0);
     }
 
     /// Returns whether the backlog grows up to the end, without levelling off.
-    pub fn grows(&self, has_random_outages: bool) -> bool {
+    pub(crate) fn grows(&self, has_random_outages: bool) -> bool {
         let [second, third, fourth, last] = self.backlog.map(|sum| sum as f64 / SCALE);
         let is_steep =
             third > 1.1 * second && fourth > 1.3 * second && fourth - second > self.growth.0.runs() as f64;

@@ -11,7 +11,7 @@ pub(crate) mod exchange;
 pub(crate) mod forecast;
 pub mod foreign;
 pub(crate) mod mail;
-pub mod process;
+pub(crate) mod process;
 mod request;
 pub(crate) mod schedule;
 pub mod service;

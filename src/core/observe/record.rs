@@ -217,7 +217,7 @@ struct Numbers {
 
 impl ClientNumbers {
     /// Returns the client number of an operation that is invoked now.
-    pub fn invoked(&mut self, node: NodeId, operation: u64) -> u32 {
+    pub(crate) fn invoked(&mut self, node: NodeId, operation: u64) -> u32 {
         self.numbers.resize_with(self.numbers.len().max(node.index() + 1), Numbers::default);
         let Numbers { next, free, taken } = &mut self.numbers[node.index()];
         let lowest = free.first().copied().unwrap_or(*next);
@@ -229,7 +229,7 @@ impl ClientNumbers {
     }
 
     /// Ends an operation. Late responses change nothing.
-    pub fn responded(&mut self, node: NodeId, operation: u64, outcome: Outcome) {
+    pub(crate) fn responded(&mut self, node: NodeId, operation: u64, outcome: Outcome) {
         let Some(numbers) = self.numbers.get_mut(node.index()) else { return };
         let Some(&(_, number)) = numbers.taken.range((operation, 0)..=(operation, u32::MAX)).next() else {
             return;

@@ -18,21 +18,21 @@ pub(super) struct Keys<'a>(
 );
 
 impl<'a> Keys<'a> {
-    pub fn x(plot: &'a Plot) -> Keys<'a> {
+    pub(super) fn x(plot: &'a Plot) -> Keys<'a> {
         Keys('x', plot.x_label.as_deref(), plot.x_unit, plot.x_scale, plot.x_range)
     }
 
-    pub fn y(plot: &'a Plot) -> Keys<'a> {
+    pub(super) fn y(plot: &'a Plot) -> Keys<'a> {
         Keys('y', plot.y_label.as_deref(), plot.y_unit, plot.y_scale, plot.y_range)
     }
 
     /// Returns whether the data may choose the unit. A label and a range are written for the usual one.
-    pub fn leave_unit_open(&self) -> bool {
+    pub(super) fn leave_unit_open(&self) -> bool {
         matches!(self, Keys(_, None, None, _, None))
     }
 
     /// Returns the size of the unit in the values of a chart, and its symbol.
-    pub fn unit(&self, quantity: &Quantity) -> Result<(f64, String), String> {
+    pub(super) fn unit(&self, quantity: &Quantity) -> Result<(f64, String), String> {
         let size = |unit: Unit| unit.seconds().unwrap_or(if unit == Unit::Percent { 0.01 } else { 1.0 });
         let (name, usual) = (self.0, quantity.unit);
         if !quantity.names.is_empty() && (self.2.is_some() || self.3.is_some() || self.4.is_some()) {
@@ -54,7 +54,7 @@ impl<'a> Keys<'a> {
         }
     }
 
-    pub fn label(&self, quantity: &Quantity) -> Result<String, String> {
+    pub(super) fn label(&self, quantity: &Quantity) -> Result<String, String> {
         let (_, symbol) = self.unit(quantity)?;
         let name = quantity.name();
         let usual = if symbol.is_empty() { name } else { format!("{name} ({symbol})") };
@@ -74,7 +74,7 @@ pub(super) struct Axis {
 
 impl Axis {
     /// Creates an axis that includes `values`, with about `most` steps between its ticks.
-    pub fn new(quantity: &Quantity, keys: &Keys, values: &[f64], most: i32) -> Result<Axis, String> {
+    pub(super) fn new(quantity: &Quantity, keys: &Keys, values: &[f64], most: i32) -> Result<Axis, String> {
         let (&Keys(name, _, _, scale, range), (unit, _)) = (keys, keys.unit(quantity)?);
         if !quantity.names.is_empty() {
             let ticks = (1..).map(f64::from).zip(quantity.names.iter().cloned()).collect();
@@ -139,20 +139,20 @@ impl Axis {
     }
 
     /// Removes the margin below zero, so that bars stand on the other axis.
-    pub fn grounded(self) -> Axis {
+    pub(super) fn grounded(self) -> Axis {
         let low = if self.is_log { self.ends.0 } else { self.ends.0.max(0.0) };
         Axis { ends: (low, self.ends.1), ..self }
     }
 
     /// Returns the position of a value, which is from 0 to 1 if the axis includes it.
-    pub fn share(&self, value: f64) -> f64 {
+    pub(super) fn share(&self, value: f64) -> f64 {
         let position =
             if self.is_log { libm::log10((value / self.unit).max(1e-99)) } else { value / self.unit };
         if value.is_nan() { value } else { (position - self.ends.0) / (self.ends.1 - self.ends.0) }
     }
 
     /// Returns the value at a position, in the unit of the axis.
-    pub fn at(&self, share: f64) -> f64 {
+    pub(super) fn at(&self, share: f64) -> f64 {
         let position = self.ends.0 + share * (self.ends.1 - self.ends.0);
         if self.is_log { libm::exp10(position) } else { position }
     }

@@ -52,40 +52,40 @@ pub(super) struct Canvas {
 }
 
 impl Canvas {
-    pub fn new(size: Pixel, points: (f64, f64)) -> Canvas {
+    pub(super) fn new(size: Pixel, points: (f64, f64)) -> Canvas {
         Canvas { size, points, shapes: Vec::new(), borrowed: Borrowed::default() }
     }
 
-    pub fn draw(&mut self, shape: Shape, colour: Colour) {
+    pub(super) fn draw(&mut self, shape: Shape, colour: Colour) {
         self.shapes.push((shape, colour, 1.0));
     }
 
     /// Writes black text whose small letters are centred on `y`.
-    pub fn write(&mut self, text: &str, size: i32, (x, y): Pixel, anchor: Anchor) {
+    pub(super) fn write(&mut self, text: &str, size: i32, (x, y): Pixel, anchor: Anchor) {
         let at = if anchor == Anchor::Upright { (x + size / 3, y) } else { (x, y + size / 3) };
         self.draw(Shape::Text(text.to_string(), size, at, anchor), BLACK);
     }
 }
 
 impl Shape {
-    pub fn line(path: Vec<Pixel>, width: i32) -> Shape {
+    pub(super) fn line(path: Vec<Pixel>, width: i32) -> Shape {
         Shape::Line(path.into_iter().map(position).collect(), width)
     }
 
-    pub fn polygon(corners: Vec<Pixel>) -> Shape {
+    pub(super) fn polygon(corners: Vec<Pixel>) -> Shape {
         Shape::Polygon(corners.into_iter().map(position).collect())
     }
 
-    pub fn disc(centre: Pixel, radius: i32) -> Shape {
+    pub(super) fn disc(centre: Pixel, radius: i32) -> Shape {
         Shape::Disc(position(centre), radius)
     }
 
-    pub fn rectangle((left, top): Pixel, (right, bottom): Pixel) -> Shape {
+    pub(super) fn rectangle((left, top): Pixel, (right, bottom): Pixel) -> Shape {
         Shape::polygon(vec![(left, top), (right, top), (right, bottom), (left, bottom)])
     }
 
     /// Returns the closed curves around the shape, enlarged by `scale`.
-    pub fn outline(&self, scale: f32, borrowed: &Borrowed) -> Vec<OutlineCurve> {
+    pub(super) fn outline(&self, scale: f32, borrowed: &Borrowed) -> Vec<OutlineCurve> {
         let scaled = |&(x, y): &Position| point(x * scale, y * scale);
         match self {
             Shape::Line(path, width) => {

@@ -34,12 +34,12 @@ impl From<OverSeeds> for Value {
 }
 
 impl Value {
-    pub fn is_open(self) -> bool {
+    pub(super) fn is_open(self) -> bool {
         self.ends[1].is_infinite()
     }
 
     /// Returns the values that an axis must include. An open band gets some room.
-    pub fn extent(self) -> [f64; 2] {
+    pub(super) fn extent(self) -> [f64; 2] {
         let [low, high] = self.ends;
         // A band that reaches down to zero must not rule out a logarithmic axis.
         [if low == 0.0 { self.middle } else { low }, if self.is_open() { 1.25 * self.middle } else { high }]
@@ -61,7 +61,7 @@ pub(super) struct Point {
 }
 
 impl Point {
-    pub fn new(x: impl Into<Value>, y: impl Into<Value>) -> Point {
+    pub(super) fn new(x: impl Into<Value>, y: impl Into<Value>) -> Point {
         Point { x: x.into(), y: y.into(), is_hollow: false }
     }
 }
@@ -95,12 +95,12 @@ pub(super) enum Mark {
 }
 
 impl Mark {
-    pub fn is_line(self) -> bool {
+    pub(super) fn is_line(self) -> bool {
         matches!(self, Mark::Line(..) | Mark::Joined(..))
     }
 
     /// Returns whether its points belong to one line, drawn or not.
-    pub fn is_curve(self) -> bool {
+    pub(super) fn is_curve(self) -> bool {
         self.is_line() || matches!(self, Mark::Unjoined(_))
     }
 }
@@ -118,12 +118,12 @@ pub(super) struct Series {
 }
 
 impl Series {
-    pub fn new(name: impl Into<String>, mark: Mark, colour: Colour, points: Vec<Point>) -> Series {
+    pub(super) fn new(name: impl Into<String>, mark: Mark, colour: Colour, points: Vec<Point>) -> Series {
         Series { name: name.into(), mark, colour, points, panel: 0, links: Vec::new() }
     }
 
     /// Returns a remark for the legend.
-    pub fn note(text: impl Into<String>) -> Series {
+    pub(super) fn note(text: impl Into<String>) -> Series {
         Series::new(text, Mark::Text, BLACK, Vec::new())
     }
 }
@@ -173,7 +173,7 @@ pub(super) enum Form {
 }
 
 impl Quantity {
-    pub fn new(label: &str, unit: Unit, form: Form) -> Quantity {
+    pub(super) fn new(label: &str, unit: Unit, form: Form) -> Quantity {
         Quantity {
             label: capitalized(label),
             key: String::new(),
@@ -187,12 +187,12 @@ impl Quantity {
         }
     }
 
-    pub fn names(label: &str, names: Vec<String>) -> Quantity {
+    pub(super) fn names(label: &str, names: Vec<String>) -> Quantity {
         Quantity { names, ..Quantity::new(label, Unit::Fraction, Form::Linear) }
     }
 
     /// Returns an axis of durations from zero to `end` seconds, in the largest unit that fits at least twice.
-    pub fn time(label: &str, end: f64) -> Quantity {
+    pub(super) fn time(label: &str, end: f64) -> Quantity {
         let unit =
             [Unit::Seconds, Unit::Milliseconds].into_iter().find(|unit| Some(end / 2.0) >= unit.seconds());
         Quantity {
@@ -202,12 +202,12 @@ impl Quantity {
     }
 
     /// Returns an axis of `events` per second.
-    pub fn rate(label: &str, events: &'static str, form: Form) -> Quantity {
+    pub(super) fn rate(label: &str, events: &'static str, form: Form) -> Quantity {
         Quantity { per: Some((events, Unit::Seconds)), ..Quantity::new(label, Unit::Fraction, form) }
     }
 
     /// Chooses the unit of durations or rates from their values.
-    pub fn fit(&mut self, values: impl Iterator<Item = f64>) {
+    pub(super) fn fit(&mut self, values: impl Iterator<Item = f64>) {
         let max = values.chain(self.includes.iter().copied()).filter(|it| it.is_finite()).fold(0.0, f64::max);
         if let Some((_, unit)) = &mut self.per {
             *unit = Unit::of(TimeUnit::of_rate(max));
@@ -217,19 +217,19 @@ impl Quantity {
     }
 
     /// Returns the label, with the unit if that is a rate.
-    pub fn name(&self) -> String {
+    pub(super) fn name(&self) -> String {
         match self.per {
             Some((events, unit)) => format!("{} ({events}/{})", self.label, unit.symbol()),
             None => self.label.clone(),
         }
     }
 
-    pub fn share(label: &str) -> Quantity {
+    pub(super) fn share(label: &str) -> Quantity {
         Quantity { includes: vec![0.0, 1.0], ..Quantity::new(label, Unit::Percent, Form::Linear) }
     }
 
     /// Returns the axis of latencies, or of the durations that `noun` names.
-    pub fn latency(measures: &[Measure], noun: &str) -> Quantity {
+    pub(super) fn latency(measures: &[Measure], noun: &str) -> Quantity {
         let label = match measures {
             [Measure::Mean] => format!("mean {noun}"),
             [only] if *only == Measure::P50 => format!("median {noun}"),
@@ -241,7 +241,7 @@ impl Quantity {
     }
 
     /// Returns the axis of measures of one quantity.
-    pub fn of(measures: &[Measure], basis: Basis, words: &Words) -> Quantity {
+    pub(super) fn of(measures: &[Measure], basis: Basis, words: &Words) -> Quantity {
         let label = if let [only] = measures { only.label_in(words) } else { String::new() };
         let plain = |label: &str, form| Quantity::new(label, Unit::Fraction, form);
         match (measures.first().map_or("gauge", Measure::quantity), &*label) {
@@ -325,7 +325,7 @@ pub(super) struct Chart {
 }
 
 impl Chart {
-    pub fn new(x: Quantity, y: Quantity, series: Vec<Series>, csv: String) -> Chart {
+    pub(super) fn new(x: Quantity, y: Quantity, series: Vec<Series>, csv: String) -> Chart {
         Chart {
             x,
             y,
@@ -345,12 +345,12 @@ impl Chart {
     }
 
     /// Lets `rename` accept the short names of its measures.
-    pub fn add_aliases(&mut self, measures: &[Measure], words: &Words) {
+    pub(super) fn add_aliases(&mut self, measures: &[Measure], words: &Words) {
         self.aliases.extend(measures.iter().map(|measure| (measure.short_label(), measure.label_in(words))));
     }
 
     /// Gives a chart without points the reason why `measures` have no values.
-    pub fn or_empty(self, measures: &[Measure], any_finished: bool) -> Chart {
+    pub(super) fn or_empty(self, measures: &[Measure], any_finished: bool) -> Chart {
         let has = |wanted: Measure| measures.contains(&wanted);
         let why = match measures.iter().map(Measure::quantity).find(|it| ["gauge", "count"].contains(it)) {
             Some("gauge") => Missing::Gauges,

@@ -78,7 +78,7 @@ fn depends_on_x(source: &Source, x: &Quantity) -> bool {
 
 impl Pending<'_> {
     /// Gives the series its points. If the lines of the chart differ in a variable of the formula, each gets a curve in its colour.
-    pub fn sample(
+    pub(super) fn sample(
         &self,
         chart: &mut Chart,
         x: &Axis,

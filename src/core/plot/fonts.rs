@@ -22,7 +22,7 @@ pub(super) fn is_file(font: &str) -> bool {
 
 impl Canvas {
     /// Takes the missing characters from `font`, and then from the fonts of the system. Returns the warnings.
-    pub fn borrow_glyphs(&mut self, font: Option<&str>) -> Vec<String> {
+    pub(super) fn borrow_glyphs(&mut self, font: Option<&str>) -> Vec<String> {
         let texts = self.shapes.iter().filter_map(|(shape, ..)| match shape {
             Shape::Text(text, ..) | Shape::Slanted(text, ..) => Some(text),
             _ => None,

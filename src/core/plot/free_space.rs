@@ -18,7 +18,7 @@ pub(super) struct FreeSpace {
 
 impl FreeSpace {
     /// Covers what these shapes touch. Of a translucent one, that is only its edge.
-    pub fn around(shapes: &[(Shape, bool)], (width, height): Pixel) -> FreeSpace {
+    pub(super) fn around(shapes: &[(Shape, bool)], (width, height): Pixel) -> FreeSpace {
         let [columns, rows] = [width, height].map(|side| (side / CELL + 2) as usize);
         let mut sums = vec![0; columns * rows];
         let mut cover = |from: Position, to: Position| {
@@ -59,7 +59,7 @@ impl FreeSpace {
     }
 
     /// Returns the upper left corner of a free rectangle of this size in `plot`, as near as possible to one of its corners.
-    pub fn find(&self, (width, height): Pixel, ((left, top), (right, bottom)): Rect) -> Option<Pixel> {
+    pub(super) fn find(&self, (width, height): Pixel, ((left, top), (right, bottom)): Rect) -> Option<Pixel> {
         let first = (left + CLEARANCE + 4, top + 2);
         let last = (right - CLEARANCE - width, bottom - CLEARANCE - height);
         let rows = (first.1..=last.1).step_by(CELL as usize);

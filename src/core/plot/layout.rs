@@ -56,7 +56,7 @@ struct Contents {
 
 impl Layout<'_> {
     /// Returns `None` if the plot would get less than the fraction `min_plot` of the height, or no room at all.
-    pub fn paint(&self, mut canvas: Canvas, min_plot: f64) -> Result<Option<Painted>, String> {
+    pub(super) fn paint(&self, mut canvas: Canvas, min_plot: f64) -> Result<Option<Painted>, String> {
         let frame = self.draw_surroundings(&mut canvas)?;
         let ((left, top), (right, bottom)) = frame.rect;
         let panels = self.chart.panels.len() as i32;

@@ -34,7 +34,7 @@ pub(super) struct Block<'s> {
 
 impl<'s> Legend<'s> {
     /// Returns `None` if no series has a name. What the names of the first `lines` series share becomes the title.
-    pub fn of(chart: &'s Chart, lines: usize) -> Option<Legend<'s>> {
+    pub(super) fn of(chart: &'s Chart, lines: usize) -> Option<Legend<'s>> {
         let all = &chart.series;
         let is_listed =
             |it: &&Series| !it.name.is_empty() && !matches!(it.mark, Mark::Named | Mark::Cell | Mark::Band);
@@ -48,7 +48,7 @@ impl<'s> Legend<'s> {
     }
 
     /// Returns the largest block that covers nothing in `plot`, with its upper left corner.
-    pub fn inside(&self, plot: Rect, free: &FreeSpace) -> Option<(Block<'s>, Pixel)> {
+    pub(super) fn inside(&self, plot: Rect, free: &FreeSpace) -> Option<(Block<'s>, Pixel)> {
         // Three entries in two columns would be read in the wrong order.
         let max_columns = if self.entries.len() > MAX_COLUMNS { MAX_COLUMNS } else { 1 };
         let counts = (1..=max_columns).chain([self.entries.len()]);
@@ -61,7 +61,7 @@ impl<'s> Legend<'s> {
     }
 
     /// Returns a low block of this width. Its type is the largest for which it stays within `height`.
-    pub fn above(&self, width: i32, height: i32) -> Block<'s> {
+    pub(super) fn above(&self, width: i32, height: i32) -> Block<'s> {
         let widest = |size: i32| {
             let mut blocks =
                 (2..=self.entries.len().min(40)).rev().map(|columns| self.block(size, columns, width));
@@ -102,7 +102,7 @@ fn indent(series: Option<&Series>) -> i32 {
 }
 
 impl Block<'_> {
-    pub fn draw(&self, canvas: &mut Canvas, (left, top): Pixel) {
+    pub(super) fn draw(&self, canvas: &mut Canvas, (left, top): Pixel) {
         // The grid would cross the texts.
         let ground = Shape::rectangle((left - 4, top), (left + self.size.0 + 4, top + self.size.1));
         canvas.shapes.push((ground, WHITE, 0.85));

@@ -43,7 +43,7 @@ impl Area<'_> {
         (left as f32 + along(x, right - left), bottom as f32 - along(y, bottom - top))
     }
 
-    pub fn pixel(&self, shares: Shares) -> Pixel {
+    pub(super) fn pixel(&self, shares: Shares) -> Pixel {
         nearest(self.exact(shares))
     }
 
@@ -52,12 +52,12 @@ impl Area<'_> {
     }
 
     /// Returns the pixel of a point, if the area includes it.
-    pub fn place(&self, point: &Point) -> Option<Pixel> {
+    pub(super) fn place(&self, point: &Point) -> Option<Pixel> {
         Some(self.shares(point.x.middle, point.y.middle)).filter(is_inside).map(|shares| self.pixel(shares))
     }
 
     /// Returns the visible links of the series in a panel, on a canvas of this size.
-    pub fn spots(&self, all: &[Series], panel: usize, (width, height): Pixel) -> Vec<Spot> {
+    pub(super) fn spots(&self, all: &[Series], panel: usize, (width, height): Pixel) -> Vec<Spot> {
         let mut spots = Vec::new();
         for (index, series) in all.iter().enumerate().filter(|(_, series)| series.panel == panel) {
             let is_visible = |point| series.mark == Mark::Bar || self.place(point).is_some();
@@ -129,7 +129,7 @@ impl Area<'_> {
     }
 
     /// Draws the confidence bands, then the series, and then the names of single points where they cover nothing.
-    pub fn draw(&self, canvas: &mut Canvas, all: &[&Series]) {
+    pub(super) fn draw(&self, canvas: &mut Canvas, all: &[&Series]) {
         for series in all.iter().filter(|series| series.mark.is_line()) {
             // A band with an open end would cover the plot.
             let parts = series.points.split(|point| self.height(point).is_nan() || point.y.is_open());

@@ -46,12 +46,12 @@ pub(super) struct Complete {
 
 impl Complete {
     /// Returns the name of the duration that it shows, unless that is a stage of the clients' operations.
-    pub fn duration(&self) -> Option<&str> {
+    pub(super) fn duration(&self) -> Option<&str> {
         self.plot.of.as_deref().filter(|of| *of != LATENCY && !STAGES.contains(of))
     }
 
     /// Returns how it divides the operations, and the groups that it shows unless it shows all.
-    pub fn groups(&self) -> Option<(Grouping, Option<Names>)> {
+    pub(super) fn groups(&self) -> Option<(Grouping, Option<Names>)> {
         match (self.grouping, &self.plot.of) {
             (Some(grouping), _) => Some((grouping, self.plot.only.clone())),
             (None, Some(stage)) => Some((Grouping::Stage, Some(Names(vec![stage.clone()])))),
@@ -59,7 +59,7 @@ impl Complete {
         }
     }
 
-    pub fn is_over_time(&self) -> bool {
+    pub(super) fn is_over_time(&self) -> bool {
         self.kind == Kind::Line && self.x == Measure::Time
     }
 }

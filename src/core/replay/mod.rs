@@ -9,5 +9,5 @@ pub mod regressions;
 #[allow(missing_docs, missing_debug_implementations, reason = "internal")]
 pub mod report;
 pub(crate) mod reproduce;
-pub mod scene;
+pub(crate) mod scene;
 pub(crate) mod shrink;

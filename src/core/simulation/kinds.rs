@@ -15,7 +15,7 @@ pub(super) struct KindDelays {
 }
 
 impl KindDelays {
-    pub fn is_empty(&self) -> bool {
+    pub(super) fn is_empty(&self) -> bool {
         self.by_kind.is_empty()
     }
 }

@@ -271,7 +271,7 @@ section! {
 }
 
 /// Names of nodes, roles or `@targets`.
-pub type Names = Spanned<NameList>;
+pub(super) type Names = Spanned<NameList>;
 
 #[derive(serde::Deserialize)]
 #[serde(untagged, expecting = "expected the name of a node or a role, or a list of names")]

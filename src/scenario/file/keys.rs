@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// The name of a key, and its description.
-pub type Key = (&'static str, &'static str);
+pub(super) type Key = (&'static str, &'static str);
 
 /// Declares a table of a scenario file. Each field is a key, and needs a doc comment for users.
 macro_rules! section {

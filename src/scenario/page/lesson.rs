@@ -17,7 +17,7 @@ use toml::Spanned;
 ///
 /// # Errors
 /// If it names a time, a node, a kind of message or a gauge that the run does not have.
-pub fn point(scenario: &Scenario, finished: &Finished) -> Result<Option<Point>> {
+pub(super) fn point(scenario: &Scenario, finished: &Finished) -> Result<Option<Point>> {
     let Some(entry) = &scenario.content.point else { return Ok(None) };
     let span = |text: &Option<Spanned<String>>| text.as_ref().map(|text| scenario.span(text)).transpose();
     let duration = scenario.content.duration;
@@ -49,7 +49,7 @@ pub fn point(scenario: &Scenario, finished: &Finished) -> Result<Option<Point>> 
 
 /// Returns the allowed anomalies of a run. If it violates a check, these are only the violations of checks
 /// that the scenario does not ask for, because the rest may follow from the violation.
-pub fn anomalies(finished: &Finished) -> Vec<Anomaly> {
+pub(super) fn anomalies(finished: &Finished) -> Vec<Anomaly> {
     let unpromised = finished.others.iter().filter(|check| !check.holds()).map(|check| {
         let breach = check.breach.as_ref();
         let moments = breach.into_iter().flat_map(|breach| breach.moments.iter().copied());

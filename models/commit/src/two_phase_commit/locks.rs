@@ -45,15 +45,15 @@ pub(crate) fn validate_locks(
 }
 
 impl<M> Locks<M> {
-    pub const NONE: Self =
+    pub(crate) const NONE: Self =
         Locks { keys: 0, timeout: Duration::ZERO, waiting: Vec::new(), refuses_next: false };
 
-    pub fn new(keys: u64, timeout: Duration) -> Self {
+    pub(crate) fn new(keys: u64, timeout: Duration) -> Self {
         Locks { keys, timeout, waiting: Vec::new(), refuses_next: false }
     }
 
     /// Returns whether this transaction needs a key that another has locked at `node`. Locks follow from the log, and so outlast a crash.
-    pub fn is_locked(&self, transaction: TransactionId, node: NodeId, ledger: &Ledger) -> bool {
+    pub(crate) fn is_locked(&self, transaction: TransactionId, node: NodeId, ledger: &Ledger) -> bool {
         let key = |transaction| fingerprint(&(transaction, node)) as u64 % self.keys;
         self.keys > 0
             && !ledger.knows(transaction)
@@ -61,7 +61,7 @@ impl<M> Locks<M> {
     }
 
     /// Returns whether it must vote no, because it was asked to or its key is locked.
-    pub fn refuses(&mut self, transaction: TransactionId, node: NodeId, ledger: &Ledger) -> bool {
+    pub(crate) fn refuses(&mut self, transaction: TransactionId, node: NodeId, ledger: &Ledger) -> bool {
         let is_asked = !ledger.knows(transaction) && std::mem::take(&mut self.refuses_next);
         is_asked || self.is_locked(transaction, node, ledger)
     }

@@ -26,7 +26,7 @@ pub(super) struct Acceptor {
 }
 
 impl Acceptor {
-    pub fn on_message(&mut self, proposer: NodeId, message: Message, ctx: &mut Context<impl Node>) {
+    pub(super) fn on_message(&mut self, proposer: NodeId, message: Message, ctx: &mut Context<impl Node>) {
         match message {
             // Phase 1b: promise, and report the last vote. A duplicate gets the same answer.
             Message::Prepare(ballot) if self.may_join(ballot) => {
@@ -48,24 +48,24 @@ impl Acceptor {
         }
     }
 
-    pub fn on_restart(&mut self, ctx: &mut Context<impl Node>) {
+    pub(super) fn on_restart(&mut self, ctx: &mut Context<impl Node>) {
         self.promised = ctx.read(PROMISED).expect("the promise was written as a ballot");
         self.vote = ctx.read(VOTE).expect("the vote was written as a vote");
     }
 
     /// Returns true unless it has promised a higher ballot.
-    pub fn may_join(&self, ballot: Ballot) -> bool {
+    pub(super) fn may_join(&self, ballot: Ballot) -> bool {
         self.promised <= Some(ballot)
     }
 
     /// Promises `ballot`: all lower ones will be refused. The promise is durable after the next sync.
-    pub fn promise(&mut self, ballot: Ballot, ctx: &mut Context<impl Node>) {
+    pub(super) fn promise(&mut self, ballot: Ballot, ctx: &mut Context<impl Node>) {
         self.promised = Some(ballot);
         ctx.write(PROMISED, &ballot);
     }
 
     /// Casts a vote. It is durable before the proposer can count it.
-    pub fn accept(&mut self, proposer: NodeId, vote: Vote, ctx: &mut Context<impl Node>) {
+    pub(super) fn accept(&mut self, proposer: NodeId, vote: Vote, ctx: &mut Context<impl Node>) {
         if self.vote != Some(vote) {
             self.vote = Some(vote);
             ctx.write(VOTE, &vote);
@@ -119,7 +119,7 @@ pub enum Timer {
 }
 
 impl Proposer {
-    pub fn on_timer(&mut self, timer: Timer, ctx: &mut Context<impl Node<Timer = Timer>>) {
+    pub(super) fn on_timer(&mut self, timer: Timer, ctx: &mut Context<impl Node<Timer = Timer>>) {
         match timer {
             Timer::Begin => {
                 let ballot = self.next_ballot(ctx);
@@ -130,7 +130,7 @@ impl Proposer {
     }
 
     /// Returns a higher ballot. Its round is durable before it is sent, so that the proposer does not use it again after a crash.
-    pub fn next_ballot(&mut self, ctx: &mut Context<impl Node<Timer = Timer>>) -> Ballot {
+    pub(super) fn next_ballot(&mut self, ctx: &mut Context<impl Node<Timer = Timer>>) -> Ballot {
         self.round += 1;
         ctx.write(ROUND, &self.round);
         ctx.sync();
@@ -138,13 +138,13 @@ impl Proposer {
     }
 
     /// Phase 1a: asks all acceptors for a promise.
-    pub fn prepare(&mut self, ballot: Ballot, ctx: &mut Context<impl Node<Timer = Timer>>) {
+    pub(super) fn prepare(&mut self, ballot: Ballot, ctx: &mut Context<impl Node<Timer = Timer>>) {
         self.phase = Phase::Preparing(ballot, Map::new());
         ctx.broadcast(&self.acceptors, Message::Prepare(ballot));
         ctx.set_timer(Timer::TimeOut, self.timeout);
     }
 
-    pub fn on_message(
+    pub(super) fn on_message(
         &mut self,
         acceptor: NodeId,
         message: Message,
@@ -185,7 +185,7 @@ impl Proposer {
     }
 
     /// Phase 2a: asks all acceptors for this vote.
-    pub fn propose(&mut self, vote: Vote, ctx: &mut Context<impl Node<Timer = Timer>>) {
+    pub(super) fn propose(&mut self, vote: Vote, ctx: &mut Context<impl Node<Timer = Timer>>) {
         self.phase = Phase::Accepting(vote.ballot, vote.value, Set::new());
         ctx.broadcast(&self.acceptors, Message::Accept(vote));
     }
@@ -202,7 +202,7 @@ impl Proposer {
         ctx.set_timer(Timer::Begin, pause);
     }
 
-    pub fn on_restart(&mut self, ctx: &mut Context<impl Node<Timer = Timer>>) {
+    pub(super) fn on_restart(&mut self, ctx: &mut Context<impl Node<Timer = Timer>>) {
         self.round = ctx.read(ROUND).expect("the round was written as a number").unwrap_or(0);
     }
 }

@@ -29,7 +29,7 @@ pub trait Operator: Value + Serialize + DeserializeOwned {
 }
 
 /// The context of an operator.
-pub type TaskContext<'a, O> = Context<'a, Task<O>>;
+pub(super) type TaskContext<'a, O> = Context<'a, Task<O>>;
 
 /// An input channel.
 #[derive(Clone, Debug, Default, Hash)]

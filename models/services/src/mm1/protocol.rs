@@ -36,7 +36,7 @@ pub enum Timer {
 
 impl Station {
     /// A job joins the queue, unless the station is full. Returns whether it has joined.
-    pub fn arrive(&mut self, id: RequestId, job: Job, ctx: &mut Context<impl Node>) -> bool {
+    pub(super) fn arrive(&mut self, id: RequestId, job: Job, ctx: &mut Context<impl Node>) -> bool {
         self.jobs.advance(|| ctx.work_clock());
         if self.jobs.jobs() >= self.capacity {
             ctx.send(id.client, Message::Refused(id));
@@ -52,7 +52,7 @@ impl Station {
     }
 
     /// A free server takes the next job. Returns that job, or `None` if none can start.
-    pub fn start_next(&mut self, ctx: &mut Context<impl Node>) -> Option<RequestId> {
+    pub(super) fn start_next(&mut self, ctx: &mut Context<impl Node>) -> Option<RequestId> {
         let (id, work) = self.jobs.start(Duration::default)?;
         ctx.cancel_timer(&Timer::Patience(id));
         ctx.start_work(Timer::Done(id), work);
@@ -60,14 +60,14 @@ impl Station {
     }
 
     /// If jobs share servers or preempt each other, each event can move the next departure.
-    pub fn plan_departure(&self, ctx: &mut Context<impl Node>) {
+    pub(super) fn plan_departure(&self, ctx: &mut Context<impl Node>) {
         if let Some((id, after)) = self.jobs.next_to_finish() {
             ctx.start_work(Timer::Done(id), after);
         }
     }
 
     /// On [`Timer::Done`], a job departs and frees its server, unless other jobs have delayed it meanwhile.
-    pub fn depart(&mut self, id: RequestId, ctx: &mut Context<impl Node>) {
+    pub(super) fn depart(&mut self, id: RequestId, ctx: &mut Context<impl Node>) {
         self.jobs.advance(|| ctx.work_clock());
         if self.jobs.finish(id) && self.jobs.leave(id) {
             ctx.send(id.client, Message::Served(id));
@@ -75,7 +75,7 @@ impl Station {
     }
 
     /// On [`Timer::Patience`], a job that still waits leaves the queue. Returns whether it has left.
-    pub fn abandon(&mut self, id: RequestId, ctx: &mut Context<impl Node>) -> bool {
+    pub(super) fn abandon(&mut self, id: RequestId, ctx: &mut Context<impl Node>) -> bool {
         self.jobs.advance(|| ctx.work_clock());
         let has_left = self.jobs.withdraw(id);
         if has_left {

@@ -40,7 +40,7 @@ pub(super) struct Replica {
 }
 
 impl Replica {
-    pub fn new(replicas: Vec<NodeId>, options: Options) -> Self {
+    pub(super) fn new(replicas: Vec<NodeId>, options: Options) -> Self {
         Replica {
             replicas,
             options,
@@ -52,7 +52,7 @@ impl Replica {
     }
 
     /// Returns the next step of the message's operation, if this node coordinates it and can go on.
-    pub fn on_message(
+    pub(super) fn on_message(
         &mut self,
         from: NodeId,
         message: Message,
@@ -73,12 +73,12 @@ impl Replica {
         None
     }
 
-    pub fn stored(&self, key: u64) -> Option<Numbered> {
+    pub(super) fn stored(&self, key: u64) -> Option<Numbered> {
         self.stored.get(&key).copied()
     }
 
     /// Stores a value only if it is newer, so the order in which values arrive does not matter.
-    pub fn store(&mut self, key: u64, value: Numbered, ctx: &mut Context<impl Node>) {
+    pub(super) fn store(&mut self, key: u64, value: Numbered, ctx: &mut Context<impl Node>) {
         if self.stored(key) >= Some(value) {
             return;
         }
@@ -91,7 +91,7 @@ impl Replica {
     }
 
     /// Values survive a crash, and the operations that it coordinated do not.
-    pub fn on_restart(&mut self, ctx: &mut Context<impl Node>) {
+    pub(super) fn on_restart(&mut self, ctx: &mut Context<impl Node>) {
         (self.stored, self.seen) = ctx.fold_log(replay);
     }
 }

@@ -10,7 +10,7 @@ const MAX_RECENT: usize = 64;
 
 /// A set whose copies share all but its recent members. All lists are sorted.
 #[derive(Clone, Default)]
-pub struct Seen {
+pub(super) struct Seen {
     recent: Vec<RequestId>,
     /// Each is at most half as long as the one before.
     older: Vec<Arc<[RequestId]>>,

@@ -20,7 +20,7 @@ pub enum Timer {
 netsplit_models_common::transport_timer!(Timer);
 
 /// The gauge with the number of requests that wait for a connection.
-pub const WAITING: &str = "waiting for a connection";
+pub(super) const WAITING: &str = "waiting for a connection";
 
 /// The proxy's side of a connection.
 #[derive(Clone, Debug, Default, Hash)]

@@ -75,24 +75,24 @@ pub(crate) enum Real {
 }
 
 impl Real {
-    pub fn whole(numerator: i128) -> Real {
+    pub(crate) fn whole(numerator: i128) -> Real {
         Real::Exact(Fraction { numerator, denominator: 1 })
     }
 
     /// Reads a finite number in decimal notation.
-    pub fn parse(text: &str) -> Option<Real> {
+    pub(crate) fn parse(text: &str) -> Option<Real> {
         let approximate = text.parse().ok().filter(|it: &f64| it.is_finite())?;
         Some(Fraction::parse(text).map_or(Real::Approximate(approximate), Real::Exact))
     }
 
-    pub fn to_f64(self) -> f64 {
+    pub(crate) fn to_f64(self) -> f64 {
         match self {
             Real::Exact(it) => it.numerator as f64 / it.denominator as f64,
             Real::Approximate(value) => value,
         }
     }
 
-    pub fn approximate(self, function: fn(f64) -> f64) -> Real {
+    pub(crate) fn approximate(self, function: fn(f64) -> f64) -> Real {
         Real::Approximate(function(self.to_f64()))
     }
 
@@ -110,11 +110,11 @@ impl Real {
         Real::Approximate(approximate(self.to_f64(), other.to_f64()))
     }
 
-    pub fn pow(self, exponent: Real) -> Real {
+    pub(crate) fn pow(self, exponent: Real) -> Real {
         self.combine(exponent, Fraction::pow, libm::pow)
     }
 
-    pub fn sqrt(self) -> Real {
+    pub(crate) fn sqrt(self) -> Real {
         if let Real::Exact(square) = self
             && let Some(root) = square.sqrt()
         {
@@ -124,7 +124,7 @@ impl Real {
     }
 
     /// Applies a logarithm of any base.
-    pub fn log(self, logarithm: fn(f64) -> f64) -> Real {
+    pub(crate) fn log(self, logarithm: fn(f64) -> f64) -> Real {
         // Near 1, as for an availability of 0.999, rounding the argument would cost many digits of the result.
         let distance = (self + Real::whole(-1)).to_f64();
         if distance.abs() < 0.5 {
@@ -134,12 +134,12 @@ impl Real {
     }
 
     /// Returns `other` if it is `Less` or `Greater`, as wanted, or if this is no number.
-    pub fn extreme(self, other: Real, wanted: Ordering) -> Real {
+    pub(crate) fn extreme(self, other: Real, wanted: Ordering) -> Real {
         let order = (other + -self).to_f64().partial_cmp(&0.0);
         if order == Some(wanted) || self.to_f64().is_nan() { other } else { self }
     }
 
-    pub fn floor(self) -> Real {
+    pub(crate) fn floor(self) -> Real {
         match self {
             Real::Exact(it) => Real::whole(it.numerator.div_euclid(it.denominator)),
             Real::Approximate(value) if value.abs() < i128::MAX as f64 => {
@@ -150,12 +150,12 @@ impl Real {
         }
     }
 
-    pub fn ceil(self) -> Real {
+    pub(crate) fn ceil(self) -> Real {
         -(-self).floor()
     }
 
     /// Rounds halves away from zero.
-    pub fn round(self) -> Real {
+    pub(crate) fn round(self) -> Real {
         if self.to_f64() < 0.0 {
             return -(-self).round();
         }

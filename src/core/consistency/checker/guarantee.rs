@@ -84,7 +84,7 @@ impl Default for VersionGraph {
 
 impl VersionGraph {
     /// Adds the constraints between an access and the previous ones of the session.
-    pub fn add(&mut self, guarantee: Guarantee, session: &mut Session, access: VersionAccess) {
+    pub(super) fn add(&mut self, guarantee: Guarantee, session: &mut Session, access: VersionAccess) {
         use Guarantee::{MonotonicReads, MonotonicWrites, ReadYourWrites, WritesFollowReads};
         // The previous access that counts, and whether the guarantee itself requires the constraint.
         let (from, own) = match (guarantee, access.is_read) {
@@ -147,7 +147,7 @@ impl VersionGraph {
 
     /// Returns a cycle that contains a constraint of the guarantee itself, which comes first. It is the shortest one unless the
     /// search takes long.
-    pub fn short_cycle(&self) -> Option<Vec<Constraint>> {
+    pub(super) fn short_cycle(&self) -> Option<Vec<Constraint>> {
         let versions = self.writes.len();
         let own = || self.constraints.iter().filter(|constraint| constraint.own && constraint.to < versions);
         // Nothing is older than the initial value.

@@ -46,12 +46,12 @@ pub(super) struct Interner<T> {
 }
 
 impl<T: Eq + Hash> Interner<T> {
-    pub fn new() -> Self {
+    pub(super) fn new() -> Self {
         Interner { values: Vec::new(), numbers: Numbers { hashes: Vec::new(), table: vec![EMPTY; 16] } }
     }
 
     /// Returns the number of `value`, and whether it is new.
-    pub fn number(&mut self, value: T) -> (u32, bool) {
+    pub(super) fn number(&mut self, value: T) -> (u32, bool) {
         let hash = fingerprint(&value) as u64;
         let is_equal = |number: u32| self.values[number as usize] == value;
         let (number, is_new) = self.numbers.number(hash, &is_equal);
@@ -62,7 +62,7 @@ impl<T: Eq + Hash> Interner<T> {
     }
 
     /// Returns the number of `value`, if it has one.
-    pub fn find(&self, value: &T) -> Option<u32> {
+    pub(super) fn find(&self, value: &T) -> Option<u32> {
         let Numbers { hashes, table } = &self.numbers;
         let hash = fingerprint(value) as u64;
         let is_equal =
@@ -70,12 +70,12 @@ impl<T: Eq + Hash> Interner<T> {
         Some(table[find_slot(table, hash, is_equal)]).filter(|number| *number != EMPTY)
     }
 
-    pub fn get(&self, number: u32) -> &T {
+    pub(super) fn get(&self, number: u32) -> &T {
         &self.values[number as usize]
     }
 
     /// Returns the memory in use, without what the values own on the heap.
-    pub fn bytes(&self) -> usize {
+    pub(super) fn bytes(&self) -> usize {
         let Numbers { hashes, table } = &self.numbers;
         self.values.capacity() * size_of::<T>() + hashes.capacity() * 8 + table_bytes(table)
     }
@@ -112,7 +112,7 @@ pub(super) struct PairTable {
 }
 
 impl PairTable {
-    pub fn new() -> Self {
+    pub(super) fn new() -> Self {
         PairTable { slots: vec![(u64::MAX, 0); 64], len: 0 }
     }
 
@@ -125,14 +125,14 @@ impl PairTable {
         slot
     }
 
-    pub fn get(&self, first: u32, second: u32) -> Option<u32> {
+    pub(super) fn get(&self, first: u32, second: u32) -> Option<u32> {
         let key = u64::from(first) << 32 | u64::from(second);
         let (found, value) = self.slots[self.find_slot(key)];
         (found == key).then_some(value)
     }
 
     /// Adds a pair that is not in the table.
-    pub fn insert(&mut self, first: u32, second: u32, value: u32) {
+    pub(super) fn insert(&mut self, first: u32, second: u32, value: u32) {
         let key = u64::from(first) << 32 | u64::from(second);
         let slot = self.find_slot(key);
         self.slots[slot] = (key, value);
@@ -147,7 +147,7 @@ impl PairTable {
         }
     }
 
-    pub fn bytes(&self) -> usize {
+    pub(super) fn bytes(&self) -> usize {
         table_bytes(&self.slots)
     }
 }
@@ -168,7 +168,7 @@ pub(super) struct Visited {
 }
 
 impl Visited {
-    pub fn new(words: usize, counts: usize) -> Self {
+    pub(super) fn new(words: usize, counts: usize) -> Self {
         let (keys, heads, vectors, previous) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
         Visited { words, counts, keys, heads, vectors, previous, table: vec![EMPTY; 64] }
     }
@@ -178,7 +178,7 @@ impl Visited {
     }
 
     /// Adds a configuration. Returns false if a visited one dominates it.
-    pub fn insert(&mut self, key: &[u64], vector: &[u16]) -> bool {
+    pub(super) fn insert(&mut self, key: &[u64], vector: &[u16]) -> bool {
         let is_equal = |number: u32| self.keys[number as usize * self.words..][..self.words] == *key;
         let slot = find_slot(&self.table, Self::hash(key), is_equal);
         let mut number = self.table[slot];
@@ -209,7 +209,7 @@ impl Visited {
         true
     }
 
-    pub fn bytes(&self) -> usize {
+    pub(super) fn bytes(&self) -> usize {
         let keys = self.keys.capacity() * 8 + self.heads.capacity() * 4;
         let vectors = self.vectors.capacity() * 2 + self.previous.capacity() * 4;
         keys + vectors + table_bytes(&self.table)

@@ -18,7 +18,7 @@ impl Minimizer<'_> {
     /// Returns the last operations before the response at `end`, after a few that lead to the state in which they begin, if that
     /// part is still violated. The operations that are left out must not explain the response in another order, so those that
     /// overlap the part may take effect in it.
-    pub fn start_late(&self, prefix: &[Interval], end: u64) -> Option<Vec<Interval>> {
+    pub(super) fn start_late(&self, prefix: &[Interval], end: u64) -> Option<Vec<Interval>> {
         let last = position(prefix, end);
         let order = self.order_of_others(prefix, last);
         let impossible = prefix[last];

@@ -111,12 +111,12 @@ impl Minimizer<'_> {
     }
 
     /// Returns whether the steps for the witness are used up, or the time of the check is over.
-    pub fn is_over(&self) -> bool {
+    pub(super) fn is_over(&self) -> bool {
         self.steps_left.get() == 0 || self.budget.stop.is_some_and(|stop| stop())
     }
 
     /// Decides a part of the history within this many steps.
-    pub fn decide(&self, operations: &[Interval], steps: u64) -> Decision {
+    pub(super) fn decide(&self, operations: &[Interval], steps: u64) -> Decision {
         let budget = self.budget(steps.min(self.steps_left.get()));
         let (decision, steps) = match self.order {
             Order::RealTime => search::decide(self.object, operations, &budget),
@@ -127,7 +127,7 @@ impl Minimizer<'_> {
     }
 
     /// Returns a valid order of all operations but the one at `last`, as far as one is found.
-    pub fn order_of_others(&self, operations: &[Interval], last: usize) -> Vec<Interval> {
+    pub(super) fn order_of_others(&self, operations: &[Interval], last: usize) -> Vec<Interval> {
         let mut others = operations.to_vec();
         others.remove(last);
         let (mut found, budget) = (Vec::new(), self.budget(PREFIX + STEPS_EACH * others.len() as u64));

@@ -18,7 +18,7 @@ pub(super) struct Layout {
 }
 
 impl Layout {
-    pub fn new(bars: &[Bar], label_width: &dyn Fn(&Bar) -> usize) -> Layout {
+    pub(super) fn new(bars: &[Bar], label_width: &dyn Fn(&Bar) -> usize) -> Layout {
         let mut moments: Vec<Moment> = bars.iter().map(|bar| bar.invoked).collect();
         moments.extend(bars.iter().filter_map(|bar| bar.responded));
         moments.cold_sort();
@@ -51,7 +51,7 @@ impl Layout {
     }
 
     /// Returns the first and the last column of a bar. A bar without a response extends to the end.
-    pub fn span(&self, bar: &Bar) -> (usize, usize) {
+    pub(super) fn span(&self, bar: &Bar) -> (usize, usize) {
         (self.column(bar.invoked), bar.responded.map_or(self.width, |moment| self.column(moment)))
     }
 }

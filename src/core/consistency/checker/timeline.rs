@@ -44,7 +44,7 @@ pub(super) struct UnknownKind {
 }
 
 impl Timeline {
-    pub fn new(
+    pub(super) fn new(
         object: &dyn Object,
         transitions: &Transitions<'_>,
         operations: &[Interval],
@@ -118,12 +118,12 @@ impl Timeline {
     }
 
     /// Returns the known entries that are open at response number `place`.
-    pub fn open(&self, place: usize) -> &[u32] {
+    pub(super) fn open(&self, place: usize) -> &[u32] {
         let start = if place == 0 { 0 } else { self.open_ends[place - 1] };
         &self.open[start..self.open_ends[place]]
     }
 
-    pub fn bytes(&self) -> usize {
+    pub(super) fn bytes(&self) -> usize {
         self.open.len() * 4 + self.kinds.len() * 64
     }
 }

@@ -16,7 +16,7 @@ pub(super) struct Transitions<'a> {
 
 impl<'a> Transitions<'a> {
     /// Returns the table and the kind of each operation.
-    pub fn new(object: &'a dyn Object, operations: &[Interval]) -> (Self, Vec<u32>) {
+    pub(super) fn new(object: &'a dyn Object, operations: &[Interval]) -> (Self, Vec<u32>) {
         let (machine, kinds) = object.machine(operations);
         let count = kinds.iter().max().map_or(0, |last| last + 1);
         let reads = (0..count).map(|kind| machine.reads(kind)).collect();
@@ -25,16 +25,16 @@ impl<'a> Transitions<'a> {
     }
 
     /// Returns the number of kinds.
-    pub fn kinds(&self) -> usize {
+    pub(super) fn kinds(&self) -> usize {
         self.reads.len()
     }
 
-    pub fn reads(&self, kind: u32) -> bool {
+    pub(super) fn reads(&self, kind: u32) -> bool {
         self.reads[kind as usize]
     }
 
     /// Returns the state after an operation of `kind` in `state`, or [`IMPOSSIBLE`].
-    pub fn step(&mut self, state: u32, kind: u32) -> u32 {
+    pub(super) fn step(&mut self, state: u32, kind: u32) -> u32 {
         if let Some(known) = self.steps.get(state, kind) {
             return known;
         }
@@ -44,12 +44,12 @@ impl<'a> Transitions<'a> {
         next
     }
 
-    pub fn was_impossible(&self, kind: u32) -> bool {
+    pub(super) fn was_impossible(&self, kind: u32) -> bool {
         self.was_impossible[kind as usize]
     }
 
     /// Returns whether operations of `kind` are impossible in `state` and in all later ones.
-    pub fn is_past(&mut self, state: u32, kind: u32) -> bool {
+    pub(super) fn is_past(&mut self, state: u32, kind: u32) -> bool {
         if let Some(known) = self.past.get(state, kind) {
             return known == 1;
         }
@@ -58,7 +58,7 @@ impl<'a> Transitions<'a> {
         past
     }
 
-    pub fn bytes(&self) -> usize {
+    pub(super) fn bytes(&self) -> usize {
         self.machine.bytes() + self.steps.bytes() + self.past.bytes()
     }
 }

@@ -79,7 +79,7 @@ pub(super) enum Process {
 
 impl Process {
     /// As in Jepsen, clients are numbers. A process with a name is a nemesis, which has events of the type `:info` only.
-    pub fn parse(name: &str, kind: Kind) -> Process {
+    pub(super) fn parse(name: &str, kind: Kind) -> Process {
         match name.parse() {
             Ok(number) => Process::Client(number),
             Err(_) if name == "nemesis" || kind == Kind::Info && !is_number(name) => Process::Nemesis,

@@ -59,12 +59,12 @@ pub(super) struct Reader<'a> {
 }
 
 impl<'a> Reader<'a> {
-    pub fn new(text: &'a str) -> Self {
+    pub(super) fn new(text: &'a str) -> Self {
         Reader { rest: text, line: 1, depth: 0, is_json: is_json(text) }
     }
 
     /// Returns the text after the last value.
-    pub fn rest(&self) -> &'a str {
+    pub(super) fn rest(&self) -> &'a str {
         self.rest
     }
 
@@ -76,7 +76,7 @@ impl<'a> Reader<'a> {
         self.error(format!("the file is truncated: expected {expected}"))
     }
 
-    pub fn next(&mut self) -> Option<char> {
+    pub(super) fn next(&mut self) -> Option<char> {
         let c = self.rest.chars().next()?;
         self.rest = &self.rest[c.len_utf8()..];
         self.line += usize::from(c == '\n');
@@ -84,7 +84,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Skips white space, comments and values after `#_`. Returns the next character without taking it.
-    pub fn peek(&mut self) -> Result<Option<char>, HistoryError> {
+    pub(super) fn peek(&mut self) -> Result<Option<char>, HistoryError> {
         loop {
             let Some(c) = self.rest.chars().next() else { return Ok(None) };
             if c == ';' {
@@ -103,7 +103,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Parses one value.
-    pub fn value(&mut self) -> Result<Datum, HistoryError> {
+    pub(super) fn value(&mut self) -> Result<Datum, HistoryError> {
         self.depth += 1;
         if self.depth > DEPTH {
             return self.error(format!("values are nested deeper than {DEPTH}"));

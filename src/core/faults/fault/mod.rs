@@ -554,11 +554,11 @@ mod instant {
     use crate::base::time::{Time, span};
     use serde::{Deserializer, Serializer};
 
-    pub fn serialize<S: Serializer>(time: &Time, serializer: S) -> Result<S::Ok, S::Error> {
+    pub(super) fn serialize<S: Serializer>(time: &Time, serializer: S) -> Result<S::Ok, S::Error> {
         span::serialize(&time.since(Time::ZERO), serializer)
     }
 
-    pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Time, D::Error> {
+    pub(super) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Time, D::Error> {
         Ok(Time::ZERO + span::deserialize(deserializer)?)
     }
 }

@@ -32,13 +32,13 @@ struct Part {
 }
 
 impl Backlog {
-    pub fn new(end: Time) -> Backlog {
+    pub(super) fn new(end: Time) -> Backlog {
         let parts = parts(end).map(|interval| Part { interval, ..Part::default() });
         Backlog { parts, ..Backlog::default() }
     }
 
     #[inline]
-    pub fn add(&mut self, probe: &Probe) {
+    pub(super) fn add(&mut self, probe: &Probe) {
         self.operations += 1;
         self.has_success |= probe.latency().is_some();
 
@@ -62,7 +62,7 @@ impl Backlog {
         }
     }
 
-    pub fn finish(mut self, levels: &Levels) -> Trend {
+    pub(super) fn finish(mut self, levels: &Levels) -> Trend {
         std::mem::take(&mut self.waiting).iter().flatten().for_each(|probe| self.count(probe));
 
         // The backlog is the number of open operations, of undelivered messages or in a queue, whichever is largest: work piles up

@@ -26,7 +26,7 @@ pub(super) struct Candidates {
 }
 
 impl Candidates {
-    pub fn new(period: u64, earlier_runs: u64) -> Candidates {
+    pub(super) fn new(period: u64, earlier_runs: u64) -> Candidates {
         let plain_successes_left = PLAIN_SUCCESSES.checked_div(earlier_runs).unwrap_or(u64::MAX);
         Candidates { period, plain_successes_left, earliest: Index::default() }
     }
@@ -39,7 +39,7 @@ impl Candidates {
     }
 
     #[inline]
-    pub fn add(&mut self, probe: &Probe, frame: &Frame) {
+    pub(super) fn add(&mut self, probe: &Probe, frame: &Frame) {
         if self.wants(probe) {
             self.plain_successes_left = self.plain_successes_left.saturating_sub(1);
             self.offer(probe, probe.invoked, frame);
@@ -48,7 +48,7 @@ impl Candidates {
 
     /// Carries an operation into the later periods for which it stands.
     #[inline]
-    pub fn carry(&mut self, (probe, until): &Cover, frame: &Frame) {
+    pub(super) fn carry(&mut self, (probe, until): &Cover, frame: &Frame) {
         if !self.wants(probe) {
             return;
         }
@@ -77,7 +77,7 @@ impl Candidates {
         *best = times.min(*best);
     }
 
-    pub fn add_to(self, examples: &mut Examples, stage: &str, frame: &Frame, metrics: &Metrics) {
+    pub(super) fn add_to(self, examples: &mut Examples, stage: &str, frame: &Frame, metrics: &Metrics) {
         let mut kinds: BTreeMap<Kind, Vec<(Slot, Sample)>> = BTreeMap::new();
         for ((kind @ (client, _, facts), slot), (invoked, ended)) in self.earliest {
             let missed = match facts.is_stale {

@@ -55,7 +55,7 @@ pub(super) struct Frame {
 }
 
 impl Frame {
-    pub fn new(wanted: Wanted, seed: u64, metrics: &Metrics, start_up: Duration) -> Frame {
+    pub(super) fn new(wanted: Wanted, seed: u64, metrics: &Metrics, start_up: Duration) -> Frame {
         let end = Time::ZERO + wanted.duration + start_up;
         let (band, sides) = metrics.each_sides().next().unzip();
         let band = band.map(|band| &metrics.bands()[band]);
@@ -70,30 +70,30 @@ impl Frame {
         }
     }
 
-    pub fn region_of(&self, client: NodeId) -> &str {
+    pub(super) fn region_of(&self, client: NodeId) -> &str {
         self.regions.get(&client).map_or("no region", String::as_str)
     }
 
     #[inline]
-    pub fn side_of(&self, client: NodeId) -> Option<usize> {
+    pub(super) fn side_of(&self, client: NodeId) -> Option<usize> {
         self.sides.iter().position(|side| side.clients.binary_search(&client).is_ok())
     }
 
-    pub fn group(&self) -> Group {
+    pub(super) fn group(&self) -> Group {
         Group::new(self.measured.clone(), self.wanted.window, self.measured.end)
     }
 
-    pub fn side(&self) -> Group {
+    pub(super) fn side(&self) -> Group {
         let Range { start, end } = self.measured;
         Group::new(start.max(self.partition.start)..end.min(self.partition.end), self.wanted.window, end)
     }
 
-    pub fn candidates(&self) -> Option<Candidates> {
+    pub(super) fn candidates(&self) -> Option<Candidates> {
         let (period, first_seed) = self.wanted.examples?;
         Some(Candidates::new(period, self.seed.saturating_sub(first_seed)))
     }
 
-    pub fn levels(&self, metrics: &Metrics) -> Levels {
+    pub(super) fn levels(&self, metrics: &Metrics) -> Levels {
         let Wanted { duration, window, examples, .. } = self.wanted;
         let period = Duration::from_nanos(examples.map_or(0, |(period, _)| period));
         let total = Total {

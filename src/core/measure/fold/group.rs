@@ -26,7 +26,7 @@ pub(super) struct Group {
 
 impl Group {
     /// Measures an interval of a run that lasts until `end`.
-    pub fn new(interval: Range<Time>, window: Option<Duration>, end: Time) -> Group {
+    pub(super) fn new(interval: Range<Time>, window: Option<Duration>, end: Time) -> Group {
         Group {
             timeline: Timeline::default(),
             overdue: None,
@@ -40,7 +40,7 @@ impl Group {
 
     /// Adds an operation, and returns its client's previous one.
     #[inline]
-    pub fn add(&mut self, probe: &Probe, metrics: &Metrics) -> Option<Cover> {
+    pub(super) fn add(&mut self, probe: &Probe, metrics: &Metrics) -> Option<Cover> {
         self.count(probe, metrics);
 
         let cover = self.timeline.add(probe, metrics)?;
@@ -50,7 +50,7 @@ impl Group {
 
     /// Adds a named duration, which stands for no client's time.
     #[inline]
-    pub fn add_duration(&mut self, probe: &Probe, metrics: &Metrics) {
+    pub(super) fn add_duration(&mut self, probe: &Probe, metrics: &Metrics) {
         self.count(probe, metrics);
 
         let overdue = self.overdue.get_or_insert_default();
@@ -79,17 +79,17 @@ impl Group {
     }
 
     /// Sorts the measured latencies, after the last operation has been added.
-    pub fn sort_latencies(&mut self) {
+    pub(super) fn sort_latencies(&mut self) {
         let latencies = &mut self.whole.counted[0].latencies;
         self.contrast.get_or_insert_with(|| Contrast::of_start(latencies));
         latencies.sort_unstable();
     }
 
-    pub fn latencies(&self) -> &[u64] {
+    pub(super) fn latencies(&self) -> &[u64] {
         &self.whole.counted[0].latencies
     }
 
-    pub fn finish(mut self, metrics: &Metrics) -> Pool {
+    pub(super) fn finish(mut self, metrics: &Metrics) -> Pool {
         if let Some(overdue) = self.overdue.take() {
             self.add_time(&overdue.rest());
         }
@@ -119,7 +119,7 @@ pub(super) enum Division {
 
 impl Division {
     /// Adds an operation to the group with this name. `all` has all earlier ones.
-    pub fn add(
+    pub(super) fn add(
         &mut self,
         name: &str,
         probe: &Probe,
@@ -145,7 +145,7 @@ impl Division {
         }
     }
 
-    pub fn finish(self, metrics: &Metrics) -> Groups {
+    pub(super) fn finish(self, metrics: &Metrics) -> Groups {
         match self {
             Division::Empty => Groups::default(),
             Division::One(name) => Groups::One(name),

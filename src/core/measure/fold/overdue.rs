@@ -15,7 +15,7 @@ pub(super) struct Overdue {
 
 impl Overdue {
     /// Returns the served time before a late duration, and the time that it adds to an outage.
-    pub fn add(&mut self, late: &Probe) -> [Cover; 2] {
+    pub(super) fn add(&mut self, late: &Probe) -> [Cover; 2] {
         let earlier = self.until;
         self.until = earlier.max(late.ended);
 
@@ -24,7 +24,7 @@ impl Overdue {
     }
 
     /// Returns the served time after the last one.
-    pub fn rest(&self) -> Cover {
+    pub(super) fn rest(&self) -> Cover {
         cover(self.until, Time::MAX, Answer::Ok)
     }
 }

@@ -29,13 +29,13 @@ impl Ends {
 }
 
 impl Recoveries {
-    pub fn new(end: Time) -> Recoveries {
+    pub(super) fn new(end: Time) -> Recoveries {
         Recoveries { end, ends: Vec::new(), last: None }
     }
 
     /// Adds an operation. `faults` has at least those up to its invocation.
     #[inline]
-    pub fn add(&mut self, probe: &Probe, faults: &[Band]) {
+    pub(super) fn add(&mut self, probe: &Probe, faults: &[Band]) {
         if let Some(fault) = faults.partition_point(|band| band.from <= probe.invoked).checked_sub(1) {
             let ends = Ends { first_success: probe.latency().map(|_| probe.ended), last: Some(probe.ended) };
             slot(&mut self.ends, fault).merge(ends);
@@ -46,7 +46,7 @@ impl Recoveries {
     }
 
     /// Returns the recovery from each fault in an interval, unless no client asked for anything. Simultaneous faults count once.
-    pub fn of_faults(&self, faults: &[Band], interval: &Range<Time>) -> Vec<Recovery> {
+    pub(super) fn of_faults(&self, faults: &[Band], interval: &Range<Time>) -> Vec<Recovery> {
         let mut recoveries = Vec::new();
         let mut later = Ends::default();
         for (index, &Band { from, .. }) in faults.iter().enumerate().rev() {

@@ -18,31 +18,31 @@ pub(super) struct Tree<J> {
 }
 
 impl<J> Tree<J> {
-    pub fn new() -> Self {
+    pub(super) fn new() -> Self {
         Tree { jobs: BTreeMap::new(), arrivals: 0, places: None, list: OnceLock::new() }
     }
 
-    pub fn len(&self) -> usize {
+    pub(super) fn len(&self) -> usize {
         self.jobs.len()
     }
 
     /// Returns the jobs in the order of service.
-    pub fn entries(&self) -> impl Iterator<Item = (&J, &Demand)> {
+    pub(super) fn entries(&self) -> impl Iterator<Item = (&J, &Demand)> {
         self.jobs.values().map(|(job, demand)| (job, demand))
     }
 }
 
 impl<J: Copy + Ord> Tree<J> {
-    pub fn list(&self) -> &VecDeque<J> {
+    pub(super) fn list(&self) -> &VecDeque<J> {
         self.list.get_or_init(|| self.entries().map(|(job, _)| *job).collect())
     }
 
-    pub fn first(&self) -> Option<J> {
+    pub(super) fn first(&self) -> Option<J> {
         self.jobs.first_key_value().map(|(_, (job, _))| *job)
     }
 
     /// Adds a job behind those of its rank, or before them if it `overtakes`.
-    pub fn insert(&mut self, job: J, demand: Demand, overtakes: bool) {
+    pub(super) fn insert(&mut self, job: J, demand: Demand, overtakes: bool) {
         self.arrivals += 1;
         let place = (demand.rank, if overtakes { -self.arrivals } else { self.arrivals });
         self.jobs.insert(place, (job, demand));
@@ -53,7 +53,7 @@ impl<J: Copy + Ord> Tree<J> {
     }
 
     /// Removes the first job.
-    pub fn pop(&mut self) -> Option<Demand> {
+    pub(super) fn pop(&mut self) -> Option<Demand> {
         let (place, (job, demand)) = self.jobs.pop_first()?;
         if let Some(places) = &mut self.places {
             places.remove(&(job, place));
@@ -63,7 +63,7 @@ impl<J: Copy + Ord> Tree<J> {
     }
 
     /// Removes the first copy of a job, and returns whether there was one.
-    pub fn remove(&mut self, job: J) -> bool {
+    pub(super) fn remove(&mut self, job: J) -> bool {
         let places = self
             .places
             .get_or_insert_with(|| self.jobs.iter().map(|(place, (job, _))| (*job, *place)).collect());

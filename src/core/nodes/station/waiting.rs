@@ -18,16 +18,16 @@ pub(super) struct Waiting<J> {
 }
 
 impl<J> Waiting<J> {
-    pub fn new() -> Self {
+    pub(super) fn new() -> Self {
         Waiting { list: VecDeque::new(), demands: VecDeque::new(), tree: Tree::new() }
     }
 
-    pub fn len(&self) -> usize {
+    pub(super) fn len(&self) -> usize {
         self.list.len() + self.tree.len()
     }
 
     /// Returns the jobs in the order of service.
-    pub fn entries(&self) -> impl Iterator<Item = (&J, &Demand)> {
+    pub(super) fn entries(&self) -> impl Iterator<Item = (&J, &Demand)> {
         self.list.iter().zip(&self.demands).chain(self.tree.entries())
     }
 
@@ -37,18 +37,18 @@ impl<J> Waiting<J> {
 }
 
 impl<J: Copy + Ord> Waiting<J> {
-    pub fn list(&self) -> &VecDeque<J> {
+    pub(super) fn list(&self) -> &VecDeque<J> {
         if self.is_list() { &self.list } else { self.tree.list() }
     }
 
     #[inline]
-    pub fn first(&self) -> Option<J> {
+    pub(super) fn first(&self) -> Option<J> {
         if self.is_list() { self.list.front().copied() } else { self.tree.first() }
     }
 
     /// Adds a job behind those of its rank, or before them if it `overtakes`.
     #[inline]
-    pub fn insert(&mut self, job: J, demand: Demand, overtakes: bool) {
+    pub(super) fn insert(&mut self, job: J, demand: Demand, overtakes: bool) {
         let is_ahead = |other: &Demand| other.rank < demand.rank || other.rank == demand.rank && !overtakes;
         if self.is_list() && self.demands.back().is_none_or(is_ahead) {
             self.list.push_back(job);
@@ -65,13 +65,13 @@ impl<J: Copy + Ord> Waiting<J> {
 
     /// Removes the first job.
     #[inline]
-    pub fn pop(&mut self) -> Option<Demand> {
+    pub(super) fn pop(&mut self) -> Option<Demand> {
         self.list.pop_front();
         self.demands.pop_front().or_else(|| self.tree.pop())
     }
 
     /// Removes the first copy of a job, and returns whether there was one.
-    pub fn remove(&mut self, job: J) -> bool {
+    pub(super) fn remove(&mut self, job: J) -> bool {
         if let Some(place) = self.list.iter().take(MAX_PASSED).position(|other| *other == job) {
             self.list.remove(place);
             self.demands.remove(place);

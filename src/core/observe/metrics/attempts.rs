@@ -16,12 +16,12 @@ pub(crate) struct Attempts {
 }
 
 impl Attempts {
-    pub fn only(limit: &AttemptLimit) -> Attempts {
+    pub(crate) fn only(limit: &AttemptLimit) -> Attempts {
         Attempts { counts: [limit.attempts; 2], timeouts: [limit.timeout; 2] }
     }
 
     /// Returns the range that covers both.
-    pub fn join(one: Option<Attempts>, other: Option<Attempts>) -> Option<Attempts> {
+    pub(crate) fn join(one: Option<Attempts>, other: Option<Attempts>) -> Option<Attempts> {
         let (Some(one), Some(other)) = (one, other) else { return one.or(other) };
         Some(Attempts {
             counts: covering(one.counts, other.counts),

@@ -77,7 +77,7 @@ pub(super) struct Durations {
 
 impl Durations {
     #[inline]
-    pub fn report(&mut self, time: Time, node: NodeId, Timing { name, subject, edge }: Timing) {
+    pub(super) fn report(&mut self, time: Time, node: NodeId, Timing { name, subject, edge }: Timing) {
         let series = self.series.of_constant(name);
         match edge {
             Edge::Start => series.start((Some(node), subject), node, time),
@@ -94,7 +94,7 @@ impl Durations {
 
     /// Forgets the durations that are [settled](settled_lapses).
     #[cfg(feature = "plot")]
-    pub fn forget(&mut self, now: Time) {
+    pub(super) fn forget(&mut self, now: Time) {
         for Series { lapses, running, .. } in self.series.values_mut() {
             let count = settled_lapses(lapses, now).len();
             lapses.drain(..count);
@@ -103,7 +103,7 @@ impl Durations {
     }
 
     #[cold]
-    pub fn fault(&mut self, time: Time, fault: &Fault) {
+    pub(super) fn fault(&mut self, time: Time, fault: &Fault) {
         let Some(node) = fault.node() else { return };
         match fault {
             Fault::Crash(_) | Fault::Kill(_) | Fault::Wipe(_) => {

@@ -39,7 +39,7 @@ pub(crate) struct Area {
 }
 
 impl Area {
-    pub fn level(self, span: &Range<Time>) -> Level {
+    pub(crate) fn level(self, span: &Range<Time>) -> Level {
         let Area { sum, maximum, above_zero } = self;
         let mean = if sum > 0 { sum as f64 / span.end.nanoseconds_since(span.start) as f64 } else { 0.0 };
         Level { mean, maximum, above_zero: Duration::from_nanos(above_zero) }

@@ -27,7 +27,7 @@ fn place(own: &[(u64, usize)], number: u64) -> Result<usize, usize> {
 
 impl Indices {
     #[inline]
-    pub fn get(&self, id: RequestId) -> Option<usize> {
+    pub(super) fn get(&self, id: RequestId) -> Option<usize> {
         if let Some((latest, index)) = self.latest
             && latest == id
         {
@@ -38,7 +38,7 @@ impl Indices {
     }
 
     #[inline]
-    pub fn for_change(&mut self, id: RequestId) -> Option<usize> {
+    pub(super) fn for_change(&mut self, id: RequestId) -> Option<usize> {
         let index = self.get(id);
         if index.is_none() {
             self.has_missed_change |= self.forgotten.get(&id.client) >= Some(&id.operation);
@@ -47,7 +47,7 @@ impl Indices {
     }
 
     #[inline]
-    pub fn insert(&mut self, id: RequestId, index: usize) {
+    pub(super) fn insert(&mut self, id: RequestId, index: usize) {
         self.latest = Some((id, index));
         let own = self.pairs.entry(id.client).or_default();
         match place(own, id.operation) {
@@ -56,7 +56,7 @@ impl Indices {
         }
     }
 
-    pub fn remove(&mut self, id: RequestId) {
+    pub(super) fn remove(&mut self, id: RequestId) {
         self.latest = None;
         if let Some(own) = self.pairs.get_mut(&id.client)
             && let Ok(place) = place(own, id.operation)
@@ -65,7 +65,7 @@ impl Indices {
         }
     }
 
-    pub fn clear(&mut self) {
+    pub(super) fn clear(&mut self) {
         self.latest = None;
         self.pairs.clear();
         self.has_missed_change |= !self.forgotten.is_empty();
@@ -73,7 +73,7 @@ impl Indices {
 
     /// Forgets the first `count` operations.
     #[cfg(feature = "plot")]
-    pub fn shift(&mut self, count: usize) {
+    pub(super) fn shift(&mut self, count: usize) {
         self.latest = None;
         for (client, own) in self.pairs.iter_mut() {
             if let Some((number, _)) = own.iter().rfind(|(_, index)| *index < count) {
@@ -86,7 +86,7 @@ impl Indices {
     }
 
     /// Returns all, in the order of their ids.
-    pub fn iter(&self) -> impl Iterator<Item = (RequestId, usize)> {
+    pub(super) fn iter(&self) -> impl Iterator<Item = (RequestId, usize)> {
         self.pairs.iter().flat_map(|(&client, own)| {
             own.iter().map(move |&(operation, index)| (RequestId { client, operation }, index))
         })

@@ -16,7 +16,7 @@ pub(super) struct Kinds {
 
 impl Kinds {
     /// Returns the number of a value's kind.
-    pub fn number(&mut self, value: &dyn Debug) -> u32 {
+    pub(super) fn number(&mut self, value: &dyn Debug) -> u32 {
         let mut recognizer = Recognizer { names: &self.names[..self.names.len().min(FEW)], found: None };
         // The error only stops the formatter.
         let _ = write!(recognizer, "{value:?}");
@@ -32,12 +32,12 @@ impl Kinds {
     }
 
     /// Returns the name of each kind, by its number.
-    pub fn names(&self) -> &[String] {
+    pub(super) fn names(&self) -> &[String] {
         &self.names
     }
 
     /// Returns the number of each kind, by its name.
-    pub fn numbers(&self) -> &LargeMap<String, u32> {
+    pub(super) fn numbers(&self) -> &LargeMap<String, u32> {
         &self.numbers
     }
 }

@@ -34,18 +34,18 @@ pub(crate) struct Probe {
 impl Probe {
     /// Returns for how many nanoseconds its client has waited.
     #[inline]
-    pub fn waited(&self) -> u64 {
+    pub(crate) fn waited(&self) -> u64 {
         self.ended.nanoseconds_since(self.invoked)
     }
 
     /// Returns the same if it has succeeded.
     #[inline]
-    pub fn latency(&self) -> Option<u64> {
+    pub(crate) fn latency(&self) -> Option<u64> {
         (self.outcome == Some(Outcome::Ok)).then(|| self.waited())
     }
 
     #[inline]
-    pub fn is_served(&self) -> bool {
+    pub(crate) fn is_served(&self) -> bool {
         matches!(self.answer, Answer::Ok | Answer::Refused)
     }
 }

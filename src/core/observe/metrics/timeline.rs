@@ -31,7 +31,7 @@ struct Client {
 impl Timeline {
     /// Adds an operation, and returns its client's previous one.
     #[inline]
-    pub fn add(&mut self, probe: &Probe, metrics: &Metrics) -> Option<Cover> {
+    pub(crate) fn add(&mut self, probe: &Probe, metrics: &Metrics) -> Option<Cover> {
         let known = slot(&mut self.clients, probe.client.index());
         let Some(client) = known else {
             let is_open_loop = probe.details.is_open_loop;
@@ -47,13 +47,13 @@ impl Timeline {
     }
 
     /// Returns the last operation of each client. The client has finished once its longest pause is over.
-    pub fn last(&self, metrics: &Metrics) -> impl Iterator<Item = Cover> {
+    pub(crate) fn last(&self, metrics: &Metrics) -> impl Iterator<Item = Cover> {
         self.clients.iter().flatten().map(|Client { latest, longest_pause, .. }| {
             cover(latest.clone(), latest.ended.after(*longest_pause), metrics)
         })
     }
 
-    pub fn closed_loops(&self) -> u64 {
+    pub(crate) fn closed_loops(&self) -> u64 {
         self.clients.iter().flatten().filter(|client| client.goes_on && !client.is_open_loop).count() as u64
     }
 }

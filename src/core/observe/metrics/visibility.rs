@@ -34,13 +34,13 @@ pub(super) struct Visibility {
 }
 
 impl Visibility {
-    pub fn lapses(&self) -> (&'static str, &Vec<Lapse>) {
+    pub(super) fn lapses(&self) -> (&'static str, &Vec<Lapse>) {
         (TIME_UNTIL_VISIBLE, &self.lapses)
     }
 
     /// Forgets the durations that are [settled](super::durations::settled_lapses).
     #[cfg(feature = "plot")]
-    pub fn forget(&mut self, now: Time) {
+    pub(super) fn forget(&mut self, now: Time) {
         let count = super::durations::settled_lapses(&self.lapses, now).len();
         if count == 0 {
             return;
@@ -50,7 +50,7 @@ impl Visibility {
     }
 
     /// Records a report of `node`, and returns the writes that it shows to conflict.
-    pub fn report(
+    pub(super) fn report(
         &mut self,
         time: Time,
         node: NodeId,

@@ -19,7 +19,7 @@ pub(crate) struct Counted {
 
 impl Counted {
     /// Returns the time served in a unit of so many nanoseconds, or in a longer one if it would not fit.
-    pub fn time_served(&self, unit: u128) -> Fraction {
+    pub(crate) fn time_served(&self, unit: u128) -> Fraction {
         let unit = unit.max(self.time[1].div_ceil(u64::MAX.into()));
         let [part, whole] = self.time.map(|time| (time / unit) as u64);
         Fraction { part, whole }
@@ -78,7 +78,7 @@ pub(crate) struct Windows {
 
 impl Windows {
     /// Divides an interval of a run that lasts until `end`.
-    pub fn new(interval: Range<Time>, width: Duration, end: Time) -> Windows {
+    pub(crate) fn new(interval: Range<Time>, width: Duration, end: Time) -> Windows {
         let length = interval.end.since(interval.start);
         let width = nanoseconds_of(width.min(length)).max(1);
         let count = nanoseconds_of(length).div_ceil(width).max(1) as usize;
@@ -96,7 +96,7 @@ impl Windows {
         windows
     }
 
-    pub fn single(interval: Range<Time>, end: Time) -> Windows {
+    pub(crate) fn single(interval: Range<Time>, end: Time) -> Windows {
         Windows::new(interval, Duration::MAX, end)
     }
 
@@ -123,7 +123,7 @@ impl Windows {
     }
 
     #[inline]
-    pub fn add(&mut self, probe: &Probe) {
+    pub(crate) fn add(&mut self, probe: &Probe) {
         if self.contains(probe.invoked) {
             let (index, _) = self.locate(probe.invoked);
             self.counted[index].add_operation(probe);
@@ -136,7 +136,7 @@ impl Windows {
 
     /// Adds the time for which an operation stands.
     #[inline]
-    pub fn add_time(&mut self, (probe, until): &Cover) {
+    pub(crate) fn add_time(&mut self, (probe, until): &Cover) {
         if probe.answer == Answer::Pending {
             return;
         }
@@ -159,7 +159,7 @@ impl Windows {
     }
 
     /// Adds the time of the last operations, and returns each window.
-    pub fn finish(mut self, timeline: &Timeline, metrics: &Metrics) -> Vec<Counted> {
+    pub(crate) fn finish(mut self, timeline: &Timeline, metrics: &Metrics) -> Vec<Counted> {
         timeline.last(metrics).for_each(|cover| self.add_time(&cover));
         let closed_loops = timeline.closed_loops();
         self.counted.iter_mut().for_each(|window| window.measures.closed_loops = closed_loops);

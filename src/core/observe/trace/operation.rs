@@ -24,7 +24,7 @@ pub(super) struct Operation<'t> {
 
 impl<'t> Operation<'t> {
     /// Finds the operation that ends with its response or its processing at the end of this time, or is open then.
-    pub fn find(trace: &'t Trace, client: NodeId, during: Range<Time>) -> Option<Self> {
+    pub(super) fn find(trace: &'t Trace, client: NodeId, during: Range<Time>) -> Option<Self> {
         let ending = |row: &Row| {
             let processed = trace.processed.get(&RequestId { client, operation: row.number }).copied();
             [row.end, processed].into_iter().flatten().find(|end| trace.rows[*end].time == during.end)
@@ -73,7 +73,7 @@ impl<'t> Operation<'t> {
     }
 
     /// Returns its own messages. If a message names its operation and the reaction does not, that is only an ACK of the transport.
-    pub fn messages(&self) -> impl Iterator<Item = Message<'t>> {
+    pub(super) fn messages(&self) -> impl Iterator<Item = Message<'t>> {
         let is_named = |it: &Message<'_>| self.trace.operations.contains_key(&it.sent);
         let sent = self.own.keys().filter_map(|row| self.trace.message(*row).filter(|it| it.sent == *row));
         sent.filter(move |it| {
@@ -86,7 +86,7 @@ impl<'t> Operation<'t> {
     }
 
     /// Returns the timers that have led to its end, except those by which clients begin other operations.
-    pub fn timers(&self) -> impl Iterator<Item = usize> {
+    pub(super) fn timers(&self) -> impl Iterator<Item = usize> {
         self.path.iter().rev().copied().filter(|&event| {
             let Row { kind, node, .. } = self.trace.rows[event];
             let invokes = self.trace.is_client(node) && self.trace.invocation(event).is_some();
@@ -95,7 +95,7 @@ impl<'t> Operation<'t> {
     }
 
     /// Returns the messages that have led to its end, the latest first.
-    pub fn critical(&self) -> impl Iterator<Item = Message<'t>> {
+    pub(super) fn critical(&self) -> impl Iterator<Item = Message<'t>> {
         self.path.iter().filter_map(|event| self.trace.message(*event))
     }
 }

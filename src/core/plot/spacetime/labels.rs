@@ -33,11 +33,11 @@ pub(super) struct Label<'t> {
 }
 
 impl Label<'_> {
-    pub fn is_crowded(&self) -> bool {
+    pub(super) fn is_crowded(&self) -> bool {
         self.cost >= HIDES_ARROW
     }
 
-    pub fn is_legible(&self) -> bool {
+    pub(super) fn is_legible(&self) -> bool {
         self.cost < HIDES_TEXT
     }
 }

@@ -47,7 +47,7 @@ pub(super) struct Lanes {
 
 impl Lanes {
     /// Leaves room for the `labels` of the messages, and `extra`.
-    pub fn new(sequence: &Sequence<'_>, labels: &[Wording], extra: i32) -> Lanes {
+    pub(super) fn new(sequence: &Sequence<'_>, labels: &[Wording], extra: i32) -> Lanes {
         let nodes = shown(sequence);
         let (times, left) = axis(sequence);
 
@@ -70,7 +70,7 @@ impl Lanes {
     }
 
     /// Spreads the lanes over a width, whatever their labels, so that a change of the run leaves the scale as it is.
-    pub fn across(sequence: &Sequence<'_>, width: i32) -> Lanes {
+    pub(super) fn across(sequence: &Sequence<'_>, width: i32) -> Lanes {
         let (nodes, (times, left)) = (shown(sequence), axis(sequence));
         let (count, room) = (nodes.len().max(1) as i32, width - left);
 
@@ -98,12 +98,12 @@ impl Lanes {
         }
     }
 
-    pub fn of(&self, node: NodeId) -> Option<&Lane> {
+    pub(super) fn of(&self, node: NodeId) -> Option<&Lane> {
         self.all.iter().find(|lane| lane.node == node)
     }
 
     /// Returns the positions between the neighbours that a partition separates.
-    pub fn walls(&self, links: &Links) -> Vec<i32> {
+    pub(super) fn walls(&self, links: &Links) -> Vec<i32> {
         let is_cut = |a: &Lane, b: &Lane| links.from.contains(&a.node) && links.to.contains(&b.node);
         let cut = self.all.windows(2).filter(|pair| is_cut(&pair[0], &pair[1]) || is_cut(&pair[1], &pair[0]));
         cut.map(|pair| pair[0].x.midpoint(pair[1].x)).collect()

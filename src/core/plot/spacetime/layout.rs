@@ -58,13 +58,13 @@ impl<'s> Card<'s> {
         self.centre.1 + self.extent.1 + STEP / 2
     }
 
-    pub fn quad(&self) -> Quad {
+    pub(super) fn quad(&self) -> Quad {
         Quad::around(self.centre, self.extent)
     }
 }
 
 impl<'s> Layout<'s> {
-    pub fn new(sequence: &'s Sequence<'s>, lanes: &'s Lanes, room: &'s [i32]) -> Self {
+    pub(super) fn new(sequence: &'s Sequence<'s>, lanes: &'s Lanes, room: &'s [i32]) -> Self {
         let mut layout = Layout {
             sequence,
             lanes,
@@ -111,7 +111,7 @@ impl<'s> Layout<'s> {
     }
 
     /// Returns the time and the height of each instant.
-    pub fn instants(&self) -> impl Iterator<Item = (Time, i32)> {
+    pub(super) fn instants(&self) -> impl Iterator<Item = (Time, i32)> {
         let instants = self.sequence.events.chunk_by(|a, b| a.0 == b.0).zip(&self.ticks);
         instants.filter_map(|(instant, tick)| match instant[0].0 {
             When::At(time) => Some((time, *tick)),
@@ -119,7 +119,7 @@ impl<'s> Layout<'s> {
         })
     }
 
-    pub fn x(&self, node: NodeId) -> i32 {
+    pub(super) fn x(&self, node: NodeId) -> i32 {
         self.lanes.of(node).expect("active nodes have lanes").x
     }
 
@@ -222,7 +222,7 @@ impl<'s> Layout<'s> {
     }
 
     /// Returns the conditions, each with its upper and lower end.
-    pub fn periods(&self) -> impl Iterator<Item = (Condition<'s>, i32, i32)> {
+    pub(super) fn periods(&self) -> impl Iterator<Item = (Condition<'s>, i32, i32)> {
         let cards = || self.cards.iter().filter_map(|card| Some((card.note.row?, card.centre.1)));
         let marks = || self.marks.iter().map(|(_, (_, y), row)| (*row, *y));
         let y = move |row| Some(cards().chain(marks()).find(|(own, _)| *own == row)?.1);
@@ -244,7 +244,7 @@ impl<'s> Layout<'s> {
     }
 
     /// Returns the corners of the line of a message, up to its head or its cross.
-    pub fn path(&self, message: usize) -> Vec<Pixel> {
+    pub(super) fn path(&self, message: usize) -> Vec<Pixel> {
         let arrow @ Segment(start, end) = self.arrows[message];
         let fate = self.sequence.messages[message].fate;
         if start.0 == end.0 {

@@ -42,7 +42,7 @@ pub struct Found {
 }
 
 /// The rounds of a sweep. The caller runs the [`seeds`](Self::seeds) of a round, and then calls [`search`](Self::search).
-pub struct Rounds<'e> {
+pub(crate) struct Rounds<'e> {
     experiment: &'e Experiment<'e>,
     threads: usize,
     first_seed: u64,
@@ -69,7 +69,7 @@ pub struct Rounds<'e> {
 
 impl<'e> Rounds<'e> {
     /// Plans the rounds of `seeds`. The first exhaustive search visits at most `states` states.
-    pub fn new(
+    pub(crate) fn new(
         experiment: &'e Experiment<'e>,
         #[cfg_attr(not(feature = "explorer"), allow(unused_variables))] states: usize,
         seeds: Range<u64>,
@@ -131,7 +131,7 @@ impl<'e> Rounds<'e> {
 
     /// Leaves out all further searches but the first exhaustive one, which is short and may find a smaller cause. For a sweep that
     /// goes on after a seed has failed.
-    pub fn curtail(&mut self) {
+    pub(crate) fn curtail(&mut self) {
         (self.walks, self.spread, self.stalls, self.events) = (Vec::new(), None, None, 0);
         (self.in_profile, self.in_sample) = (None, None);
         self.tolerated = None;
@@ -160,7 +160,7 @@ impl<'e> Rounds<'e> {
     }
 
     /// Returns the seeds of this round, or `None` after the last.
-    pub fn seeds(&self) -> Option<Range<u64>> {
+    pub(crate) fn seeds(&self) -> Option<Range<u64>> {
         let seeds = self.left.start..self.left.start.saturating_add(self.size).min(self.left.end);
         (!seeds.is_empty()).then_some(seeds)
     }
@@ -168,7 +168,7 @@ impl<'e> Rounds<'e> {
     /// Searches for as long as the seeds of this round take, or until `goes_on` returns false, and moves on to the next round.
     /// Returns a run that violates a check and that could have been one of the sweep. If the scenario is not deterministic,
     /// the violation may not repeat.
-    pub fn search(&mut self, goes_on: &(dyn Fn() -> bool + Sync), say: &dyn Fn(Remark)) -> Option<Found> {
+    pub(crate) fn search(&mut self, goes_on: &(dyn Fn() -> bool + Sync), say: &dyn Fn(Remark)) -> Option<Found> {
         let (seeds, threads) = (self.seeds()?, self.threads);
         self.left.start = seeds.end;
         let so_far = seeds.end - self.first_seed;

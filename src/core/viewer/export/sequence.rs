@@ -307,12 +307,12 @@ impl Reader<'_> {
 
 impl Sequence<'_> {
     /// Leaves out the statuses, which would give away the answers of an exam.
-    pub fn hide_statuses(&mut self) {
+    pub(crate) fn hide_statuses(&mut self) {
         self.events.retain(|(_, event)| !matches!(event, Event::Note(Note { topic: Topic::Status, .. })));
     }
 
     /// Draws timers while they run out, and without their names, which only a reader of the source knows.
-    pub fn count_timers_down(&mut self, trace: &Trace) {
+    pub(crate) fn count_timers_down(&mut self, trace: &Trace) {
         for (_, event) in &mut self.events {
             if let Event::Note(Note { topic: Topic::Timer, node: Some(node), row: Some(row), .. }) = *event {
                 *event = Event::Mark(node, Mark::Timer, row);
@@ -323,7 +323,7 @@ impl Sequence<'_> {
     }
 
     /// Returns the row of an event. The end of a message in flight has none.
-    pub fn row_of(&self, event: &Event) -> Option<usize> {
+    pub(crate) fn row_of(&self, event: &Event) -> Option<usize> {
         match event {
             Event::Send(message) => Some(self.messages[*message].rows.0),
             Event::End(message) => self.messages[*message].rows.1,

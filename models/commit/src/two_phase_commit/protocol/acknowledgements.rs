@@ -12,7 +12,7 @@ const MAX_BACKOFF: u32 = 64;
 
 /// A decision that some participants have yet to acknowledge.
 #[derive(Clone, Debug, Hash)]
-pub struct Unacknowledged {
+pub(crate) struct Unacknowledged {
     decision: Decision,
     missing: Set<NodeId>,
     /// The number of vote timeouts between two repetitions.

@@ -13,7 +13,7 @@ use netsplit::process::sorted::{LargeMap, Map, Set};
 use std::time::Duration;
 
 /// A process that can run these rules.
-pub trait Node: Process<Message = Message, Timer = VotesDue> {}
+pub(crate) trait Node: Process<Message = Message, Timer = VotesDue> {}
 
 impl<P: Process<Message = Message, Timer = VotesDue>> Node for P {}
 
@@ -23,7 +23,7 @@ pub struct VotesDue(pub TransactionId);
 
 /// The coordinator of any number of transactions.
 #[derive(Clone, Hash)]
-pub struct Coordinator {
+pub(crate) struct Coordinator {
     pub participants: Vec<NodeId>,
     pub vote_timeout: Duration,
     pub ledger: Ledger,
@@ -37,7 +37,7 @@ pub struct Coordinator {
 
 /// How the vote on a transaction has ended.
 #[derive(Clone, Copy)]
-pub struct VoteResult {
+pub(crate) struct VoteResult {
     pub transaction: TransactionId,
     pub decision: Decision,
     /// The participant that has voted no.
@@ -57,7 +57,7 @@ impl VoteResult {
 impl Coordinator {
     // ---- Phase 1: the vote ----
 
-    pub fn on_message(
+    pub(crate) fn on_message(
         &mut self,
         from: NodeId,
         message: Message,
@@ -164,7 +164,7 @@ impl Coordinator {
     }
 
     /// A participant has not promised, or not acknowledged, in time.
-    pub fn on_timer(
+    pub(crate) fn on_timer(
         &mut self,
         VotesDue(transaction): VotesDue,
         ctx: &mut Context<impl Node>,
@@ -177,7 +177,7 @@ impl Coordinator {
     }
 
     /// Votes do not survive a crash. The basic variant announces nothing again: participants in doubt ask.
-    pub fn on_restart(&mut self, ctx: &mut Context<impl Node>) -> Vec<VoteResult> {
+    pub(crate) fn on_restart(&mut self, ctx: &mut Context<impl Node>) -> Vec<VoteResult> {
         self.ledger = ctx.fold_log(Ledger::replay);
         if self.variant == Variant::Basic {
             return Vec::new();
@@ -190,19 +190,19 @@ impl Coordinator {
     // ---- Phase 2: the decision ----
 
     /// Writes the decision to the log, and only then announces it.
-    pub fn decide(&mut self, result: VoteResult, ctx: &mut Context<impl Node>) {
+    pub(crate) fn decide(&mut self, result: VoteResult, ctx: &mut Context<impl Node>) {
         self.end_vote(result.transaction, ctx);
         self.log(result, ctx);
         self.announce(result.transaction, result.decision, &self.uninformed(result), ctx);
         self.reply(result, ctx);
     }
 
-    pub fn end_vote(&mut self, transaction: TransactionId, ctx: &mut Context<impl Node>) {
+    pub(crate) fn end_vote(&mut self, transaction: TransactionId, ctx: &mut Context<impl Node>) {
         self.votes.remove(&transaction);
         ctx.cancel_timer(&VotesDue(transaction));
     }
 
-    pub fn log(&mut self, result: VoteResult, ctx: &mut Context<impl Node>) {
+    pub(crate) fn log(&mut self, result: VoteResult, ctx: &mut Context<impl Node>) {
         self.ledger.write(LogEntry::Decided(result.transaction, result.decision), ctx);
         if self.variant.forces(result.decision, result.refuser.is_some()) {
             ctx.sync();
@@ -210,7 +210,7 @@ impl Coordinator {
     }
 
     /// Returns the participants to tell. The presumed variants leave out one that has refused: it has aborted already.
-    pub fn uninformed(&self, result: VoteResult) -> Vec<NodeId> {
+    pub(crate) fn uninformed(&self, result: VoteResult) -> Vec<NodeId> {
         let mut uninformed = self.participants.clone();
         if self.variant != Variant::Basic {
             uninformed.retain(|participant| Some(*participant) != result.refuser);
@@ -219,7 +219,7 @@ impl Coordinator {
     }
 
     /// Answers the client, if it has asked this node.
-    pub fn reply(&mut self, result: VoteResult, ctx: &mut Context<impl Node>) {
+    pub(crate) fn reply(&mut self, result: VoteResult, ctx: &mut Context<impl Node>) {
         let VoteResult { transaction, decision, .. } = result;
         if self.asked.remove(&transaction) {
             ctx.send(transaction.client, Message::Reply(transaction, decision));

@@ -10,7 +10,7 @@ use netsplit::process::sorted::Set;
 use std::time::Duration;
 
 /// A process that can run these rules.
-pub trait Node: Process<Message = Message, Timer = InquiryDue> {}
+pub(crate) trait Node: Process<Message = Message, Timer = InquiryDue> {}
 
 impl<P: Process<Message = Message, Timer = InquiryDue>> Node for P {}
 
@@ -20,7 +20,7 @@ pub struct InquiryDue(pub TransactionId);
 
 /// A participant in any number of transactions.
 #[derive(Clone, Hash)]
-pub struct Participant {
+pub(crate) struct Participant {
     pub coordinator: NodeId,
     pub others: Vec<NodeId>,
     pub inquiry_interval: Duration,
@@ -32,7 +32,7 @@ pub struct Participant {
 
 impl Participant {
     /// Step 1: writes at most one entry to the log, and returns it. `can_commit` is its vote, if the message asks for one.
-    pub fn log(
+    pub(crate) fn log(
         &mut self,
         message: &Message,
         can_commit: bool,
@@ -75,7 +75,7 @@ impl Participant {
     }
 
     /// Step 2: answers from the log. `written` is the entry of step 1.
-    pub fn answer(
+    pub(crate) fn answer(
         &mut self,
         from: NodeId,
         message: Message,
@@ -146,26 +146,26 @@ impl Participant {
     }
 
     /// It is still in doubt, and may not decide alone. So it asks everybody for the outcome, again and again.
-    pub fn on_timer(&self, InquiryDue(transaction): InquiryDue, ctx: &mut Context<impl Node>) {
+    pub(crate) fn on_timer(&self, InquiryDue(transaction): InquiryDue, ctx: &mut Context<impl Node>) {
         ctx.send(self.coordinator, Message::Inquire(transaction));
         ctx.broadcast(&self.others, Message::Inquire(transaction));
         ctx.set_timer(InquiryDue(transaction), self.inquiry_interval);
     }
 
     /// Step 1 after a crash: reads the log.
-    pub fn recover(&mut self, ctx: &mut Context<impl Node>) {
+    pub(crate) fn recover(&mut self, ctx: &mut Context<impl Node>) {
         self.ledger = ctx.fold_log(Ledger::replay);
     }
 
     /// Step 2 after a crash: asks at once about all transactions that it is in doubt about.
-    pub fn inquire_all(&self, ctx: &mut Context<impl Node>) {
+    pub(crate) fn inquire_all(&self, ctx: &mut Context<impl Node>) {
         for transaction in self.ledger.in_doubt() {
             self.on_timer(InquiryDue(transaction), ctx);
         }
     }
 
     /// In the presumed variants, passes a client's request to the coordinator, and does not vote on it yet. Returns whether it has.
-    pub fn forward(&self, message: &Message, ctx: &mut Context<impl Node>) -> bool {
+    pub(crate) fn forward(&self, message: &Message, ctx: &mut Context<impl Node>) -> bool {
         // A presumption holds only for transactions that the coordinator has begun.
         let must_forward = matches!(message, Message::Begin(_)) && self.variant != Variant::Basic;
         if must_forward {

@@ -19,28 +19,28 @@ pub(super) struct Ages {
 }
 
 impl Ages {
-    pub fn on_proposed(&mut self, slot: Slot) {
+    pub(super) fn on_proposed(&mut self, slot: Slot) {
         self.open.insert(slot, Some(0));
     }
 
-    pub fn on_heartbeat(&mut self) {
+    pub(super) fn on_heartbeat(&mut self) {
         for age in self.open.values_mut().flatten() {
             *age = MAX_AGE.min(*age + 1);
         }
     }
 
-    pub fn on_resent(&mut self, slot: Slot) {
+    pub(super) fn on_resent(&mut self, slot: Slot) {
         self.open.insert(slot, None);
     }
 
-    pub fn on_chosen(&mut self, slot: Slot) {
+    pub(super) fn on_chosen(&mut self, slot: Slot) {
         if let Some(Some(age)) = self.open.remove(&slot) {
             self.usual = age;
         }
     }
 
     /// Returns the overdue proposals, in order.
-    pub fn overdue(&self) -> impl Iterator<Item = Slot> {
+    pub(super) fn overdue(&self) -> impl Iterator<Item = Slot> {
         // Two proposals that take equally long can differ by one heartbeat.
         let limit = MAX_AGE.min(self.usual + 2);
         self.open.iter().filter(move |(_, age)| age.is_none_or(|age| age >= limit)).map(|(slot, _)| *slot)

@@ -18,7 +18,7 @@ pub(super) struct Batches {
 
 impl Batches {
     /// Returns the batch that begins at `first`, if `replica` has not accepted it.
-    pub fn awaiting(&self, replica: NodeId, first: Slot) -> Option<&[Command]> {
+    pub(super) fn awaiting(&self, replica: NodeId, first: Slot) -> Option<&[Command]> {
         let (commands, accepted) = self.proposed.get(&first)?;
         if accepted.contains(&replica) { None } else { Some(commands) }
     }

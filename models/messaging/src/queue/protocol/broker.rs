@@ -8,14 +8,14 @@ mod delivery;
 mod log;
 
 use crate::queue::{BrokerOptions, Confirm, Guarantee, Known, Message, MessageId, Tag, Window};
-pub use log::LogEntry;
+pub(crate) use log::LogEntry;
 use log::{Item, Status};
 use netsplit::prelude::*;
 use netsplit::process::sorted::{LargeMap, LargeSet, Map};
 use std::collections::VecDeque;
 
 /// A process that can run these rules.
-pub trait Node: Process<Message = Message, Timer = BrokerTimer> {
+pub(crate) trait Node: Process<Message = Message, Timer = BrokerTimer> {
     /// Lets the node look at the broker between an assignment and its sync. No rule depends on it.
     fn on_assigned(broker: &Broker, ctx: &mut Context<Self>);
 }
@@ -30,14 +30,14 @@ pub enum BrokerTimer {
 }
 
 #[derive(Clone, Debug, Hash)]
-pub struct Delivery {
+pub(crate) struct Delivery {
     pub item: Item,
     pub consumer: NodeId,
 }
 
 /// A consumer that has subscribed.
 #[derive(Clone, Debug, Hash)]
-pub struct Subscription {
+pub(crate) struct Subscription {
     session: u64,
     unacknowledged: LargeSet<Tag>,
     /// Whether it has missed a visibility timeout, and has sent nothing since. It may be down.
@@ -49,7 +49,7 @@ const INCARNATION: &str = "incarnation";
 
 /// The broker.
 #[derive(Clone, Hash)]
-pub struct Broker {
+pub(crate) struct Broker {
     pub options: BrokerOptions,
     pub incarnation: u64,
     /// The number of tags that this incarnation has used.
@@ -69,7 +69,7 @@ pub struct Broker {
 
 impl Broker {
     /// Creates a broker.
-    pub fn new(options: BrokerOptions) -> Self {
+    pub(crate) fn new(options: BrokerOptions) -> Self {
         Broker {
             options,
             incarnation: 0,
@@ -85,12 +85,12 @@ impl Broker {
         }
     }
 
-    pub fn is_full(&self) -> bool {
+    pub(crate) fn is_full(&self) -> bool {
         let held = self.line.len() + self.handed_out.len();
         self.options.capacity > 0 && held >= self.options.capacity
     }
 
-    pub fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<impl Node>) {
+    pub(crate) fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<impl Node>) {
         let was_silent = self.end_silence(from);
         match message {
             Message::Publish { incarnation, .. } if incarnation != self.incarnation => {
@@ -109,7 +109,7 @@ impl Broker {
     }
 
     /// [`BrokerTimer::VisibilityOver`] is enabled while the delivery is not acknowledged.
-    pub fn on_timer(&mut self, timer: BrokerTimer, ctx: &mut Context<impl Node>) {
+    pub(crate) fn on_timer(&mut self, timer: BrokerTimer, ctx: &mut Context<impl Node>) {
         match timer {
             BrokerTimer::VisibilityOver(tag) if self.options.guarantee == Guarantee::ExactlyOnce => {
                 self.deliver(vec![tag], ctx);
@@ -120,7 +120,7 @@ impl Broker {
     }
 
     /// After a crash and [`Broker::recover`], begins a new incarnation, which is stable before it is sent.
-    pub fn begin_incarnation(&mut self, ctx: &mut Context<impl Node>) {
+    pub(crate) fn begin_incarnation(&mut self, ctx: &mut Context<impl Node>) {
         let last: Option<u64> = ctx.read(INCARNATION).expect("the incarnation was written as a number");
         self.incarnation = last.unwrap_or(0) + 1;
         ctx.write(INCARNATION, &self.incarnation);
@@ -176,12 +176,12 @@ impl Broker {
         self.hand_out(ctx);
     }
 
-    pub fn is_new_session(&self, consumer: NodeId, session: u64) -> bool {
+    pub(crate) fn is_new_session(&self, consumer: NodeId, session: u64) -> bool {
         self.consumers.get(&consumer).is_none_or(|known| known.session < session)
     }
 
     /// Returns the deliveries that a consumer has not acknowledged, the oldest first.
-    pub fn handed_out_to(&self, consumer: NodeId) -> Vec<Tag> {
+    pub(crate) fn handed_out_to(&self, consumer: NodeId) -> Vec<Tag> {
         let deliveries = self.handed_out.iter().filter(|(_, delivery)| delivery.consumer == consumer);
         deliveries.map(|(&tag, _)| tag).collect()
     }
@@ -218,7 +218,7 @@ impl Broker {
     }
 
     /// Notes that the consumer of a delivery has missed its visibility timeout.
-    pub fn begin_silence(&mut self, tag: Tag) {
+    pub(crate) fn begin_silence(&mut self, tag: Tag) {
         let consumer = self.handed_out[&tag].consumer;
         self.consumers.get_mut(&consumer).expect("it has got a delivery").is_silent = true;
     }
@@ -229,7 +229,7 @@ impl Broker {
     }
 
     /// Ends a delivery, and gives its credit back to the consumer.
-    pub fn release(&mut self, tag: Tag, ctx: &mut Context<impl Node>) -> Option<Delivery> {
+    pub(crate) fn release(&mut self, tag: Tag, ctx: &mut Context<impl Node>) -> Option<Delivery> {
         let delivery = self.handed_out.remove(&tag)?;
         ctx.cancel_timer(&BrokerTimer::VisibilityOver(tag));
         if let Some(subscription) = self.consumers.get_mut(&delivery.consumer) {

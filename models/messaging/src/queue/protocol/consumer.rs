@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 
 /// A process that can run these rules.
-pub trait Node: Process<Message = Message, Timer = ConsumerTimer> {}
+pub(crate) trait Node: Process<Message = Message, Timer = ConsumerTimer> {}
 
 impl<P: Process<Message = Message, Timer = ConsumerTimer>> Node for P {}
 
@@ -23,14 +23,14 @@ pub enum ConsumerTimer {
 
 /// An entry in a consumer's log: the effect of a message, with the tag of its delivery.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-pub struct Effect {
+pub(crate) struct Effect {
     tag: Tag,
     pub id: MessageId,
 }
 
 /// The progress of a delivery.
 #[derive(Clone, Copy, Debug, Hash, PartialEq, Eq)]
-pub enum Stage {
+pub(crate) enum Stage {
     /// Served now, or waiting for it.
     InHand,
     Processed,
@@ -41,7 +41,7 @@ const SESSION: &str = "session";
 
 /// A consumer.
 #[derive(Clone, Hash)]
-pub struct Consumer {
+pub(crate) struct Consumer {
     pub broker: NodeId,
     pub options: ConsumerOptions,
     pub session: u64,
@@ -52,17 +52,17 @@ pub struct Consumer {
 
 impl Consumer {
     /// Creates a consumer of `broker`.
-    pub fn new(broker: NodeId, options: ConsumerOptions) -> Self {
+    pub(crate) fn new(broker: NodeId, options: ConsumerOptions) -> Self {
         Consumer { broker, options, session: 0, deliveries: Window::default(), in_hand: VecDeque::new() }
     }
 
     /// Asks the broker for messages: at the start, and on [`ConsumerTimer::Heartbeat`].
-    pub fn subscribe(&mut self, ctx: &mut Context<impl Node>) {
+    pub(crate) fn subscribe(&mut self, ctx: &mut Context<impl Node>) {
         ctx.send(self.broker, Message::Subscribe(self.session));
         ctx.set_timer(ConsumerTimer::Heartbeat, self.options.heartbeat_interval);
     }
 
-    pub fn on_message(&mut self, message: Message, ctx: &mut Context<impl Node>) {
+    pub(crate) fn on_message(&mut self, message: Message, ctx: &mut Context<impl Node>) {
         match message {
             Message::Deliver { id, tag, first_open, session } if session == self.session => {
                 self.deliveries.settle_below(first_open);
@@ -100,26 +100,26 @@ impl Consumer {
     }
 
     /// Step 1 on [`ConsumerTimer::Served`]: returns the message whose service is over.
-    pub fn end_service(&mut self) -> (Tag, MessageId) {
+    pub(crate) fn end_service(&mut self) -> (Tag, MessageId) {
         let (tag, id) = self.in_hand.pop_front().expect("the served message is in hand");
         self.deliveries.set(tag, Stage::Processed);
         (tag, id)
     }
 
     /// Step 2: the message takes effect. Effect and tag are one log entry, so that a crash keeps both or neither.
-    pub fn take_effect(&self, tag: Tag, id: MessageId, ctx: &mut Context<impl Node>) {
+    pub(crate) fn take_effect(&self, tag: Tag, id: MessageId, ctx: &mut Context<impl Node>) {
         ctx.append(&Effect { tag, id });
         ctx.sync();
     }
 
     /// Step 3, once the effect is stable: acknowledges the delivery, and turns to the next message.
-    pub fn acknowledge(&mut self, tag: Tag, ctx: &mut Context<impl Node>) {
+    pub(crate) fn acknowledge(&mut self, tag: Tag, ctx: &mut Context<impl Node>) {
         ctx.send(self.broker, Message::Acknowledge(tag));
         self.serve(ctx);
     }
 
     /// Begins a new session, which is stable before it is sent. Deliveries for earlier sessions are refused.
-    pub fn on_restart(&mut self, ctx: &mut Context<impl Node>) {
+    pub(crate) fn on_restart(&mut self, ctx: &mut Context<impl Node>) {
         let last: Option<u64> = ctx.read(SESSION).expect("the session was written as a number");
         self.session = last.unwrap_or(0) + 1;
         if self.options.guarantee == Guarantee::ExactlyOnce {

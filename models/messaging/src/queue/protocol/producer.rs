@@ -6,7 +6,7 @@ use netsplit::process::Outcome;
 use netsplit::process::sorted::{LargeMap, LargeSet};
 
 /// A process that can run these rules.
-pub trait Node: Process<Message = Message, Timer = ProducerTimer> {}
+pub(crate) trait Node: Process<Message = Message, Timer = ProducerTimer> {}
 
 impl<P: Process<Message = Message, Timer = ProducerTimer>> Node for P {}
 
@@ -21,14 +21,14 @@ pub enum ProducerTimer {
 
 /// A message that is neither confirmed nor given up.
 #[derive(Clone, Debug, Hash)]
-pub struct Open {
+pub(crate) struct Open {
     number: u64,
     publications: u32,
 }
 
 /// A producer.
 #[derive(Clone, Hash)]
-pub struct Producer {
+pub(crate) struct Producer {
     pub broker: NodeId,
     pub options: ProducerOptions,
     /// The number of the last publication. A message can have several.
@@ -42,7 +42,7 @@ pub struct Producer {
 }
 
 impl Producer {
-    pub fn new(broker: NodeId, options: ProducerOptions) -> Self {
+    pub(crate) fn new(broker: NodeId, options: ProducerOptions) -> Self {
         Producer {
             broker,
             options,
@@ -54,7 +54,7 @@ impl Producer {
     }
 
     /// Publishes a message for the first time. `sequence` identifies it among those of this producer.
-    pub fn publish_new(&mut self, sequence: u64, ctx: &mut Context<impl Node>) {
+    pub(crate) fn publish_new(&mut self, sequence: u64, ctx: &mut Context<impl Node>) {
         self.open.insert(sequence, Open { number: 0, publications: 0 });
         self.publish(sequence, ctx);
     }
@@ -79,7 +79,7 @@ impl Producer {
     }
 
     /// Returns the message that this answer closes, and its outcome.
-    pub fn on_message(&mut self, message: Message, ctx: &mut Context<impl Node>) -> Option<(u64, Outcome)> {
+    pub(crate) fn on_message(&mut self, message: Message, ctx: &mut Context<impl Node>) -> Option<(u64, Outcome)> {
         match message {
             Message::Confirmed(id) => self.close(id.operation, Outcome::Ok, ctx),
             Message::Rejected(id) => self.close(id.operation, self.refusal(id.operation), ctx),
@@ -92,7 +92,7 @@ impl Producer {
     }
 
     /// On [`ProducerTimer::TimeOut`], publishes the message again, or gives it up and returns it.
-    pub fn on_timeout(&mut self, sequence: u64, ctx: &mut Context<impl Node>) -> Option<(u64, Outcome)> {
+    pub(crate) fn on_timeout(&mut self, sequence: u64, ctx: &mut Context<impl Node>) -> Option<(u64, Outcome)> {
         let publications = self.open.get(&sequence).map_or(0, |open| open.publications);
         if self.options.guarantee != Guarantee::AtMostOnce && publications <= self.options.retries {
             self.publish(sequence, ctx);

@@ -60,7 +60,7 @@ impl Replica {
         self.ask(id, ctx);
     }
 
-    pub fn on_timer(&mut self, timer: Timer, ctx: &mut Context<impl Node>) {
+    pub(crate) fn on_timer(&mut self, timer: Timer, ctx: &mut Context<impl Node>) {
         match timer {
             Timer::Resend(id) => self.ask_again(id, ctx),
             Timer::GiveUp(id) => self.finish(id, ctx),

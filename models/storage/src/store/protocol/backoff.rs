@@ -16,13 +16,13 @@ const PERIOD: u32 = 256;
 
 /// A phase of an operation.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Question {
+pub(crate) enum Question {
     Get(RequestId),
     Put(RequestId),
 }
 
 #[derive(Clone, Default)]
-pub struct Backoff {
+pub(crate) struct Backoff {
     doublings: u32,
     operations: u32,
     /// The questions that were resent in this period, with the replicas that have answered since.
@@ -30,22 +30,22 @@ pub struct Backoff {
 }
 
 impl Backoff {
-    pub fn factor(&self) -> u32 {
+    pub(crate) fn factor(&self) -> u32 {
         1 << self.doublings
     }
 
-    pub fn on_operation(&mut self) {
+    pub(crate) fn on_operation(&mut self) {
         self.operations += 1;
         if self.operations == PERIOD {
             self.begin_period(self.doublings.saturating_sub(1));
         }
     }
 
-    pub fn on_resend(&mut self, question: Question) {
+    pub(crate) fn on_resend(&mut self, question: Question) {
         self.resent.entry(question).or_default();
     }
 
-    pub fn on_answer(&mut self, question: Question, from: NodeId) {
+    pub(crate) fn on_answer(&mut self, question: Question, from: NodeId) {
         let Some(answered) = self.resent.get_mut(&question) else { return };
         if !answered.insert(from) {
             self.begin_period(MAX_DOUBLINGS.min(self.doublings + 1));

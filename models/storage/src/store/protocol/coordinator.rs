@@ -12,7 +12,7 @@ use netsplit::process::sorted::{Map, Set};
 
 /// A step of an operation.
 #[derive(Clone, Copy)]
-pub enum Step {
+pub(crate) enum Step {
     /// Phase 1: asks a read quorum for its values.
     Query(KeyValueOperation),
     /// Phase 2 of a write: stores a new value at a write quorum.
@@ -29,7 +29,7 @@ pub enum Step {
 
 /// An operation that this node coordinates.
 #[derive(Clone, Debug, Hash)]
-pub struct Call {
+pub(crate) struct Call {
     pub operation: KeyValueOperation,
     /// The replicas that were asked in this phase.
     pub asked: Vec<NodeId>,
@@ -37,7 +37,7 @@ pub struct Call {
 }
 
 #[derive(Clone, Debug, Hash)]
-pub enum Phase {
+pub(crate) enum Phase {
     /// Asks for the stored values. After a read is `answered`, it continues for read repair.
     Query { replies: Map<NodeId, Option<Numbered>>, answered: bool },
     /// Stores `value`, and then sends `response` to the client.
@@ -121,7 +121,7 @@ impl Replica {
     // ---- What each step does ----
 
     /// Takes a step of operation `id`. Returns the next one, if that need not wait for a message.
-    pub fn take(&mut self, id: RequestId, step: Step, ctx: &mut Context<impl Node>) -> Option<Step> {
+    pub(crate) fn take(&mut self, id: RequestId, step: Step, ctx: &mut Context<impl Node>) -> Option<Step> {
         match step {
             Step::Query(operation) => self.begin_query(id, operation, ctx),
             Step::Write { key, value } => {

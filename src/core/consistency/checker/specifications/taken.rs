@@ -72,7 +72,7 @@ pub(super) fn find_excess<V: Content>(history: &[QueueEntry<'_, V>]) -> Option<V
 
 impl Takes {
     /// Returns `None` if a value is put twice, or if the response to a take that took place is unknown.
-    pub fn new<V: Content>(history: &[QueueEntry<'_, V>]) -> Option<Takes> {
+    pub(super) fn new<V: Content>(history: &[QueueEntry<'_, V>]) -> Option<Takes> {
         let mut numbers = Interner::new();
         let mut takes = Takes { values: Vec::new(), empties: Vec::new(), unknown: Vec::new() };
         for (entry, one) in history.iter().enumerate() {
@@ -99,7 +99,7 @@ impl Takes {
 
     /// Assumes that the first take of unknown outcome may have removed every value that no other take returned. What
     /// contradicts then, contradicts in any case.
-    pub fn assume_all(&self) -> Takes {
+    pub(super) fn assume_all(&self) -> Takes {
         let mut assumed = self.clone();
         if let Some(&from) = self.unknown.first() {
             for value in assumed.values.iter_mut().filter(|value| value.taken.is_none()) {
@@ -111,7 +111,7 @@ impl Takes {
 
     /// Assigns the takes of unknown outcome to values that no other take returned: the earliest ones to those whose puts
     /// ended first, because a queue returns them first.
-    pub fn assume_first(&self) -> Takes {
+    pub(super) fn assume_first(&self) -> Takes {
         let mut assumed = self.clone();
         let mut left: Vec<&mut Held> =
             assumed.values.iter_mut().filter(|value| value.taken.is_none()).collect();
@@ -125,7 +125,7 @@ impl Takes {
     /// Assigns the takes of unknown outcome to values that no other take returned, but that must have been removed, because a
     /// value was taken that they go before, or nothing was found. If the assumed history is possible, so is this one.
     /// [`find_overtaken`](Self::find_overtaken) explains `rank`.
-    pub fn assume_needed(&self, rank: &dyn Fn(&Span) -> [u64; 2]) -> Takes {
+    pub(super) fn assume_needed(&self, rank: &dyn Fn(&Span) -> [u64; 2]) -> Takes {
         let mut assumed = self.clone();
         let mut taken: Vec<(u64, u64, u64)> = Vec::new();
         for value in &self.values {
@@ -164,7 +164,7 @@ impl Takes {
     ///
     /// A value goes before another one if the first number that `rank` returns for its put is less than the second
     /// number of the other.
-    pub fn find_overtaken(&self, rank: &dyn Fn(&Span) -> [u64; 2]) -> Option<Conflict> {
+    pub(super) fn find_overtaken(&self, rank: &dyn Fn(&Span) -> [u64; 2]) -> Option<Conflict> {
         // The values by the ends of their puts, and those that are taken by the moment from which that is possible.
         let mut by_end: Vec<&Held> = self.values.iter().collect();
         by_end.sort_by_number(|value| value.put.to);
@@ -193,7 +193,7 @@ impl Takes {
 
     /// Finds the first take at each moment of which some value is certainly there that should have been taken instead: for a
     /// take that found nothing, any value; for others, those before its own in `order`, if there is one.
-    pub fn find_blocked(&self, order: Option<&[Held]>) -> Option<Conflict> {
+    pub(super) fn find_blocked(&self, order: Option<&[Held]>) -> Option<Conflict> {
         let values = order.unwrap_or(&self.values);
         let (mut there, mut first) = (Union::default(), None);
         let mut judge = |there: &Union, take: Span, count: usize, put: Option<usize>| {

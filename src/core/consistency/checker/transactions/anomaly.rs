@@ -17,7 +17,7 @@ pub(super) struct Anomaly {
 }
 
 impl Anomaly {
-    pub fn verdict(&self, numbered: &Numbered<'_>, level: Isolation) -> Verdict {
+    pub(super) fn verdict(&self, numbered: &Numbered<'_>, level: Isolation) -> Verdict {
         let history = numbered.history.operations();
         let mut operations: Vec<usize> = self.transactions.iter().map(|index| *index as usize).collect();
         // Of a long cycle, the beginning is shown.

@@ -42,7 +42,7 @@ pub(super) struct Choices {
 }
 
 impl Choices {
-    pub fn new() -> Choices {
+    pub(super) fn new() -> Choices {
         Choices {
             pairs: Interner::new(),
             trail: Vec::new(),
@@ -54,25 +54,25 @@ impl Choices {
         }
     }
 
-    pub fn bytes(&self) -> usize {
+    pub(super) fn bytes(&self) -> usize {
         self.pairs.bytes()
             + size_of_val(&self.watches[..])
             + size_of_val(&self.conflicts[..])
             + self.learned_bytes
     }
 
-    pub fn is_made(&self, choice: Choice) -> bool {
+    pub(super) fn is_made(&self, choice: Choice) -> bool {
         self.indices[choice.0 as usize].is_some()
     }
 
     /// Returns the earlier and the later chain.
-    pub fn chains(&self, choice: Choice) -> (u32, u32) {
+    pub(super) fn chains(&self, choice: Choice) -> (u32, u32) {
         let (low, high) = *self.pairs.get(choice.0 / 2);
         if choice.0.is_multiple_of(2) { (low, high) } else { (high, low) }
     }
 
     /// Chooses an order for two chains that have none.
-    pub fn guess(&mut self, earlier: u32, later: u32) {
+    pub(super) fn guess(&mut self, earlier: u32, later: u32) {
         let (pair, is_new) = self.pairs.number((earlier.min(later), earlier.max(later)));
         if is_new {
             self.indices.extend([None, None]);
@@ -89,7 +89,7 @@ impl Choices {
     }
 
     /// Returns the next choice that the search has not applied.
-    pub fn next_to_apply(&mut self) -> Option<Choice> {
+    pub(super) fn next_to_apply(&mut self) -> Option<Choice> {
         let choice = self.trail.get(self.applied)?.choice;
         self.applied += 1;
         Some(choice)
@@ -99,7 +99,7 @@ impl Choices {
     ///
     /// # Errors
     /// Returns a conflict whose choices are all made.
-    pub fn propagate(&mut self, choice: Choice) -> Result<(), Vec<Choice>> {
+    pub(super) fn propagate(&mut self, choice: Choice) -> Result<(), Vec<Choice>> {
         for watch in (0..self.watches[choice.0 as usize].len()).rev() {
             let number = self.watches[choice.0 as usize][watch];
             let conflict = &mut self.conflicts[number as usize];
@@ -126,7 +126,7 @@ impl Choices {
     }
 
     /// Learns from a conflict, undoes guesses, and reverses one choice. Returns false if the conflict depends on no guess.
-    pub fn resolve(&mut self, conflict: &[Choice]) -> bool {
+    pub(super) fn resolve(&mut self, conflict: &[Choice]) -> bool {
         let causes = self.causes(conflict);
         let Some(culprit) = causes.first() else { return false };
 

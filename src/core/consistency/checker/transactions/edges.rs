@@ -41,7 +41,7 @@ pub(super) struct Edges {
 }
 
 impl Edges {
-    pub fn new(numbered: &Numbered<'_>, versions: &Versions, isolation: Isolation) -> Edges {
+    pub(super) fn new(numbered: &Numbered<'_>, versions: &Versions, isolation: Isolation) -> Edges {
         let transactions = numbered.history.len() as u32;
         let mut edges = Edges { all: Vec::new(), transactions, nodes: transactions };
         for &(version, reader) in &versions.reads {
@@ -222,7 +222,7 @@ impl Edges {
     }
 
     /// Explains a cycle of edges, which begins at a transaction.
-    pub fn anomaly(&self, numbered: &Numbered<'_>, cycle: &[u32]) -> Anomaly {
+    pub(super) fn anomaly(&self, numbered: &Numbered<'_>, cycle: &[u32]) -> Anomaly {
         let steps = cycle.iter().map(|edge| &self.all[*edge as usize]);
         let steps: Vec<&Edge> = steps.filter(|edge| edge.from < self.transactions).collect();
         let transactions: Vec<u32> = steps.iter().map(|edge| edge.from).collect();

@@ -28,7 +28,7 @@ pub(super) struct Graph<'e> {
 }
 
 impl<'e> Graph<'e> {
-    pub fn new(edges: &'e Edges, level: Isolation) -> Graph<'e> {
+    pub(super) fn new(edges: &'e Edges, level: Isolation) -> Graph<'e> {
         let extra = if level == Isolation::Snapshot { edges.transactions } else { 0 };
         let mut first = vec![0; (edges.nodes + extra) as usize + 1];
         each_arc(edges, level, extra, &mut |from, _| first[from as usize + 1] += 1);
@@ -50,7 +50,7 @@ impl<'e> Graph<'e> {
     }
 
     /// Returns the smallest strongly connected component with a cycle.
-    pub fn smallest_component(&self) -> Option<Vec<u32>> {
+    pub(super) fn smallest_component(&self) -> Option<Vec<u32>> {
         let successor = |node: u32, arc: usize| self.arcs(node).get(arc).map(|arc| arc.to);
         let mut smallest: Option<Vec<u32>> = None;
         each_component(self.first.len() - 1, &successor, &mut |component| {
@@ -63,7 +63,7 @@ impl<'e> Graph<'e> {
 
     /// Returns a short cycle of the smallest component, as its edges from a transaction on. It is the shortest one if the
     /// component is small.
-    pub fn cycle(&self) -> Option<Vec<u32>> {
+    pub(super) fn cycle(&self) -> Option<Vec<u32>> {
         let component = self.smallest_component()?;
         let mut places = vec![NONE; self.first.len() - 1];
         (0..).zip(&component).for_each(|(place, node)| places[*node as usize] = place);

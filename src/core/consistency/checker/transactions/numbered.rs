@@ -29,7 +29,7 @@ pub(super) struct Write {
 }
 
 impl<'h> Numbered<'h> {
-    pub fn new(history: &'h TransactionHistory) -> Result<Self, String> {
+    pub(super) fn new(history: &'h TransactionHistory) -> Result<Self, String> {
         let (keys, values) = (Interner::new(), Interner::new());
         let (is_list, keys_of_steps, writes) = (Vec::new(), Vec::new(), Vec::new());
         let mut numbered = Numbered { history, keys, is_list, keys_of_steps, values, writes };
@@ -70,21 +70,21 @@ impl<'h> Numbered<'h> {
     }
 
     /// Returns the steps of a transaction, with the values that it has read if they are known.
-    pub fn steps(&self, transaction: u32) -> &'h [Step] {
+    pub(super) fn steps(&self, transaction: u32) -> &'h [Step] {
         let operation = &self.history.operations()[transaction as usize];
         operation.response.as_ref().unwrap_or(&operation.operation)
     }
 
-    pub fn has_registers(&self) -> bool {
+    pub(super) fn has_registers(&self) -> bool {
         self.is_list.contains(&false)
     }
 
-    pub fn outcome(&self, transaction: u32) -> Outcome {
+    pub(super) fn outcome(&self, transaction: u32) -> Outcome {
         self.history.operations()[transaction as usize].outcome
     }
 
     /// Returns the moments at which transactions succeeded, with these transactions, in order.
-    pub fn responses(&self) -> Vec<(u64, u32)> {
+    pub(super) fn responses(&self) -> Vec<(u64, u32)> {
         let mut responses = Vec::new();
         for (transaction, operation) in (0..).zip(self.history.operations()) {
             if let (Outcome::Ok, Some(responded)) = (operation.outcome, operation.responded) {
@@ -96,18 +96,18 @@ impl<'h> Numbered<'h> {
     }
 
     /// Returns whether a transaction ended before another one began.
-    pub fn ended_before(&self, one: u32, other: u32) -> bool {
+    pub(super) fn ended_before(&self, one: u32, other: u32) -> bool {
         let [one, other] = [one, other].map(|index| &self.history.operations()[index as usize]);
         one.responded.is_some_and(|end| end < other.invoked)
     }
 
     /// Returns the number of the write of this value.
-    pub fn write_of(&self, key: u32, value: &'h Datum) -> Option<u32> {
+    pub(super) fn write_of(&self, key: u32, value: &'h Datum) -> Option<u32> {
         self.values.find(&(key, value))
     }
 
     /// Formats the first or the last write of a transaction to a key: `appended 3 to x`.
-    pub fn describe_write(&self, transaction: u32, key: u32, is_last: bool) -> String {
+    pub(super) fn describe_write(&self, transaction: u32, key: u32, is_last: bool) -> String {
         let key = *self.keys.get(key);
         let mut writes =
             self.steps(transaction).iter().filter(|step| step.action != Action::Read && step.key == *key);

@@ -27,7 +27,7 @@ pub(super) struct Order {
 
 impl Order {
     /// Sorts a graph without cycles. The nodes keep the `preferred` order, except that ancestors move forward.
-    pub fn new(count: u32, arcs: impl Iterator<Item = (u32, u32)>, preferred: &[u32]) -> Order {
+    pub(super) fn new(count: u32, arcs: impl Iterator<Item = (u32, u32)>, preferred: &[u32]) -> Order {
         let none = vec![NONE; count as usize];
         let mut order = Order {
             nodes: Vec::new(),
@@ -61,11 +61,11 @@ impl Order {
         order
     }
 
-    pub fn position(&self, node: u32) -> usize {
+    pub(super) fn position(&self, node: u32) -> usize {
         self.positions[node as usize] as usize
     }
 
-    pub fn bytes(&self) -> usize {
+    pub(super) fn bytes(&self) -> usize {
         size_of_val(&self.arcs[..]) + 4 * size_of_val(&self.nodes[..])
     }
 
@@ -78,7 +78,7 @@ impl Order {
     ///
     /// # Errors
     /// Returns the choices of the cycle that the arc closes. The caller must then remove it.
-    pub fn add(&mut self, from: u32, to: u32, choice: Choice) -> Result<(), Vec<Choice>> {
+    pub(super) fn add(&mut self, from: u32, to: u32, choice: Choice) -> Result<(), Vec<Choice>> {
         self.link(from, to, Some(choice));
         let (first, last) = (self.position(to), self.position(from));
         if last < first {
@@ -134,7 +134,7 @@ impl Order {
     }
 
     /// Removes the latest arcs, as long as their choices are undone. The order stays as it is.
-    pub fn retract(&mut self, is_undone: impl Fn(Choice) -> bool) {
+    pub(super) fn retract(&mut self, is_undone: impl Fn(Choice) -> bool) {
         while let Some(arc) = self.arcs.pop_if(|arc| arc.choice.is_some_and(&is_undone)) {
             self.incoming[arc.to as usize] = arc.sibling;
         }

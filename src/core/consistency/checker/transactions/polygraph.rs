@@ -80,7 +80,7 @@ pub(super) struct Polygraph {
 }
 
 impl Polygraph {
-    pub fn new(numbered: &Numbered<'_>, versions: &Versions, edges: &Edges, level: Isolation) -> Polygraph {
+    pub(super) fn new(numbered: &Numbered<'_>, versions: &Versions, edges: &Edges, level: Isolation) -> Polygraph {
         let chains = open_chains(numbered, versions, level);
         let snapshots = if level == Isolation::Snapshot { edges.nodes } else { 0 };
         let nodes = edges.nodes.max(snapshots + edges.transactions);
@@ -98,12 +98,12 @@ impl Polygraph {
     }
 
     /// Returns the chains that begin at a node.
-    pub fn chains_at(&self, node: u32) -> std::ops::Range<u32> {
+    pub(super) fn chains_at(&self, node: u32) -> std::ops::Range<u32> {
         self.first_chains[node as usize]..self.first_chains[node as usize + 1]
     }
 
     /// Returns the arcs that hold under every order of the chains.
-    pub fn known_arcs(&self, edges: &Edges) -> impl Iterator<Item = (u32, u32)> {
+    pub(super) fn known_arcs(&self, edges: &Edges) -> impl Iterator<Item = (u32, u32)> {
         let dependencies = edges.all.iter().map(|edge| match edge.dependency {
             Dependency::Anti => (self.snapshot(edge.from), edge.to),
             _ => (edge.from, self.snapshot(edge.to)),
@@ -113,7 +113,7 @@ impl Polygraph {
     }
 
     /// Returns the arcs that put one chain before another.
-    pub fn arcs_between(&self, earlier: u32, later: u32) -> impl Iterator<Item = (u32, u32)> {
+    pub(super) fn arcs_between(&self, earlier: u32, later: u32) -> impl Iterator<Item = (u32, u32)> {
         let (earlier, writer) = (&self.chains[earlier as usize], self.chains[later as usize].head);
         let anti = earlier.readers.iter().map(move |reader| (self.snapshot(*reader), writer));
         anti.chain([(earlier.tail, self.snapshot(writer))])

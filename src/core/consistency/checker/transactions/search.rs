@@ -50,7 +50,7 @@ pub(super) struct Search<'p> {
 }
 
 impl<'p> Search<'p> {
-    pub fn new(graph: &'p Polygraph, numbered: &Numbered<'_>, edges: &Edges) -> Self {
+    pub(super) fn new(graph: &'p Polygraph, numbered: &Numbered<'_>, edges: &Edges) -> Self {
         let order =
             Order::new(graph.nodes, graph.known_arcs(edges), &likely_order(numbered, edges, graph.level));
         let keys = numbered.is_list.len();
@@ -72,7 +72,7 @@ impl<'p> Search<'p> {
     }
 
     /// Applies a choice, or guesses the next one. At the end, it returns whether there is a valid order.
-    pub fn advance(&mut self) -> Option<bool> {
+    pub(super) fn advance(&mut self) -> Option<bool> {
         self.work += POSITIONS_PER_STEP;
         let Some(choice) = self.choices.next_to_apply() else {
             let Some(mut chains) = self.next_overlap() else { return Some(true) };
@@ -90,16 +90,16 @@ impl<'p> Search<'p> {
         None
     }
 
-    pub fn steps(&self) -> u64 {
+    pub(super) fn steps(&self) -> u64 {
         self.work / POSITIONS_PER_STEP
     }
 
-    pub fn bytes(&self) -> usize {
+    pub(super) fn bytes(&self) -> usize {
         self.order.bytes() + self.choices.bytes()
     }
 
     /// Returns whether a transaction is in the valid part of the order.
-    pub fn has_placed(&self, transaction: u32) -> bool {
+    pub(super) fn has_placed(&self, transaction: u32) -> bool {
         self.order.position(transaction) < self.valid
     }
 

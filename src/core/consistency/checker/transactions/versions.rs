@@ -62,7 +62,7 @@ struct Seen<'h> {
 }
 
 impl Versions {
-    pub fn new(numbered: &Numbered<'_>) -> Versions {
+    pub(super) fn new(numbered: &Numbered<'_>) -> Versions {
         let mut versions = Versions {
             all: Vec::new(),
             initial: Vec::new(),
@@ -100,7 +100,7 @@ impl Versions {
     }
 
     /// Returns the anomaly that this level excludes, and weaker ones do not.
-    pub fn take_found(&mut self, level: Isolation) -> Option<Anomaly> {
+    pub(super) fn take_found(&mut self, level: Isolation) -> Option<Anomaly> {
         self.found[level as usize].take()
     }
 
@@ -116,7 +116,7 @@ impl Versions {
     }
 
     /// Returns the transaction that wrote a version, unless it failed.
-    pub fn writer(&self, numbered: &Numbered<'_>, version: u32) -> Option<u32> {
+    pub(super) fn writer(&self, numbered: &Numbered<'_>, version: u32) -> Option<u32> {
         let write = self.all[version as usize].write?;
         let transaction = numbered.writes[write as usize].transaction;
         (numbered.outcome(transaction) != Outcome::Failed).then_some(transaction)

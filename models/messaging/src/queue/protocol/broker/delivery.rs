@@ -32,7 +32,7 @@ impl Broker {
     }
 
     /// With at least once, nothing is logged, and there is nothing to wait for.
-    pub fn hand_out(&mut self, ctx: &mut Context<impl Node>) {
+    pub(crate) fn hand_out(&mut self, ctx: &mut Context<impl Node>) {
         if self.options.guarantee == Guarantee::AtLeastOnce || self.line.is_empty() {
             let assigned = self.assign(ctx);
             self.deliver(assigned, ctx);

@@ -9,14 +9,14 @@ use serde::{Deserialize, Serialize};
 
 /// An accepted publication of a message. A repetition with another number is another item.
 #[derive(Clone, Copy, Debug, Hash, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub struct Item {
+pub(crate) struct Item {
     pub id: MessageId,
     pub(super) number: u64,
 }
 
 /// An entry in the log of a durable broker.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-pub enum LogEntry {
+pub(crate) enum LogEntry {
     /// The item is in line.
     Accepted(Item),
     /// The item was handed out to this consumer, under this tag. Only written with exactly once.
@@ -27,7 +27,7 @@ pub enum LogEntry {
 
 /// The outcome of a publication.
 #[derive(Clone, Copy, Debug, Hash, PartialEq, Eq)]
-pub enum Status {
+pub(crate) enum Status {
     Rejected,
     Accepted,
     /// Accepted, and no longer in line or handed out.
@@ -77,7 +77,7 @@ impl Broker {
     }
 
     /// After a crash, restores the publications, the queue and the deliveries from the log.
-    pub fn recover(&mut self, ctx: &Context<impl Node>) {
+    pub(crate) fn recover(&mut self, ctx: &Context<impl Node>) {
         let Replay { publications, first_accepted, pending } = ctx.fold_log(Replay::apply);
         self.publications = publications;
 
