@@ -360,6 +360,18 @@ fn a_file_of_the_first_release_must_fit_a_sweep() {
 }
 
 #[test]
+fn a_file_of_the_first_release_waits_for_a_later_sweep_in_the_source() {
+    let project = Project::new("old_later", "");
+    fs::write(project.0.join(file!()), include_str!("kept.rs")).expect("a file");
+    project.write(OLD);
+    project.fails("second", AGAIN);
+    project.passes("second fix");
+
+    project.write(&OLD.replace("charged once", "billed once"));
+    project.fails("second fix", "no property is named `an order is billed once`");
+}
+
+#[test]
 fn a_released_file_still_fails_if_it_needs_an_absent_node_to_start_at_the_repairs() {
     let project = Project::new("late", "");
     project.write("sweep 1 in kept.rs\nengine 8\nproperty billing is down\nseed 0\nwithout `billing`");

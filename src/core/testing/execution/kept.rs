@@ -3,7 +3,7 @@
 //! The failure files of the command have another format: they contain the scenario, which a Rust test has only as code.
 //!
 //! A file names its test, and the sweep in that test. If it does not fit that sweep, the test fails. Other sweeps of the test run
-//! the recorded case if it fits them. A [bare](is_bare) file names no sweep, so it must fit the first one.
+//! the recorded case if it fits them. A [bare](is_bare) file names no sweep, so it must fit any one.
 
 use super::place::{Place, as_file_name};
 use super::replay::{Reported, is_generated};
@@ -15,7 +15,7 @@ use crate::replay::report::{Document, terminal};
 use crate::run::experiment::Experiment;
 use crate::run::variables::{CASE, KEEP, is_set};
 use crate::simulation::Engine;
-use crate::stored::kept::{convert, is_bare};
+use crate::stored::kept::{convert, has_later_sweep, is_bare};
 use crate::sweep::tally::Extent;
 use crate::testing::Sweep;
 use crate::testing::harness::{self, Test};
@@ -79,7 +79,7 @@ fn why_orphaned(text: &str, place: &Place) -> Option<String> {
         return None;
     }
     let named = field(text, "test")?;
-    let source = fs::read_to_string(&place.source).unwrap_or_default();
+    let source = place.read_source();
     // Macros put the tests that they generate into a module with the name of the function.
     let is_in_source = |test: &str| test.split("::").any(|name| source.contains(&format!("fn {name}(")));
 
@@ -137,6 +137,11 @@ impl Sweep<'_> {
                 Ok(Some(failure)) => terminal::fail(&failure.after("netsplit: ")),
                 Err(_) if is_own == Some(false) => {}
                 Err(_) if is_bare(text) && passed().contains(path) => {}
+                Err((line, problem))
+                    if is_bare(text) && has_later_sweep(&place.read_source(), place.line) =>
+                {
+                    eprintln!("netsplit: {file}:{line}: {problem}; it is left to a later sweep of the test");
+                }
                 Err((line, problem)) if is_bare(text) => panic!(
                     "netsplit: {file}:{line}: {problem}\nCorrect this kept failure, or delete it. If it is of a later sweep, add a \
                      line such as `sweep 2 in {}`.",

@@ -1,10 +1,10 @@
 //! Where a sweep is: its source file, and its place in its test.
 
 use crate::testing::harness::{self, Target, Test};
-use std::env;
 use std::panic::Location;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::Ordering::Relaxed;
+use std::{env, fs};
 
 const REGRESSIONS: &str = "regressions";
 
@@ -12,7 +12,7 @@ const REGRESSIONS: &str = "regressions";
 pub(crate) struct Place {
     /// The file that calls it. It may not exist where the test runs.
     pub(super) source: PathBuf,
-    line: u32,
+    pub(super) line: u32,
     /// Its place among the sweeps of its test, counted from one.
     pub(super) number: u64,
 }
@@ -20,6 +20,11 @@ pub(crate) struct Place {
 impl Place {
     pub(super) fn of(caller: &Location<'_>) -> Place {
         Place { source: find_source(Path::new(caller.file())), line: caller.line(), number: current_sweep() }
+    }
+
+    /// Returns the text of its file, or none if that cannot be read.
+    pub(super) fn read_source(&self) -> String {
+        fs::read_to_string(&self.source).unwrap_or_default()
     }
 
     /// Returns the directory of kept failures, or why it is unknown.
