@@ -81,6 +81,14 @@ fn a_sweep_resumes_and_merges_with_the_defaults_and_the_built_in_scenario_that_i
 }
 
 #[test]
+fn times_that_have_followed_a_parameter_are_kept() {
+    let directory = empty_directory("stored_times");
+    netsplit_line(&directory, "plot mm1 --duration 2s --seeds 2 --set utilization=0.3 --part 1/1 --out part");
+    edit_header(&directory.join("part/part.jsonl"), |it| it["sweep"]["set"] = json!(["duration=2s"]));
+    netsplit_line(&directory, "merge part").assert_code(0).assert_contains("using the saved one");
+}
+
+#[test]
 fn parts_merge_without_their_scenario_and_its_table() {
     let directory = empty_directory("stored_scenario");
     let topology = "[topology]\nround_trip_times = 'rtt.csv'\nplace.replica = ['A', 'B']\n";
@@ -123,16 +131,23 @@ fn a_sweep_of_a_later_format_is_refused() {
     merged.assert_code(2).assert_contains("a later netsplit saved this sweep, in format 99");
 }
 
-/// Adds the path of each key. Keys that are numbers are data.
-fn add_keys(value: &Value, path: &str, keys: &mut BTreeSet<String>) {
+/// The tables whose keys are data, such as the names of nodes.
+const MAPS: [&str; 6] = ["faults", "keys", "messages", "named", "timers", "values"];
+
+/// Adds each key inside `value`, after the key of its table.
+fn add_keys(value: &Value, parent: &str, keys: &mut BTreeSet<String>) {
     match value {
-        Value::Array(items) => items.iter().for_each(|item| add_keys(item, path, keys)),
+        Value::Array(items) => items.iter().for_each(|item| add_keys(item, parent, keys)),
+        Value::Object(_) if parent == "received" => {}
+        Value::Object(entries) if MAPS.contains(&parent) => {
+            for value in entries.values() {
+                add_keys(value, &format!("{parent}.*"), keys);
+            }
+        }
         Value::Object(entries) => {
             for (key, value) in entries {
-                let key = if key.parse::<i64>().is_ok() { "N" } else { key };
-                let path = format!("{path}/{key}");
-                add_keys(value, &path, keys);
-                keys.insert(path);
+                keys.insert(format!("{parent}.{key}"));
+                add_keys(value, key, keys);
             }
         }
         _ => {}
@@ -153,7 +168,6 @@ fn the_keys_of_a_saved_sweep_are_those_of_its_format() {
         let line: Value = serde_json::from_str(line).expect("JSON");
         add_keys(&line, if index == 0 { "header" } else { "row" }, &mut keys);
     }
-    keys.retain(|key| !key.starts_with("header/values/parameters."));
     write(&directory.join("keys.txt"), &String::from_iter(keys.iter().map(|key| format!("{key}\n"))));
 
     let expected = BTreeSet::from_iter(include_str!("stored_keys.txt").lines().map(str::to_string));

@@ -145,7 +145,7 @@ fn a_replay_notices_another_digest_another_violation_and_another_engine() {
     });
     output.assert_code(0).assert_contains("reproduced, with another digest");
 
-    let bad: [(Change<'_>, &str); 5] = [
+    let bad: [(Change<'_>, &str); 6] = [
         (&|json| json["version"] = 1.into(), "unsupported version 1; expected version 3"),
         (&|json| json["version"] = 4.into(), "a later netsplit saved this file"),
         (&|json| json["format"] = "picture".into(), "expected a failure file"),

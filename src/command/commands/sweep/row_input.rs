@@ -2,14 +2,14 @@
 
 use crate::arguments::ScenarioArguments;
 use crate::resolve::Rules;
+use crate::stored::fingerprints::EARLIER_TIMES;
 use anyhow::Result;
 use netsplit_scenario::Models;
 use netsplit_scenario::internal::file::overrides::path_of;
 use netsplit_scenario::internal::file::{Content, Scenario};
 use netsplit_scenario::internal::models::Registry;
 use netsplit_scenario::internal::stored;
-
-const FIXED_TIMES: &str = "times_follow={}";
+use std::collections::BTreeSet;
 
 /// Keys and their values.
 pub(super) type Values = Vec<(String, String)>;
@@ -34,22 +34,22 @@ impl RowInput {
     pub(super) fn keep_timers(&mut self, models: &Models) {
         let today = ScenarioArguments { rules: Rules::FollowingTimers, ..self.input.clone() };
         if today.read(models, &self.varied).is_ok_and(|it| it.text.time_scale.factor.is_some()) {
-            self.input.set.0.push(FIXED_TIMES.to_string());
+            self.input.set.0.push(EARLIER_TIMES.to_string());
         }
     }
 
     /// Adds flags for the values that it was saved with, if they would be others today.
     pub(super) fn keep_values(&mut self, models: &Models, saved: &stored::Values) -> Result<()> {
-        if saved.changed(&self.values(models)?).is_empty() {
-            return Ok(());
+        // Each flag can move the defaults that follow its key.
+        let mut stated = BTreeSet::new();
+        loop {
+            let mut changed = saved.changed(&self.values(models)?);
+            changed.retain(|(key, _)| stated.insert(*key));
+            if changed.is_empty() {
+                return Ok(());
+            }
+            self.input.set.0.extend(changed.iter().map(|(key, value)| format!("{key}={value}")));
         }
-
-        // Otherwise, each of these flags could move the times that follow it.
-        self.input.set.0.push(FIXED_TIMES.to_string());
-        for (key, value) in saved.changed(&self.values(models)?) {
-            self.input.set.0.push(format!("{key}={value}"));
-        }
-        Ok(())
     }
 
     fn values(&self, models: &Models) -> Result<stored::Values> {
