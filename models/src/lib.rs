@@ -16,7 +16,6 @@
 //! [`counting`] and [`two_phase`] are small models for exhaustive search, with published numbers of states. The [`zoo`] has
 //! known bugs of all families.
 #![cfg(feature = "built-in")]
-
 #![warn(unreachable_pub)]
 
 pub mod prelude;

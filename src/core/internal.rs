@@ -57,7 +57,8 @@ pub mod figures {
     pub use crate::plot::spacetime::{SpaceTime, Undrawable};
     pub use crate::plot::spot::{Datum, Spot};
     pub use crate::plot::table::{Cell, Column, Table};
-    pub use crate::plot::varied::*;
+    pub use crate::plot::varied::{Example, Key, SweepData, against_key, check, divided_by, is_over_time};
+    pub use crate::plot::varied::{names, sets_load, suitable, suitable_with_load};
     pub use crate::tables::csv::csv_cell;
 }
 
@@ -80,7 +81,7 @@ pub mod programs {
 pub mod shrink {
     pub use crate::replay::shrink::{Progress, Shrinking};
     pub use crate::run::case::call_of_case;
-    pub use crate::run::heard::{Heard, Listener, Message};
+    pub use crate::run::heard::{Heard, Listener};
 }
 
 /// CSV files.

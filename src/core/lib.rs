@@ -169,6 +169,7 @@ pub mod check {
         pub use crate::properties::origin::{Origin, ViolationKind};
         pub use crate::replay::shrink::{Options, Shrunk, Size};
         pub use crate::run::case::{Base, Case, Drawn, Failure, FaultInterval, ParseCaseError, Redraw};
+        pub use crate::run::heard::Message;
     }
 }
 

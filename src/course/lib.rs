@@ -3,7 +3,6 @@
 //! A test of an exercise is a scenario of the model [`Maelstrom`](maelstrom::Maelstrom) with points. This crate serves the command
 //! `netsplit`, and can change in any version.
 #![allow(missing_docs, reason = "the crate has no stable API")]
-
 #![warn(unreachable_pub)]
 
 pub mod class;

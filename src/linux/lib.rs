@@ -1,7 +1,6 @@
 //! A simulated Linux kernel for unchanged programs. It serves netsplit's other crates, and can change in any version.
 //!
 #![doc = include_str!("README.md")]
-
 #![warn(unreachable_pub)]
 
 mod cancel;

@@ -195,7 +195,7 @@ impl Runner {
     }
 
     /// Returns the fraction of the duration that a long run has reached.
-    pub fn reached(&self) -> f64 {
+    pub(crate) fn reached(&self) -> f64 {
         let reached = self.progress.load(Relaxed) as f64 / self.scenario.content.duration.as_nanos() as f64;
         // The phases of liveness can outlast the duration.
         reached.min(1.0)
@@ -334,7 +334,7 @@ impl Runner {
     }
 
     /// Returns the names of the checks and when they must hold.
-    pub fn checks(&self) -> Vec<(String, CheckKind)> {
+    pub(crate) fn checks(&self) -> Vec<(String, CheckKind)> {
         names(&self.experiment.properties, &self.experiment.promises)
     }
 
@@ -718,7 +718,7 @@ fn known_load(model: &dyn AnyModel, scenario: &Scenario) -> f64 {
 }
 
 /// Checks that the nodes of a saved plan exist.
-pub fn check_plan(plan: &FaultPlan, world: &World) -> Result<()> {
+pub(crate) fn check_plan(plan: &FaultPlan, world: &World) -> Result<()> {
     let count = world.ids().count();
     for planned in plan.iter() {
         if let Some(flaw) = planned.fault.flaw() {

@@ -3,9 +3,8 @@
 use netsplit::client::{Arrivals, Client, ClientOptions, Same};
 use netsplit::distribution::exponential;
 use netsplit::fault::Fault;
-use netsplit::internal::figures::Warning;
 use netsplit::observe::metrics::{Measures, Metrics};
-use netsplit::plot::{Measure, Sweep};
+use netsplit::plot::{Measure, Sweep, Warning};
 use netsplit::prelude::*;
 use netsplit::service::*;
 use netsplit::simulation::time::Duration;

@@ -2,7 +2,7 @@
 //!
 //! A client asks the *frontend*, which asks other services before it answers. A service has a number of *threads*. A
 //! request takes one until its response is sent, also while it waits for other services. The requests that find no free
-//! thread wait in the *backlog*, and are refused when that is full (*load shedding*). Any [`Order`] can serve the backlog. With
+//! thread wait in the *backlog*, and are refused when that is full (*load shedding*). Any [order](netsplit::process::station::Order) can serve the backlog. With
 //! priorities, first attempts come before retries. With an order that preempts, all requests compete for as many processors as there are threads.
 //!
 //! ```text

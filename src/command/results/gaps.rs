@@ -1,8 +1,8 @@
 //! Describes the missing evidence of a sweep or a run, in the terms of scenario files.
 
 use crate::system::terminal::{say_aside, say_fitted, warn};
-use netsplit::internal::figures::Warning;
 use netsplit::internal::tally::{Gap, Status, Tally};
+use netsplit::plot::Warning;
 use netsplit_scenario::internal::runner::Runner;
 
 /// Returns the gap, and the way to allow it.

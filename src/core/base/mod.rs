@@ -19,6 +19,7 @@ pub(crate) mod site;
 pub(crate) mod sort;
 pub mod sorted;
 #[cfg(all(test, debug_assertions))]
+#[expect(unreachable_pub, reason = "`netsplit-tests` exports the same file")]
 pub(crate) mod test_sizes;
 pub mod time;
 pub mod units;

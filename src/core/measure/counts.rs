@@ -144,12 +144,12 @@ impl Counts {
     }
 
     /// Returns the percentile at `rank` (0 to 1), by the nearest-rank method, or `None` if there are no values.
-    pub fn at_rank(&self, rank: f64) -> Option<u64> {
+    pub(crate) fn at_rank(&self, rank: f64) -> Option<u64> {
         self.nth(((rank * self.total() as f64).ceil() as u64).max(1) - 1)
     }
 
     /// Returns the median and its confidence interval, if each value is that of one seed. `None` if there are none.
-    pub fn over_seeds(&self) -> Option<OverSeeds> {
+    pub(crate) fn over_seeds(&self) -> Option<OverSeeds> {
         let band = median_ranks(self.total()).and_then(|(low, high)| Some((self.nth(low)?, self.nth(high)?)));
         Some(OverSeeds { billionths: self.at_rank(0.5)?, band })
     }

@@ -17,7 +17,8 @@ pub(crate) enum Grouping {
 }
 
 impl Grouping {
-    pub(crate) const ALL: [Grouping; 4] = [Grouping::Region, Grouping::Side, Grouping::Operation, Grouping::Stage];
+    pub(crate) const ALL: [Grouping; 4] =
+        [Grouping::Region, Grouping::Side, Grouping::Operation, Grouping::Stage];
 
     pub(crate) fn name(self) -> &'static str {
         ["region", "side", "operation", "stage"][self as usize]

@@ -245,7 +245,11 @@ impl Pool {
     }
 
     /// Returns the index, the estimate and the number of runs of each window that has a value.
-    pub(crate) fn by_window(&self, measure: &Measure, random_faults: Option<u64>) -> Vec<(u64, OverSeeds, u64)> {
+    pub(crate) fn by_window(
+        &self,
+        measure: &Measure,
+        random_faults: Option<u64>,
+    ) -> Vec<(u64, OverSeeds, u64)> {
         // The size in a single window is so noisy that the band would look like a signal.
         let sizes = self.windows.iter().map(|sums| sums.latencies.cluster_size());
         let doubt = Doubt {

@@ -308,7 +308,7 @@ impl Runs {
     }
 
     /// Returns the latencies of all successful operations in nanoseconds, rounded to four digits.
-    pub fn latencies(&self) -> &Counts {
+    pub(crate) fn latencies(&self) -> &Counts {
         &self.latencies
     }
 

@@ -192,7 +192,7 @@ impl Network {
     }
 
     /// Sets the loss and duplication probabilities of all links to zero.
-    pub fn lose_nothing(&mut self) {
+    pub(crate) fn lose_nothing(&mut self) {
         for link in self.links_mut() {
             (link.loss_probability, link.duplication_probability) = (Probability::ZERO, Probability::ZERO);
         }

@@ -493,7 +493,7 @@ impl<P: Process> Context<'_, P> {
         crate::base::caught::abort(&format!("{error}{position}"))
     }
 
-    /// Returns whether two runs of this seed have differed, and [`twice`](crate::check::Check::twice) now looks for the first
+    /// Returns whether two runs of this seed have differed, and [`twice`](crate::check::Sweep::twice) now looks for the first
     /// difference. A process can then [`note`](Self::note) what is too much for other runs, as hosts of real programs do with
     /// system calls. Nothing else may depend on it.
     pub fn is_compared(&self) -> bool {

@@ -50,4 +50,5 @@ pub use presets::NAMES;
 pub use reference::Reference;
 pub use spacetime::Diagram;
 pub use values::{Kind, Names, Scale, Size, Unit};
+pub use varied::Warning;
 pub use varied::model::{Settings, Sweep};

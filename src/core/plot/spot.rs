@@ -42,11 +42,6 @@ impl Datum {
         }
     }
 
-    /// Returns the name of its measure, after that of its group.
-    pub fn label(&self) -> String {
-        self.label_in(&Words::default())
-    }
-
     /// Like [`label`](Self::label), in the words of a model.
     pub fn label_in(&self, words: &Words) -> String {
         let measure = match self.measure {

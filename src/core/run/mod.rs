@@ -95,7 +95,7 @@ impl Experiment<'_> {
     }
 
     /// Runs a simulation to its end and judges it. Everything is repaired at `healed`.
-    pub fn judge(&self, sim: &mut Engine, trial: &Trial<'_>, healed: Time) -> (Vec<Checked>, String) {
+    pub(crate) fn judge(&self, sim: &mut Engine, trial: &Trial<'_>, healed: Time) -> (Vec<Checked>, String) {
         let Judgement { checks, story, .. } = Judgement::named(self, sim, trial, healed, Reporting::AT_END);
         (checks, story)
     }
@@ -104,7 +104,7 @@ impl Experiment<'_> {
 impl Run {
     /// Returns why some checks are not [judged](Checked::is_judged), such as `crash of replica-2 lasts to the end`.
     /// Returns `None` if all are.
-    pub fn unjudged(&self) -> Option<String> {
+    pub(crate) fn unjudged(&self) -> Option<String> {
         let is_partly = !self.checks.iter().all(Checked::is_judged);
         is_partly.then(|| unrepaired(&self.sim).why)
     }

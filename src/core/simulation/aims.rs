@@ -54,7 +54,7 @@ impl Engine {
 
     /// Cancels the faults that [`schedule_aimed`](Self::schedule_aimed), [`schedule_when`](Self::schedule_when) and
     /// [`schedule_at_event`](Self::schedule_at_event) still wait for. A shrunk failure lists those that it needs instead.
-    pub fn cancel_triggers(&mut self) {
+    pub(crate) fn cancel_triggers(&mut self) {
         self.faults.triggers.clear();
         self.faults.aimed.iter_mut().for_each(|aimed| aimed.resolve = None);
         self.event_triggers.cancel_faults();

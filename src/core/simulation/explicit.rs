@@ -68,7 +68,7 @@ impl Engine {
 
     /// Draws random numbers from another seed, starting `after` from now. Earlier events do not change, and neither do
     /// faults that were drawn before the run.
-    pub fn redraw_from(&mut self, after: Duration, seed: u64) {
+    pub(crate) fn redraw_from(&mut self, after: Duration, seed: u64) {
         self.scheduler.plan(self.now + after, Pending::Reseed(seed));
     }
 
@@ -91,7 +91,7 @@ impl Engine {
     /// # Panics
     /// Panics if there is no such node.
     #[track_caller]
-    pub fn redraw_operation(&mut self, client: impl Into<NodeId>, operation: u64, seed: u64) {
+    pub(crate) fn redraw_operation(&mut self, client: impl Into<NodeId>, operation: u64, seed: u64) {
         let client = client.into();
         self.assert_exists(client);
         self.random.redraw(Domain::Client, self.world.key(client).place(), operation, seed);

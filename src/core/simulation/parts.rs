@@ -9,7 +9,6 @@ use crate::nodes::service::{Async, Node};
 use crate::properties::promise::Promise;
 use crate::properties::property::Property;
 use crate::world::World;
-use std::any::TypeId;
 use std::fmt;
 use std::marker::PhantomData;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -59,7 +58,6 @@ impl Checks {
 pub(super) struct CheckedPart {
     name: String,
     nodes: Vec<NodeId>,
-    kind: TypeId,
     checks: Arc<dyn Fn() -> Checks>,
 }
 
@@ -93,23 +91,7 @@ impl Engine {
         let is_free = nodes.is_empty() || self.parts().all(|(other, _)| other != name);
         assert!(is_free, "there is a part `{name}` already: expected another name");
 
-        let (name, kind) = (name.to_string(), TypeId::of::<F>());
-        self.checking.parts.push(CheckedPart { name, nodes, kind, checks: Arc::new(checks) });
-    }
-
-    /// Like [`declare_part`](Self::declare_part), for checks that look at all nodes of a type.
-    ///
-    /// # Panics
-    /// Panics if another part has the same function `checks`: properties find nodes by their type, and would mix up the two parts.
-    #[track_caller]
-    pub fn add_checks<F: Fn() -> Checks + 'static>(&mut self, name: &str, checks: F) {
-        if let Some(other) = self.checking.parts.iter().find(|other| other.kind == TypeId::of::<F>()) {
-            panic!(
-                "`{}` and `{name}` are parts of the same kind, which their checks cannot tell apart",
-                other.name
-            );
-        }
-        self.declare_part(name, Vec::<NodeId>::new(), checks);
+        self.checking.parts.push(CheckedPart { name: name.to_string(), nodes, checks: Arc::new(checks) });
     }
 
     /// Returns the name and the nodes of each part that has declared them.

@@ -101,7 +101,7 @@ impl Drop for StopOnPanic<'_> {
 }
 
 /// Returns the lowest task that fails. All lower tasks have run.
-pub fn first_failing(
+pub(crate) fn first_failing(
     tasks: u64,
     threads: usize,
     goes_on: &(dyn Fn() -> bool + Sync),

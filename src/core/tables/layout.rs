@@ -284,7 +284,7 @@ impl Table {
     }
 
     /// Leaves out the rows that have no value in a column, with a warning.
-    pub fn require(&mut self, column: usize, reading: &mut Reading) -> Result<(), Flaw> {
+    pub(crate) fn require(&mut self, column: usize, reading: &mut Reading) -> Result<(), Flaw> {
         let label = self.label(column);
         let missing = Vec::from_iter(self.rows.extract_if(.., |row| is_missing(row.cell(column))));
         if self.rows.is_empty() {

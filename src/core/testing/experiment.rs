@@ -62,7 +62,7 @@ impl Experiment<'_> {
     ///
     /// # Errors
     /// Returns a failed check if the scenario cannot be set up.
-    pub fn run_twice(&self, trial: &Trial<'_>) -> Result<Option<Difference>, Checked> {
+    pub(crate) fn run_twice(&self, trial: &Trial<'_>) -> Result<Option<Difference>, Checked> {
         Difference::find(self, trial)
     }
 
@@ -82,7 +82,7 @@ impl Experiment<'_> {
 
     /// Explains a case that violates `violated`. Returns `None` if it does not. `shrinking` limits the search for a smaller
     /// case, whose causes are easier to see; without runs, the case is explained as it is.
-    pub fn explain(
+    pub(crate) fn explain(
         &self,
         case: &Case,
         violated: &Checked,
@@ -93,12 +93,12 @@ impl Experiment<'_> {
     }
 
     /// Returns the faults, messages and random choices without which a case does not violate `violated`, or `None` if it holds anyway.
-    pub fn causes(&self, case: &Case, violated: &Checked, effort: &Effort<'_>) -> Option<Causes> {
+    pub(crate) fn causes(&self, case: &Case, violated: &Checked, effort: &Effort<'_>) -> Option<Causes> {
         Explainer { experiment: self, effort: *effort }.causes(case, violated)
     }
 
     /// Returns when the violation of a case was decided, or `None` if the case does not have it.
-    pub fn decided(&self, case: &Case, violated: &Checked, effort: &Effort<'_>) -> Option<Decided> {
+    pub(crate) fn decided(&self, case: &Case, violated: &Checked, effort: &Effort<'_>) -> Option<Decided> {
         Explainer { experiment: self, effort: *effort }.decided(case, violated)
     }
 

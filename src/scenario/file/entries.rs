@@ -95,7 +95,7 @@ section! {
 
 /// The action of an entry of `[[faults]]`.
 #[derive(Clone, Copy)]
-pub enum Action<'e> {
+pub(crate) enum Action<'e> {
     /// A fault or a repair of each node.
     Nodes(&'e Names, fn(NodeId) -> Fault),
     Terminate(&'e Names),
@@ -120,37 +120,37 @@ pub enum Inert {
 }
 
 section! {
-    pub struct ClockEntry {
+    pub(crate) struct ClockEntry {
         /// The nodes. Required.
-        pub node: Names,
+        pub(crate) node: Names,
         /// The offset that is added to their clocks, such as `"-2s"`.
-        pub jump: Option<Offset>,
+        pub(crate) jump: Option<Offset>,
         /// Their drift in parts per million.
-        pub drift: Option<Spanned<i32>>,
+        pub(crate) drift: Option<Spanned<i32>>,
     }
 }
 
 section! {
     /// Slow links between a node and all others, or between two sides.
-    pub struct SlowEntry {
+    pub(crate) struct SlowEntry {
         /// The nodes whose links to all others are slow, also those to each other.
-        pub node: Option<Names>,
+        pub(crate) node: Option<Names>,
         /// Or two sides, as in a partition.
         #[serde(default, deserialize_with = "two_sides")]
-        pub between: Option<[Names; 2]>,
+        pub(crate) between: Option<[Names; 2]>,
         /// The delay that is added. Required.
-        pub by: Spanned<String>,
+        pub(crate) by: Spanned<String>,
     }
 }
 
 section! {
     /// Loss or duplication between a node and all others, between two sides, or on all links.
-    pub struct UnreliableEntry {
+    pub(crate) struct UnreliableEntry {
         /// The nodes whose links to all others have the fault, also those to each other. Default: all links have it.
-        pub node: Option<Names>,
+        pub(crate) node: Option<Names>,
         /// Or two sides, which may be the same: `["replica", "replica"]`.
         #[serde(default, deserialize_with = "two_sides")]
-        pub between: Option<[Names; 2]>,
+        pub(crate) between: Option<[Names; 2]>,
         /// The probability for each message. Required.
         probability: Probability,
     }
@@ -202,14 +202,14 @@ fn number_or_table<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<
 
 section! {
     /// Limited bandwidth between a node and all others, or between two sides.
-    pub struct ThrottleEntry {
+    pub(crate) struct ThrottleEntry {
         /// The nodes whose links to all others are limited, also those to each other.
-        pub node: Option<Names>,
+        pub(crate) node: Option<Names>,
         /// Or two sides, as in a partition.
         #[serde(default, deserialize_with = "two_sides")]
-        pub between: Option<[Names; 2]>,
+        pub(crate) between: Option<[Names; 2]>,
         /// The bandwidth of each link in each direction, such as `10_000`. Required.
-        pub bytes_per_second: u32,
+        pub(crate) bytes_per_second: u32,
     }
 }
 
@@ -234,7 +234,7 @@ section! {
 
 impl DiskEntry {
     /// Returns the faults other than `slow`.
-    pub fn errors(&self) -> impl Iterator<Item = DiskFault> {
+    pub(crate) fn errors(&self) -> impl Iterator<Item = DiskFault> {
         let all = [
             (self.write_errors, DiskFault::WriteErrors),
             (self.sync_errors, DiskFault::SyncErrors),
@@ -246,27 +246,27 @@ impl DiskEntry {
 
 section! {
     /// Faults of the lookups of some nodes' names.
-    pub struct DnsEntry {
+    pub(crate) struct DnsEntry {
         /// The nodes that are looked up. Required.
-        pub node: Names,
+        pub(crate) node: Names,
         /// `true` removes their records, so that lookups fail with NXDOMAIN.
         #[serde(default)]
-        pub missing: bool,
+        pub(crate) missing: bool,
         /// The time that is added to each answer.
-        pub slow: Option<Spanned<String>>,
+        pub(crate) slow: Option<Spanned<String>>,
         /// `true` drops the queries, so that lookups time out.
         #[serde(default)]
-        pub unanswered: bool,
+        pub(crate) unanswered: bool,
     }
 }
 
 section! {
     /// A fault of the threads of some nodes.
-    pub struct ThreadsEntry {
+    pub(crate) struct ThreadsEntry {
         /// The nodes. Required.
-        pub node: Names,
+        pub(crate) node: Names,
         /// As in a report: `"stall randomly over 5s with seed 7"`, `"stall 2#17+40 by 3ms"` or `"see 4 CPUs"`. Required.
-        pub fault: Spanned<String>,
+        pub(crate) fault: Spanned<String>,
     }
 }
 
@@ -281,7 +281,7 @@ pub enum NameList {
 }
 
 impl NameList {
-    pub fn as_slice(&self) -> &[String] {
+    pub(crate) fn as_slice(&self) -> &[String] {
         match self {
             NameList::One(name) => std::slice::from_ref(name),
             NameList::Many(names) => names,
@@ -302,7 +302,7 @@ pub(super) fn two_sides<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Op
 }
 
 impl FaultEntry {
-    pub fn may_be_inert(&self) -> bool {
+    pub(crate) fn may_be_inert(&self) -> bool {
         // Other faults of size zero fail a single run, and stored failures depend on that.
         let has_probability_zero =
             self.loss.iter().chain(&self.duplication).any(|it| it.probability == Probability::ZERO);
@@ -310,7 +310,7 @@ impl FaultEntry {
     }
 
     /// Returns whether its size is zero, as in the baseline of a sweep.
-    pub fn is_zero(&self) -> bool {
+    pub(crate) fn is_zero(&self) -> bool {
         let is_zero_span = |text: &Spanned<String>| {
             netsplit::simulation::time::parse_span(text.get_ref()) == Ok(Duration::ZERO)
         };
@@ -330,16 +330,16 @@ impl FaultEntry {
     }
 
     /// Returns `when`, unless there is a time. So `--set faults.0.at=1s` can move any fault.
-    pub fn event(&self) -> Option<&Spanned<String>> {
+    pub(crate) fn event(&self) -> Option<&Spanned<String>> {
         self.when.as_ref().filter(|_| self.at.is_none())
     }
 
-    pub fn is_repair(&self) -> bool {
+    pub(crate) fn is_repair(&self) -> bool {
         self.kind().is_none()
     }
 
     /// Returns all that the entry does. A valid entry has one action.
-    pub fn actions(&self) -> Vec<Action<'_>> {
+    pub(crate) fn actions(&self) -> Vec<Action<'_>> {
         fn nodes(names: &Option<Names>, make: fn(NodeId) -> Fault) -> Option<Action<'_>> {
             names.as_ref().map(|names| Action::Nodes(names, make))
         }
@@ -420,7 +420,7 @@ impl FaultEntry {
     }
 
     /// Returns a description such as `crash coordinator at 8s`.
-    pub fn label(&self) -> String {
+    pub(crate) fn label(&self) -> String {
         let kind = match (self.actions().first(), self.kind()) {
             (Some(Action::Edit(key, ..)), _) => key.to_string(),
             (_, Some(kind)) => kind.to_string(),
@@ -438,7 +438,7 @@ impl FaultEntry {
     }
 
     /// Returns the name under which a sweep counts its effects, or `None` for a repair. Each event must occur, so it has its own.
-    pub fn counted_as(&self) -> Option<String> {
+    pub(crate) fn counted_as(&self) -> Option<String> {
         self.kind().map(|kind| if self.event().is_some() { self.label() } else { kind.to_string() })
     }
 }
@@ -509,7 +509,7 @@ section! {
 }
 
 impl MomentEntry {
-    pub fn moment(&self) -> Moment {
+    pub(crate) fn moment(&self) -> Moment {
         Moment { at: Time::ZERO + self.at, question: self.question.clone(), answer: self.answer.clone() }
     }
 }

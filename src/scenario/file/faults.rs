@@ -31,7 +31,7 @@ const ONE_OF: &str = "expected either `node` or `between`";
 
 impl Scenario {
     /// Returns the entries of `[[faults]]`.
-    pub fn file_faults(&self, world: &World, targets: &Targets) -> Result<Vec<FileFault>> {
+    pub(crate) fn file_faults(&self, world: &World, targets: &Targets) -> Result<Vec<FileFault>> {
         let entries = self.content.faults.iter().map(|entry| self.file_fault(entry, world, targets));
         let entries = entries.collect::<Result<Vec<_>>>()?;
         Ok(entries.iter().map(|entry| entry.among(&entries)).collect())
@@ -426,7 +426,7 @@ impl Scenario {
     }
 
     /// Returns the kinds of the faults of the file that must have an effect under some seed of a sweep, such as `crash`.
-    pub fn fault_kinds(&self) -> BTreeSet<String> {
+    pub(crate) fn fault_kinds(&self) -> BTreeSet<String> {
         let faults = self.content.faults.iter().map(Spanned::get_ref);
         let written = faults
             .filter(|fault| !fault.may_be_inert() && !fault.is_zero())

@@ -63,7 +63,7 @@ pub(crate) fn place(entries: &[FileFault], ready: Time, event_triggers: &[EventT
 
 impl FileFault {
     /// Returns whether the entry has no faults, because no node fits it.
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.aimed.is_none() && self.faults.is_empty() && self.edit.is_none()
     }
 
@@ -122,7 +122,7 @@ impl FileFault {
     }
 
     /// Adds the faults and their repairs to `schedule`, unless they wait for an event.
-    pub fn add_to(&self, schedule: &mut FaultSchedule) {
+    pub(crate) fn add_to(&self, schedule: &mut FaultSchedule) {
         if self.trigger.is_some() {
             return;
         }
@@ -153,7 +153,7 @@ impl FileFault {
     }
 
     /// Returns whether a fault of the entry happened in a run, and whether one made a difference.
-    pub fn effect(&self, plan: &FaultPlan, impact: &Impact) -> (bool, bool) {
+    pub(crate) fn effect(&self, plan: &FaultPlan, impact: &Impact) -> (bool, bool) {
         if self.edit.is_some() {
             return (self.missed.is_none(), self.missed.is_none());
         }

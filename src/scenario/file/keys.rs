@@ -24,7 +24,7 @@ macro_rules! section {
         }
 
         impl $name {
-            pub const KEYS: &[super::keys::Key] =
+            $visibility const KEYS: &[super::keys::Key] =
                 &[$((super::keys::name(stringify!($key)), concat!($($help),+).trim_ascii()),)+];
         }
     };

@@ -12,7 +12,7 @@ pub fn format_long(duration: Duration) -> String {
 }
 
 /// Formats a time of a run like its [`Display`](std::fmt::Display), and from an hour on like [`format_long`].
-pub fn format_time(time: Time) -> String {
+pub(crate) fn format_time(time: Time) -> String {
     match time - Time::ZERO {
         long if long >= seconds(3_600) => format_long(long),
         _ => time.to_string(),

@@ -58,12 +58,14 @@ pub use document::Document;
 pub(crate) use document::Node;
 pub(crate) use fault_line::FaultLine;
 pub(crate) use faults::Finder;
-pub use long_times::{format_long, format_time};
+pub use long_times::format_long;
+pub(crate) use long_times::format_time;
 #[cfg(feature = "plot")]
 pub use plots::{Plots, is_same_file};
 pub use roles::{UnknownRole, roles_of};
 pub use source::Source;
-pub use text_files::{LARGEST_SCENARIO, read_scenario, read_text, read_text_up_to, why_missing};
+pub(crate) use text_files::read_scenario;
+pub use text_files::{LARGEST_SCENARIO, read_text, read_text_up_to, why_missing};
 
 use crate::model::Setup;
 use crate::trust::Boundary;

@@ -38,7 +38,7 @@ impl Scenario {
     }
 
     /// Returns the nemesis of the section `nemesis`.
-    pub fn nemesis(&self, world: &World, targets: &Targets) -> Result<Option<Nemesis>> {
+    pub(crate) fn nemesis(&self, world: &World, targets: &Targets) -> Result<Option<Nemesis>> {
         let Some((entry, end)) = self.content.nemesis.as_ref().zip(self.nemesis_end()?) else {
             return Ok(None);
         };

@@ -14,7 +14,7 @@ impl Scenario {
     }
 
     /// Returns whether all links keep order.
-    pub fn is_ordered(&self) -> bool {
+    pub(crate) fn is_ordered(&self) -> bool {
         self.content.network.ordered
     }
 

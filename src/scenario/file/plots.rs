@@ -107,7 +107,7 @@ impl Plots {
     pub fn check(&self, keys: Option<&[Key]>) -> Result<Vec<String>> {
         let mut names: Vec<String> = Vec::new();
         for (index, (place, plot)) in self.listed.iter().enumerate() {
-            let name = match (plot.check(keys.unwrap_or_default()), keys) {
+            let name = match (figures::check(plot, keys.unwrap_or_default()), keys) {
                 (Err(PlotError::UnknownName { name, known }), _) => {
                     bail!("{place}: {}", unknown("plot", &name, &known))
                 }

@@ -35,13 +35,13 @@ section! {
 
 impl RequestsEntry {
     /// Returns whether the entry contains its times, and not only the name of a file.
-    pub fn has_lines(&self) -> bool {
+    pub(crate) fn has_lines(&self) -> bool {
         self.times.get_ref().contains('\n')
     }
 
     /// Returns the nodes that send the requests: the clients of the given role, or else of the first one of `roles` that has
     /// clients.
-    pub fn clients(&self, world: &World, roles: &[&str]) -> Vec<NodeId> {
+    pub(crate) fn clients(&self, world: &World, roles: &[&str]) -> Vec<NodeId> {
         let clients = |role: &str| world.role(role).filter(|id| world.is_client(*id)).collect::<Vec<_>>();
         match &self.clients {
             Some(role) => clients(role.get_ref()),

@@ -8,7 +8,7 @@ use anyhow::Result;
 use netsplit::simulation::World;
 use std::fmt;
 
-/// The error of [`Scenario::check_roles`].
+/// The error for a role that no node has.
 #[derive(Debug)]
 pub struct UnknownRole(String);
 
@@ -36,7 +36,7 @@ fn role_of<'n>(world: &World, name: &'n str) -> &'n str {
 
 impl Scenario {
     /// Checks that the roles of the sections `topology`, `processing` and `links` have nodes.
-    pub fn check_roles(&self, world: &World) -> Result<()> {
+    pub(crate) fn check_roles(&self, world: &World) -> Result<()> {
         let Content { topology, processing, links, requests, .. } = &self.content;
         let placed = topology.iter().flat_map(|topology| topology.place.keys());
         let linked = links.iter().flat_map(|links| [&links.from, &links.to]);
@@ -52,7 +52,7 @@ impl Scenario {
     }
 
     /// Returns whether another node waits for a role to exit, so that it has finished when the start-up ends.
-    pub fn is_job(&self, role: &str) -> bool {
+    pub(crate) fn is_job(&self, role: &str) -> bool {
         self.content.nodes.values().any(|node| node.after.get(role) == Some(&Awaited::Exited))
     }
 

@@ -35,7 +35,7 @@ pub fn read_text(path: &Path, what: &str) -> Result<String> {
 }
 
 /// Reads a scenario. The line ends of Windows must not reach the scripts in its multi-line strings.
-pub fn read_scenario(path: &Path) -> Result<String> {
+pub(crate) fn read_scenario(path: &Path) -> Result<String> {
     Ok(read_text_up_to(LARGEST_SCENARIO, path, "the scenario")?.replace("\r\n", "\n"))
 }
 

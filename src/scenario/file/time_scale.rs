@@ -1,7 +1,7 @@
 //! The key `times_follow`: which times of a scenario follow its settings.
 //!
 //! Like variables, it is resolved in the tree. So failure files and pages have plain times. This file reads the key, and lets times
-//! follow one parameter. [`following`](crate::following) lets them follow the timers of the model.
+//! follow one parameter. `following.rs` lets them follow the timers of the model.
 
 use super::overrides::{Setting, path_of};
 use super::{Content, Document, Node, Scenario, format_long};

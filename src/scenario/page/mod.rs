@@ -26,7 +26,7 @@ pub fn page(scenario: &Scenario, about: String, runs: Vec<Run>) -> Page {
 }
 
 /// Runs a shrunk case up to its violation.
-pub fn of_case(runner: &Runner, case: &Case, failure: &Failure) -> Result<Run> {
+pub(crate) fn of_case(runner: &Runner, case: &Case, failure: &Failure) -> Result<Run> {
     let trial = Trial { stop: Stop::At(&failure.property), ..Trial::case(case) };
     let mut finished = runner.run(&trial, &Observe::PAGE)?;
     runner.explain(&trial, &failure.property, true, &mut finished.recording);

@@ -144,7 +144,8 @@ fn a_log_is_enough_to_get_the_failure_file_back() {
 fn a_failure_without_a_digest_replaces_no_other_case() {
     let text = |edit: &str| {
         let mut file: serde_json::Value =
-            serde_json::from_str(include_str!("../released/2f4886f/searched.json")).expect("JSON");
+            serde_json::from_str(include_str!("../../../models/tests/released/2f4886f/searched.json"))
+                .expect("JSON");
         file["digest"] = "unknown".into();
         file["shrunk"]["case"][1] = edit.into();
         file.to_string()

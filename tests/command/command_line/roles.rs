@@ -44,7 +44,8 @@ fn the_role_in_a_failure_of_engine_7_stays_one_side() {
 
     // Its second fault has no effect, which was a failure then.
     let saved: Value =
-        serde_json::from_str(include_str!("../released/a8c397d8/inert-fault.json")).expect("JSON");
+        serde_json::from_str(include_str!("../../../models/tests/released/a8c397d8/inert-fault.json"))
+            .expect("JSON");
     let text = saved["text"].as_str().expect("a scenario");
     let mut file = saved.clone();
     file["engine"] = 7.into();

@@ -9,7 +9,7 @@ mod support;
 use netsplit_tests::{root, skip};
 use snapbox::assert::Action;
 use snapbox::{Assert, Data};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 fn directory() -> PathBuf {
     root().join("tests/command/snapshots")

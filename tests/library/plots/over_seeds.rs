@@ -189,13 +189,14 @@ fn a_figure_without_data_says_so() {
 
 #[test]
 fn a_figure_that_does_not_apply_says_what_it_needs() {
-    let error = |name: &str, keys: &[Key]| preset(name).check(keys).expect_err(name).to_string();
+    let error = |name: &str, keys: &[Key]| figures::check(&preset(name), keys).expect_err(name).to_string();
     let two = [key("a", &["1"]), key("b", &["1"])];
     assert_eq!(error("heat-map-latency", &[]), "the figure `heat-map-latency` needs two varied keys");
     assert!(error("latency-against-load", &[key("model", &["abd", "dynamo"])]).contains("numbers"));
     assert!(error("pie", &two).starts_with("unknown figure `pie`: expected one of latency-cdf, "));
     assert_eq!(
-        preset("latency-against-load").check(&[key("a", &["{ constant = \"1ms\" }", "2"])]).as_deref(),
+        figures::check(&preset("latency-against-load"), &[key("a", &["{ constant = \"1ms\" }", "2"])])
+            .as_deref(),
         Ok("latency-against-load")
     );
 }

@@ -26,7 +26,8 @@ pub(super) fn fit(plan: &Plan, scenario: &mut Scenario, keys: &[Key], has_figure
     }
 
     scenario.plots.listed.retain(|(_, plot)| {
-        let Err(why @ (PlotError::NotApplicable { .. } | PlotError::Unfit(_))) = plot.check(keys) else {
+        let Err(why @ (PlotError::NotApplicable { .. } | PlotError::Unfit(_))) = figures::check(plot, keys)
+        else {
             return true;
         };
         let note = format!("note: a figure of {} is left out: {why}", scenario.name);
@@ -59,7 +60,7 @@ pub(super) fn added(plan: &Plan, scenario: &Scenario, keys: &[Key]) -> Vec<(Stri
         }
     }
 
-    let named = |plot: Plot| Some((plot.check(keys).ok()?, plot.or(&plots.style)));
+    let named = |plot: Plot| Some((figures::check(&plot, keys).ok()?, plot.or(&plots.style)));
     let mut added = Vec::from_iter(added.into_iter().filter_map(named));
     if plan.only_measures {
         added.retain(|(name, _)| !name.starts_with("confirmation"));

@@ -141,7 +141,7 @@ fn undrawn(plan: &Plan, rows: &[Row], figures: &[Drawing]) -> Vec<Undrawn> {
     let keys = plan.free_keys();
     let mut asked = Vec::new();
     if runner.scenario.has_own_figures() {
-        asked.extend(runner.scenario.plots.listed.iter().flat_map(|(_, plot)| plot.check(&keys)));
+        asked.extend(runner.scenario.plots.listed.iter().flat_map(|(_, plot)| figures::check(plot, &keys)));
     }
 
     // `netsplit plot` itself asks for some figure.

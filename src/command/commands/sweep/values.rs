@@ -2,9 +2,9 @@
 
 use super::row::{Row, words_of};
 use crate::results::operations::{QUEUED, percent, rounded, three_digits};
-use netsplit::internal::figures::{Basis, Datum, Warning, share_text};
+use netsplit::internal::figures::{Basis, Datum, share_text};
 use netsplit::internal::units::TimeUnit;
-use netsplit::plot::{Measure, OverSeeds, Runs};
+use netsplit::plot::{Measure, OverSeeds, Runs, Warning};
 use std::collections::BTreeSet;
 use std::time::Duration;
 

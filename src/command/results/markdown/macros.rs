@@ -154,7 +154,7 @@ pub(super) struct Macros(BTreeMap<String, Macro>);
 
 impl Macros {
     /// Returns a formula without macros, and keeps its definitions.
-    pub fn expand(&mut self, formula: &str) -> Result<String, String> {
+    pub(super) fn expand(&mut self, formula: &str) -> Result<String, String> {
         let mut rest = tokens(formula);
         let mut done = Vec::new();
         let mut commands = 0;

@@ -61,7 +61,7 @@ impl Runs {
     }
 
     /// Like [`add`](Self::add), for a run whose duration counts from the end of a [start-up](crate::simulation::Engine::set_ready_when).
-    pub fn add_longer(&mut self, metrics: &Metrics, stale_share: Option<f64>, start_up: Duration) {
+    pub(crate) fn add_longer(&mut self, metrics: &Metrics, stale_share: Option<f64>, start_up: Duration) {
         let mut run = Wanted::by(self).fold(metrics, start_up);
         if let (Some(share), None) = (stale_share, run.stale()) {
             run.pooled.all.set_stale(billionths(share));

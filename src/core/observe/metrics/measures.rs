@@ -108,7 +108,7 @@ impl Metrics {
 
     /// Returns the measures of a queue from publication to processing, if operations are
     /// [marked](crate::process::Mark::Queued) for that.
-    pub fn measures_of_processing(&self) -> Option<Measures> {
+    pub(crate) fn measures_of_processing(&self) -> Option<Measures> {
         let mut queued = self.probes().filter_map(|probe| self.until_processed(&probe)).peekable();
         queued.peek()?;
         Windows::single(self.start()..self.end(), self.end()).measure(&mut queued, self).pop()

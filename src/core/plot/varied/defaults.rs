@@ -79,7 +79,7 @@ pub fn suitable_with_load(sweep: &SweepData, varies_load: bool) -> Vec<&'static 
         _ if name.ends_with("staleness") => sweep.settings.iter().any(|runs| runs.stale().is_some()),
         _ => name.starts_with("heat-map"),
     };
-    let fits = |name: &&str| Plot::default().preset(*name).check(sweep.keys).is_ok();
+    let fits = |name: &&str| super::check(&Plot::default().preset(*name), sweep.keys).is_ok();
     names().into_iter().filter(is_useful).filter(fits).collect()
 }
 

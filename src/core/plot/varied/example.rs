@@ -58,11 +58,6 @@ impl Example {
         })
     }
 
-    /// Says why it went wrong or took long, if it is an operation and the recording of its run has evidence.
-    pub fn reason(&self, recording: &Recording) -> Option<String> {
-        self.explain(recording)?.reason
-    }
-
     /// Returns its messages and its reason, if it is an operation that the recording has.
     pub fn explain(&self, recording: &Recording) -> Option<Explanation> {
         let symptom = match &self.subject {
@@ -82,12 +77,6 @@ impl Example {
 }
 
 impl Datum {
-    /// Restricts it to the messages of a queue, from their publication to their processing.
-    #[must_use]
-    pub fn of_processing(self) -> Datum {
-        self.of(STAGES[1])
-    }
-
     /// Lets it be about a named duration.
     #[must_use]
     pub fn of(self, duration: &str) -> Datum {

@@ -35,14 +35,12 @@ use crate::measure::quantity::Measure;
 use crate::measure::runs::Runs;
 use crate::tables::csv::csv_cell;
 
-impl Plot {
-    /// Checks that the figure can show a sweep over `keys`, and returns the name of its files.
-    ///
-    /// # Errors
-    /// If the description is invalid, or needs other parameters.
-    pub fn check(&self, keys: &[Key]) -> Result<String, PlotError> {
-        Ok(completed(self, keys)?.name)
-    }
+/// Checks that the figure can show a sweep over `keys`, and returns the name of its files.
+///
+/// # Errors
+/// If the description is invalid, or needs other parameters.
+pub fn check(plot: &Plot, keys: &[Key]) -> Result<String, PlotError> {
+    Ok(completed(plot, keys)?.name)
 }
 
 /// Returns the name of the groups that it divides operations into, in a sweep over `keys`.

@@ -42,7 +42,7 @@ impl Assertions {
         seeds.must_pass |= more.must_pass;
     }
 
-    pub fn merge(&mut self, others: &Assertions) {
+    pub(crate) fn merge(&mut self, others: &Assertions) {
         others.iter().for_each(|(kind, message, seeds)| self.add(kind, message, seeds));
     }
 

@@ -42,7 +42,7 @@ pub struct Partial<'p> {
     causes: Option<&'p Causes>,
 }
 
-/// Like [`Experiment::explain`], and calls `on_step` after each step with the results so far.
+/// Explains a case that violates `violated`, and calls `on_step` after each step with the results so far.
 pub fn explain_in_steps(
     experiment: &Experiment<'_>,
     case: &Case,

@@ -34,7 +34,12 @@ impl Signature {
 
 impl Finding {
     /// Repeats the smallest run, and records it if the runs differ or lack the violation. Concludes nothing once it `is_stopped`.
-    pub fn repeat(&mut self, experiment: &Experiment<'_>, repeats: u32, is_stopped: &dyn Fn() -> bool) {
+    pub(crate) fn repeat(
+        &mut self,
+        experiment: &Experiment<'_>,
+        repeats: u32,
+        is_stopped: &dyn Fn() -> bool,
+    ) {
         let mut signatures = Vec::new();
         let mut violating = 0;
         for _ in 0..repeats {

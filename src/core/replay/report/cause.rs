@@ -6,7 +6,7 @@ use crate::observe::state::list;
 
 impl CausalHistory {
     /// Returns the diagram, and then the fields that matter, or all that have changed if `is_verbose`.
-    pub fn document(&self, is_verbose: bool) -> Document {
+    pub(crate) fn document(&self, is_verbose: bool) -> Document {
         let mut document = self.events();
         if is_verbose && !self.state.is_empty() {
             document.prose("  state of the nodes involved, with what the last event changed:");

@@ -1,6 +1,6 @@
 //! A report as blocks of known kinds, which are laid out when the width is known.
 
-use super::wrap::{Syntax, wrap};
+use super::wrap::wrap;
 use crate::observe::diagram::{Diagram, Line};
 use crate::observe::story::Story;
 
@@ -21,7 +21,6 @@ enum Block {
     Line {
         prefix: String,
         text: String,
-        syntax: Syntax,
     },
     Verbatim(String),
     Diagram(Diagram),
@@ -32,12 +31,10 @@ enum Block {
 impl Document {
     /// Adds lines of text.
     pub fn prose(&mut self, text: impl AsRef<str>) {
-        self.lines(text.as_ref(), Syntax::Prose);
-    }
-
-    /// Adds lines of Rust.
-    pub fn code(&mut self, text: impl AsRef<str>) {
-        self.lines(text.as_ref(), Syntax::Rust);
+        for line in text.as_ref().split('\n') {
+            let (prefix, text) = line.split_at(indentation(line));
+            self.0.push(Block::Line { prefix: prefix.to_string(), text: text.to_string() });
+        }
     }
 
     /// Adds a shell command after a prefix such as `"  replay  "`. It stays on one line, because shells continue lines in different ways.
@@ -46,7 +43,7 @@ impl Document {
     }
 
     /// Adds lines that are never wrapped, such as the drawing of a history.
-    pub fn verbatim(&mut self, text: impl AsRef<str>) {
+    pub(crate) fn verbatim(&mut self, text: impl AsRef<str>) {
         self.0.push(Block::Verbatim(text.as_ref().to_string()));
     }
 
@@ -69,7 +66,7 @@ impl Document {
     }
 
     /// Adds the blocks of another document.
-    pub fn append(&mut self, other: Document) {
+    pub(crate) fn append(&mut self, other: Document) {
         self.0.extend(other.0);
     }
 
@@ -86,8 +83,8 @@ impl Document {
         let mut lines = Vec::new();
         for block in &self.0 {
             match block {
-                Block::Line { prefix, text, syntax } => {
-                    lines.extend(wrap(prefix, text, *syntax, indentation(prefix) + HANGING, max));
+                Block::Line { prefix, text } => {
+                    lines.extend(wrap(prefix, text, indentation(prefix) + HANGING, max));
                 }
                 Block::Verbatim(text) => lines.push(text.clone()),
                 Block::Diagram(diagram) => lines.extend(lay_out(diagram, width.unwrap_or(FILE_WIDTH), max)),
@@ -95,13 +92,6 @@ impl Document {
             }
         }
         lines.join("\n")
-    }
-
-    fn lines(&mut self, text: &str, syntax: Syntax) {
-        for line in text.split('\n') {
-            let (prefix, text) = line.split_at(indentation(line));
-            self.0.push(Block::Line { prefix: prefix.to_string(), text: text.to_string(), syntax });
-        }
     }
 }
 
@@ -117,7 +107,7 @@ impl<T: AsRef<str>> From<T> for Document {
 fn lay_out(diagram: &Diagram, width: usize, max: usize) -> Vec<String> {
     let mut lines = Vec::new();
     for Line { drawn, text } in diagram.lines(width, max) {
-        lines.extend(wrap(&drawn, &text, Syntax::Prose, drawn.len() + HANGING / 2, max));
+        lines.extend(wrap(&drawn, &text, drawn.len() + HANGING / 2, max));
     }
     lines
 }
@@ -159,15 +149,6 @@ mod tests {
     0.000s |   |x--|  one two three four five six seven
                         eight nine ten";
         assert_eq!(rendered(60, |it| it.diagram(diagram.clone())), narrow);
-    }
-
-    #[test]
-    fn wrapped_comments_and_strings_keep_their_meaning() {
-        let comment = rendered(40, |it| it.code(format!("/// {WORDS}")));
-        assert_eq!(comment, "/// one two three four five six seven\n/// eight nine ten");
-
-        let call = rendered(40, |it| it.code(format!(".always(\"{WORDS}\", holds)")));
-        assert_eq!(call, ".always(\"one two three four five six \\\n    seven eight nine ten\", holds)");
     }
 
     #[test]

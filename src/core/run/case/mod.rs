@@ -47,7 +47,7 @@ pub struct Case {
     pub absent: Set<NodeId>,
     /// The only operations that these clients invoke, with their times.
     pub operations: Map<NodeId, Vec<(u64, Time)>>,
-    /// Whether it [cancels the triggers](Engine::cancel_triggers) of the scenario, because `faults` lists
+    /// Whether it cancels the triggers of the scenario, because `faults` lists
     /// the triggered faults.
     pub cancels_triggers: bool,
     /// What is drawn from other seeds.

@@ -168,7 +168,11 @@ impl<'e> Rounds<'e> {
     /// Searches for as long as the seeds of this round take, or until `goes_on` returns false, and moves on to the next round.
     /// Returns a run that violates a check and that could have been one of the sweep. If the scenario is not deterministic,
     /// the violation may not repeat.
-    pub(crate) fn search(&mut self, goes_on: &(dyn Fn() -> bool + Sync), say: &dyn Fn(Remark)) -> Option<Found> {
+    pub(crate) fn search(
+        &mut self,
+        goes_on: &(dyn Fn() -> bool + Sync),
+        say: &dyn Fn(Remark),
+    ) -> Option<Found> {
         let (seeds, threads) = (self.seeds()?, self.threads);
         self.left.start = seeds.end;
         let so_far = seeds.end - self.first_seed;

@@ -31,7 +31,7 @@ struct Answers {
 }
 
 impl Requests {
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 

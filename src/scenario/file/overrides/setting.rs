@@ -43,7 +43,7 @@ impl Setting {
     /// Returns the setting for a scenario of one of `models`.
     ///
     /// It changes the effective value, which can be the model's default.
-    pub fn among(&self, models: &Arc<dyn KnownModels>) -> Setting {
+    pub(crate) fn among(&self, models: &Arc<dyn KnownModels>) -> Setting {
         Setting { models: Some(models.clone()), ..self.clone() }
     }
 

@@ -79,7 +79,11 @@ impl Producer {
     }
 
     /// Returns the message that this answer closes, and its outcome.
-    pub(crate) fn on_message(&mut self, message: Message, ctx: &mut Context<impl Node>) -> Option<(u64, Outcome)> {
+    pub(crate) fn on_message(
+        &mut self,
+        message: Message,
+        ctx: &mut Context<impl Node>,
+    ) -> Option<(u64, Outcome)> {
         match message {
             Message::Confirmed(id) => self.close(id.operation, Outcome::Ok, ctx),
             Message::Rejected(id) => self.close(id.operation, self.refusal(id.operation), ctx),
@@ -92,7 +96,11 @@ impl Producer {
     }
 
     /// On [`ProducerTimer::TimeOut`], publishes the message again, or gives it up and returns it.
-    pub(crate) fn on_timeout(&mut self, sequence: u64, ctx: &mut Context<impl Node>) -> Option<(u64, Outcome)> {
+    pub(crate) fn on_timeout(
+        &mut self,
+        sequence: u64,
+        ctx: &mut Context<impl Node>,
+    ) -> Option<(u64, Outcome)> {
         let publications = self.open.get(&sequence).map_or(0, |open| open.publications);
         if self.options.guarantee != Guarantee::AtMostOnce && publications <= self.options.retries {
             self.publish(sequence, ctx);
