@@ -297,9 +297,8 @@ fn models_are_defined_in_public_modules() {
     for all in sources.filter(|src| src.exists()).map(|src| modules_of(&src)) {
         for (module, _) in all.iter().filter(|(_, source)| source.contains("\nimpl Model for ")) {
             let (parent, name) = module.rsplit_once("::").unwrap_or(("lib", module));
-            // A model with a part is defined with its parameters, and implemented behind a feature.
-            let name =
-                if name == "model" && all[parent].contains("pub mod part;") { "parameters" } else { name };
+            // A model that is also a part is defined with its parameters, and implemented behind a feature.
+            let name = if name == "model" { "parameters" } else { name };
             assert!(all[parent].contains(&format!("pub mod {name};")), "{module} is private");
         }
     }

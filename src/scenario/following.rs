@@ -2,9 +2,10 @@
 //!
 //! Only the model knows its timers. So a scenario is read, and then read again with further settings for the times that change.
 
+use crate::file::document::TimeScale;
 use crate::file::overrides::{Setting, path_of};
 use crate::file::pace::Pace;
-use crate::file::time_scale::{KEY, LONGEST, TimeScale, fixed_times, span_of, value_at};
+use crate::file::time_scale::{KEY, LONGEST, fixed_times, span_of, value_at};
 use crate::file::{Content, Scenario, format_long};
 use crate::model::Timer;
 use crate::models::{AnyModel, Models, Registry};

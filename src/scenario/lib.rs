@@ -35,6 +35,7 @@ mod names;
 mod page;
 #[allow(missing_docs, missing_debug_implementations, reason = "internal")]
 mod runner;
+mod setup;
 mod short_forms;
 #[cfg(feature = "plot")]
 mod stored;

@@ -3,6 +3,7 @@
 #![cfg_attr(doctest, doc = include_str!("../../docs/model.md"))]
 
 pub use crate::ended::Ended;
+pub use crate::setup::Setup;
 pub use crate::timer::Timer;
 #[doc(no_inline)]
 pub use netsplit::nemesis::Tolerance;
@@ -11,15 +12,10 @@ use crate::file::Scenario;
 use crate::parameters::Parameters;
 use netsplit::check::{Promise, Property};
 use netsplit::client::ClientOptions;
-use netsplit::distribution::{Distribution, constant};
 use netsplit::explorer::Exploration;
-use netsplit::network::topology::Topology;
-use netsplit::network::{Link, Network};
 use netsplit::observe::metrics::Prediction;
 use netsplit::process::Value;
-use netsplit::simulation::time::milliseconds;
-use netsplit::simulation::{Engine, Simulation, Target, World};
-use std::collections::BTreeMap;
+use netsplit::simulation::{Simulation, Target, World};
 use std::fmt;
 use std::time::Duration;
 
@@ -199,72 +195,4 @@ pub struct Count {
     pub name: &'static str,
     /// Returns the number, or `None` if the parameters or the final state do not determine it.
     pub of: fn(&World) -> Option<u64>,
-}
-
-/// The environment of a model: network, regions, storage and processing times.
-#[derive(Clone, Debug)]
-pub struct Setup {
-    /// The links that have no entry in `links` and no region.
-    pub link: Link,
-    /// The links from the nodes of one role to those of another, by these roles.
-    pub links: BTreeMap<(String, String), Link>,
-    /// The regions and the delays between them.
-    pub topology: Option<Topology>,
-    /// The regions of each role. They are assigned to its nodes in turn.
-    pub placement: BTreeMap<String, Vec<String>>,
-    /// The duration of a sync.
-    pub sync_latency: Distribution,
-    /// Whether syncs make nothing durable; see `Simulation::ignore_syncs`.
-    pub ignore_syncs: bool,
-    /// How long a message occupies a node, by role. The default is no time.
-    pub processing: BTreeMap<String, Distribution>,
-}
-
-impl Default for Setup {
-    fn default() -> Self {
-        Setup {
-            link: Link::default(),
-            links: BTreeMap::new(),
-            topology: None,
-            placement: BTreeMap::new(),
-            sync_latency: constant(milliseconds(1)),
-            ignore_syncs: false,
-            processing: BTreeMap::new(),
-        }
-    }
-}
-
-impl Setup {
-    /// Returns an empty simulation with this environment.
-    ///
-    /// # Panics
-    /// Panics if a role is placed in a region that `topology` does not have.
-    #[track_caller]
-    pub fn simulation<M: Value>(&self, seed: u64) -> Simulation<M> {
-        let mut sim = Simulation::new(seed);
-        self.configure(&mut sim);
-        sim
-    }
-
-    #[track_caller]
-    fn configure(&self, sim: &mut Engine) {
-        sim.set_sync_latency(self.sync_latency.clone());
-        if self.ignore_syncs {
-            sim.ignore_syncs();
-        }
-        for (role, time) in &self.processing {
-            sim.set_processing_time_of_role(role, time.clone());
-        }
-        let network: &mut Network = sim.network_mut();
-        *network.default_link_mut() = self.link.clone();
-        if let Some(topology) = &self.topology {
-            network.set_topology(topology.clone());
-        }
-        for ((from, to), link) in &self.links {
-            network.link_roles(from, to, link.clone());
-        }
-        for (role, regions) in &self.placement {
-            network.place_role(role, regions);
-        }
-    }
 }

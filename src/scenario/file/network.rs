@@ -2,7 +2,7 @@
 
 use super::Scenario;
 use super::content::LinksEntry;
-use crate::model::Setup;
+use crate::setup::Setup;
 use anyhow::Result;
 use netsplit::network::{Link, Probability};
 use netsplit::simulation::Engine;

@@ -1,7 +1,8 @@
 //! How long the steps that a timer waits for take under the settings of a scenario.
 
 use super::Scenario;
-use crate::model::{Setup, Timer};
+use crate::setup::Setup;
+use crate::timer::Timer;
 use netsplit::distribution::Distribution;
 use netsplit::internal::time_of_chain;
 use std::time::Duration;

@@ -2,7 +2,7 @@
 
 use super::overrides::Setting;
 use super::{Content, Document, Matrix, Scenario, Source, nodes, read_text, secrets, shipped};
-use crate::model::Setup;
+use crate::setup::Setup;
 use anyhow::{Context, Result, bail};
 use netsplit::simulation::time::format_span;
 use std::cell::RefCell;

@@ -1,3 +1,5 @@
+//! Tests of the description of states and of their changes.
+
 use super::*;
 use std::collections::BTreeMap;
 

@@ -1,7 +1,7 @@
 //! Deserializes from the tree. Unlike that of the crate `toml`, this deserializer has typed errors.
 
+use super::errors::{Error, Problem};
 use super::node::{Entry, Layout, Node, Value};
-use crate::file::errors::{Error, Problem};
 use serde::de::value::StrDeserializer;
 use serde::de::{self, DeserializeSeed, Deserializer, Error as _, IntoDeserializer, Visitor};
 use serde_spanned::de::{SpannedDeserializer, is_spanned};

@@ -2,15 +2,17 @@
 
 mod deserialize;
 mod edit;
+pub(crate) mod errors;
 mod node;
 mod origins;
 mod print;
+mod time_scale;
 
 pub(crate) use node::{Entry, Node};
+pub(crate) use time_scale::TimeScale;
 
-use super::overrides::Setting;
-use super::time_scale::TimeScale;
-use super::{errors, syntax};
+use super::setting::Setting;
+use super::syntax;
 use anyhow::{Result, anyhow};
 use origins::Origins;
 use std::ops::Range;
@@ -27,7 +29,7 @@ pub struct Document {
     /// Each variable that chooses among sets of settings, with their names. Only the chosen set is applied.
     pub(super) choices: Vec<(String, Vec<String>)>,
     /// The variables that no formula of a key uses.
-    pub(super) unused_variables: Vec<String>,
+    pub(crate) unused_variables: Vec<String>,
     /// The path of each key that a flag has set, with that flag.
     pub(super) flags: Vec<(Vec<String>, Setting)>,
     /// The flags that have [changed](super::changes) a value of the file.

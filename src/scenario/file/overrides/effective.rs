@@ -3,12 +3,12 @@
 //! The meaning of a text is fixed, because stored files depend on it: a table has the defaults of its type, not those of
 //! the model. So the differing defaults are copied into the tree, and the values that the key replaces are removed.
 
-use crate::file::errors::{Located, Problem, shown};
+use crate::file::document::errors::{Located, Problem, shown};
+use crate::file::setting::Defaults;
 use crate::file::{Content, Document, Node, Scenario};
 use anyhow::{Result, anyhow, bail};
 use netsplit::distribution::Distribution;
 use netsplit::simulation::page::Parameter;
-use std::fmt::Debug;
 use toml::{Table, Value};
 
 /// The keys that say what an entry of `[[faults]]` does.
@@ -17,19 +17,6 @@ const ACTIONS: &str = "crash kill terminate reset silence readdress dns threads 
 
 /// The keys that say what fails in an entry of `[[failures]]`.
 const FAILING: &str = "crash kill pause links";
-
-/// The models that a scenario can name.
-pub trait KnownModels: Debug + Send + Sync {
-    fn defaults_of(&self, name: &str) -> Option<&dyn Defaults>;
-}
-
-/// The values that a model gives the keys which a scenario omits.
-pub trait Defaults {
-    fn model(&self) -> &'static str;
-    /// Describes the parameters with their values in a scenario, or else with their defaults.
-    fn values(&self, scenario: Option<&Scenario>) -> Result<Vec<Parameter>>;
-    fn delay(&self) -> Distribution;
-}
 
 /// Makes room for the key at `path`, which `flag` sets. Without a `model`, the types and defaults of parameters are unknown.
 pub(super) fn prepare(

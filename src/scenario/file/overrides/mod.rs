@@ -3,10 +3,8 @@
 //! So flags are read and checked like the rest of the file. Errors name the line of the file, or the flag.
 
 pub(super) mod effective;
-mod setting;
 
-pub use effective::{Defaults, KnownModels};
-pub use setting::{ADD_FAULT, SHORT_KEYS, Setting, path_of};
+pub use super::setting::{ADD_FAULT, Defaults, KnownModels, SHORT_KEYS, Setting, path_of};
 
 use super::{Content, Document, FaultLine, Node};
 use anyhow::{Context, Result, bail};

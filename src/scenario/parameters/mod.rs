@@ -1,7 +1,9 @@
 //! The parameters of models, with their defaults and help.
 
+mod reading;
+
 use crate::file::Node;
-use crate::file::errors::{Error, Problem};
+use crate::file::document::errors::{Error, Problem};
 use netsplit::client::{Arrivals, ClientOptions, KeyValueOptions};
 use netsplit::distribution::{Decimal, Distribution};
 use netsplit::simulation::page::Parameter;

@@ -1,8 +1,8 @@
 //! Errors in the values of a scenario, in the words of its author.
 
-use super::Content;
-use super::document::{Document, Node};
+use super::{Document, Node};
 use crate::did_you_mean::{closest, unknown};
+use crate::file::Content;
 use serde::de::{self, DeserializeOwned, Expected, Unexpected};
 use std::fmt;
 
@@ -32,10 +32,10 @@ pub(crate) enum Problem {
 
 /// An [`Error`] as the user sees it.
 #[derive(Debug)]
-pub(super) struct Located {
+pub(crate) struct Located {
     place: String,
     key: Option<String>,
-    pub(super) problem: Problem,
+    pub(in crate::file) problem: Problem,
 }
 
 impl Error {
@@ -46,7 +46,7 @@ impl Error {
     }
 
     /// Adds the place and the key of the error in a document.
-    pub(super) fn locate(self, document: &Document, file: &str) -> Located {
+    pub(crate) fn locate(self, document: &Document, file: &str) -> Located {
         let at = self.at.unwrap_or_default();
         Located { place: document.place(file, at), key: document.key_at(at), problem: self.problem }
     }
@@ -54,7 +54,7 @@ impl Error {
 
 impl Document {
     /// Deserializes the whole document. Errors name `file`.
-    pub(super) fn deserialize<T: DeserializeOwned>(&self, file: &str) -> Result<T, Located> {
+    pub(in crate::file) fn deserialize<T: DeserializeOwned>(&self, file: &str) -> Result<T, Located> {
         let error = match T::deserialize(self.root()) {
             Ok(value) => return Ok(value),
             Err(error) => error,
@@ -201,7 +201,7 @@ fn meant_number(text: &str) -> Option<f64> {
 }
 
 /// Returns a path as `--set` takes it.
-pub(super) fn shown(path: &[&str]) -> String {
+pub(in crate::file) fn shown(path: &[&str]) -> String {
     match path {
         ["parameters", inside @ ..] if !inside.is_empty() => inside.join("."),
         _ => path.join("."),

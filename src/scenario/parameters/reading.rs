@@ -1,9 +1,9 @@
 //! Reads the section `parameters` into the fields of a model.
 
-use super::document::{Entry, Node};
-use super::{Scenario, settable};
+use super::Field;
 use crate::did_you_mean::{unknown, unknown_for};
-use crate::parameters::Field;
+use crate::file::document::{Entry, Node};
+use crate::file::{Scenario, settable};
 use anyhow::Result;
 use netsplit::client::ClientOptions;
 

@@ -1,6 +1,10 @@
 //! A key with a value, from a flag or from a set of settings in a file.
 
-use super::KnownModels;
+use super::Scenario;
+use anyhow::Result;
+use netsplit::distribution::Distribution;
+use netsplit::simulation::page::Parameter;
+use std::fmt::Debug;
 use std::sync::Arc;
 
 /// The start of a setting that adds a fault: `faults+=crash replica-0 at 1s`.
@@ -111,4 +115,17 @@ pub fn path_of<'a>(key: &'a str, keys: &[&str]) -> Vec<&'a str> {
         path.insert(0, "parameters");
     }
     path
+}
+
+/// The models that a scenario can name.
+pub trait KnownModels: Debug + Send + Sync {
+    fn defaults_of(&self, name: &str) -> Option<&dyn Defaults>;
+}
+
+/// The values that a model gives the keys which a scenario omits.
+pub trait Defaults {
+    fn model(&self) -> &'static str;
+    /// Describes the parameters with their values in a scenario, or else with their defaults.
+    fn values(&self, scenario: Option<&Scenario>) -> Result<Vec<Parameter>>;
+    fn delay(&self) -> Distribution;
 }
