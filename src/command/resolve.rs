@@ -3,6 +3,7 @@
 use crate::consent::Consent;
 use crate::results::failure::replay_line;
 use crate::results::lessons::Lesson;
+use crate::scenario_file::scenario_of;
 use crate::system::terminal::{is_new, say_aside, warn_once};
 use anyhow::{Result, anyhow};
 use netsplit_scenario::Models;
@@ -155,26 +156,4 @@ fn read_source(source: &Source, settings: &[Setting]) -> Result<Scenario> {
     let scenario = scenario_of(source, settings, &mut warnings);
     warnings.iter().for_each(|warning| warn_once(warning));
     scenario
-}
-
-/// Returns the scenario of a file after `settings`.
-#[cfg(not(target_family = "wasm"))]
-pub(crate) fn scenario_of(
-    source: &Source,
-    settings: &[Setting],
-    warnings: &mut Vec<String>,
-) -> Result<Scenario> {
-    if source.needs_compose() {
-        return netsplit_compose::read(source, settings, warnings);
-    }
-    source.scenario(settings)
-}
-
-#[cfg(target_family = "wasm")]
-pub(crate) fn scenario_of(source: &Source, settings: &[Setting], _: &mut Vec<String>) -> Result<Scenario> {
-    // The services of a compose file are programs.
-    if source.is_compose_file {
-        netsplit_course::executable::check_platform()?;
-    }
-    source.scenario(settings)
 }

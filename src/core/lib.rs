@@ -77,6 +77,11 @@
 //! `docs/architecture.md`, which `netsplit guide architecture` prints, describes the layers and invariants of the source.
 
 #![warn(missing_debug_implementations, unreachable_pub)]
+// The build with all features finds unused and unreachable items.
+#![cfg_attr(
+    not(all(feature = "data", feature = "explorer", feature = "files", feature = "plot")),
+    allow(dead_code, unreachable_pub)
+)]
 #![cfg_attr(docsrs, feature(doc_cfg))]
 
 mod base;

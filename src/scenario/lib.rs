@@ -5,7 +5,7 @@
 
 #![warn(missing_debug_implementations, unreachable_pub)]
 // The build with all features finds unused code.
-#![cfg_attr(not(feature = "plot"), allow(dead_code))]
+#![cfg_attr(not(feature = "plot"), allow(dead_code, unreachable_pub))]
 
 #[doc(hidden)]
 pub mod internal;

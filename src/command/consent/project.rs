@@ -3,6 +3,7 @@
 use super::root::root;
 use super::signature::is_own;
 use crate::inspection::is_exported;
+use crate::scenario_file::scenario_of;
 use anyhow::{Result, ensure};
 use netsplit_scenario::Models;
 use netsplit_scenario::internal::failure::file::{FailureFile, sources_of};
@@ -93,7 +94,7 @@ impl Grant {
         let keys = ["command", "image", "compose", "services", "include", "times"];
         ensure!(keys.iter().any(|key| text.contains(key)), "it reads no files");
 
-        let scenario = crate::resolve::scenario_of(&Source::read(file)?, &[], &mut Vec::new())?;
+        let scenario = scenario_of(&Source::read(file)?, &[], &mut Vec::new())?;
         let mut reads = models.of(&scenario)?.reads(&scenario)?;
         let has_same_programs = failure.runs_programs_of(&scenario, &reads);
         reads.extend(sources_of(&scenario, &reads)?);

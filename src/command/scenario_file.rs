@@ -1,0 +1,27 @@
+//! Reads a scenario file. Only one that needs Compose passes through that crate.
+
+use anyhow::Result;
+use netsplit_scenario::internal::file::overrides::Setting;
+use netsplit_scenario::internal::file::{Scenario, Source};
+
+/// Returns the scenario of a file after `settings`.
+#[cfg(not(target_family = "wasm"))]
+pub(crate) fn scenario_of(
+    source: &Source,
+    settings: &[Setting],
+    warnings: &mut Vec<String>,
+) -> Result<Scenario> {
+    if source.needs_compose() {
+        return netsplit_compose::read(source, settings, warnings);
+    }
+    source.scenario(settings)
+}
+
+#[cfg(target_family = "wasm")]
+pub(crate) fn scenario_of(source: &Source, settings: &[Setting], _: &mut Vec<String>) -> Result<Scenario> {
+    // The services of a compose file are programs.
+    if source.is_compose_file {
+        netsplit_course::executable::check_platform()?;
+    }
+    source.scenario(settings)
+}
