@@ -14,7 +14,9 @@ use netsplit::simulation::time::{Duration, Time, format_span};
 use netsplit_scenario::Models;
 use netsplit_scenario::internal::file::overrides::Setting;
 use netsplit_scenario::internal::file::{Content, Matrix, Scenario};
-use netsplit_scenario::internal::models::{AnyModel, Registry};
+use netsplit_scenario::internal::models::AnyModel;
+#[cfg(not(target_family = "wasm"))]
+use netsplit_scenario::internal::models::Registry;
 use netsplit_scenario::internal::page::{changed_tasks, page as page_of, run, rust_test, whole};
 use netsplit_scenario::internal::runner::{Finished, Observe, Runner};
 use netsplit_scenario::internal::short_forms::with_short_keys;

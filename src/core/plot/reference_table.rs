@@ -5,10 +5,11 @@ use super::values::Unit;
 use crate::base::number::percentage;
 use crate::base::sort::ColdSort;
 use crate::tables::cells::{self, Placeholders, is_date, is_text, is_value, normalize};
-use crate::tables::names::{self, stem, words};
+use crate::tables::names::stem;
 use crate::tables::times::{Clock, Times};
 use crate::tables::units::{self, symbol, unit_of_name};
-use crate::tables::{Flaw, Keys, Range, Reading, Table, Values, doubts};
+use crate::tables::words::words;
+use crate::tables::{Flaw, Keys, Range, Reading, Table, Values, doubts, names};
 use std::time::Duration;
 
 #[derive(Clone, Debug, PartialEq)]

@@ -4,10 +4,11 @@ use super::calendar::{self, Origin, SECOND};
 use super::cells::{as_suffix, is_date, is_missing, is_text};
 use super::keys::Keys;
 use super::layout::{Table, unknown_unit};
-use super::names::{JOIN, find, has_word, has_zone, is_duration, is_end, stem, words};
+use super::names::{JOIN, find, has_zone, is_duration, is_end, stem};
 use super::reading::Reading;
 use super::split::SAMPLE;
 use super::units::{Unit, symbol, unit_of_corner, unit_of_name};
+use super::words::{has_word, words};
 
 /// The names of columns that count requests, without the spaces between their words.
 const COUNTS: &str = "count requests requestcount numrequests totalrequests hits total sum rps qps";

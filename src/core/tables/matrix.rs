@@ -2,11 +2,12 @@
 
 use super::keys::as_list;
 use super::pairs::{self, DESTINATIONS, NO_ROUND_TRIPS, SOURCES, names_destinations, names_sources};
+use super::words;
 use crate::base::time::nanoseconds_of;
 use crate::tables::cells::{self, Placeholders, is_missing, is_text, is_value, normalize, not_a_time};
-use crate::tables::names::{self, has_word};
 use crate::tables::units::{Unit, symbol, unit_of_corner};
-use crate::tables::{Flaw, Keys, Range, Reading, Row, Table, Values, doubts};
+use crate::tables::words::has_word;
+use crate::tables::{Flaw, Keys, Range, Reading, Row, Table, Values, doubts, names};
 use std::time::Duration;
 
 /// The longest time that is accepted, in nanoseconds: about eleven days.
@@ -74,7 +75,7 @@ impl Matrix {
         if keys.is_one_way.is_none() {
             let mut one_way = table.title_texts();
             one_way.push((table.header.line, name));
-            one_way.retain(|(_, text)| names::words(text).concat().contains("oneway"));
+            one_way.retain(|(_, text)| words::words(text).concat().contains("oneway"));
             reading.doubt(
                 &one_way,
                 "suggests delays in one direction",
@@ -290,7 +291,7 @@ fn report_transposed(table: &Table, reading: &mut Reading) {
     let row = table.rows.first().filter(is_label).unwrap_or(&table.header);
     let label = row.cell(corner_of(table));
 
-    let words = names::words(label);
+    let words = words::words(label);
     let mut from_destination = words.iter().skip_while(|word| !DESTINATIONS.contains(&word.as_str()));
     let has_source_second = from_destination.any(|word| SOURCES.contains(&word.as_str()));
     if has_source_second || names_destinations(label) {

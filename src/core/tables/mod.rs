@@ -21,6 +21,7 @@ mod split;
 pub mod times;
 mod topology;
 pub(crate) mod units;
+pub(crate) mod words;
 
 pub use keys::{Condition, Keys};
 pub use layout::Table;

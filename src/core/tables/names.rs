@@ -1,41 +1,10 @@
-//! The words in the names of columns, and what they say about a column. `units` reads the unit in a name.
+//! What the name of a column says about it. `words` splits a name, and `units` reads its unit.
 
 use super::units::{Unit, time_unit, unit_of_name};
-
-/// Words for the time that a message takes.
-pub(crate) const LATENCY: &[&str] = &["rtt", "rtts", "latency", "latencies", "ping", "delay", "trip"];
-
-/// Words for the typical one of several measurements.
-pub(crate) const TYPICAL: &[&str] = &["avg", "average", "mean", "median", "p50"];
+use super::words::{has_word, split_at_bracket, words};
 
 /// Joins the names of columns that together have a time: `date + time`.
 pub(super) const JOIN: &str = " + ";
-
-/// Splits a name such as `avgRtt (ms)` into words in lower case.
-pub(crate) fn words(name: &str) -> Vec<String> {
-    let mut spaced = String::new();
-    let mut lower_case_run = 0;
-    for character in name.chars() {
-        // A capital begins a word only after two small letters, which keeps `mS` whole.
-        if character.is_uppercase() && lower_case_run >= 2 {
-            spaced.push(' ');
-        }
-
-        let character = if character.is_alphanumeric() { character } else { ' ' };
-        lower_case_run = if character.is_lowercase() { lower_case_run + 1 } else { 0 };
-        spaced.push(character);
-    }
-    spaced.split_whitespace().map(str::to_lowercase).collect()
-}
-
-pub(crate) fn has_word(name: &str, among: &[&str]) -> bool {
-    words(name).iter().any(|word| among.contains(&word.as_str()))
-}
-
-/// Returns the text before the first opening bracket, and the text after it.
-pub(super) fn split_at_bracket(name: &str) -> (&str, &str) {
-    name.split_once(['(', '[']).unwrap_or((name, ""))
-}
 
 /// Returns the words of a name without its unit: `start` for `Start (UTC)` and `start_ms`.
 pub(crate) fn stem(name: &str) -> Vec<String> {

@@ -1,8 +1,9 @@
 //! Finds the regions and the round-trip times among the columns of a list of pairs.
 
+use super::words;
 use crate::tables::cells::{is_text, is_value};
-use crate::tables::names::{self, LATENCY, TYPICAL, has_word};
 use crate::tables::units::{Unit, unit_of_name};
+use crate::tables::words::{LATENCY, TYPICAL, has_word};
 use crate::tables::{Flaw, Table};
 
 /// Words for the ends of a link.
@@ -80,7 +81,7 @@ fn named_end(header: &[String], words: &[&str]) -> Option<usize> {
     let mut columns = Vec::from_iter((0..header.len()).filter(|column| is_end(&header[*column])));
 
     prefer(&mut columns, |column| has_word(&header[*column], &["region"]));
-    prefer(&mut columns, |column| names::words(&header[*column]).len() == 1);
+    prefer(&mut columns, |column| words::words(&header[*column]).len() == 1);
     columns.first().copied()
 }
 
@@ -108,7 +109,7 @@ pub(super) fn names_destinations(name: &str) -> bool {
 }
 
 fn begins_with(name: &str, words: &[&str]) -> bool {
-    names::words(name).first().is_some_and(|word| words.contains(&word.as_str()))
+    words::words(name).first().is_some_and(|word| words.contains(&word.as_str()))
 }
 
 /// Keeps the columns that pass a test, unless none does.

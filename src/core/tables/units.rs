@@ -1,6 +1,6 @@
 //! Finds the unit of a table's numbers in the name of a column, the corner of a matrix, or a title.
 
-use super::names::{LATENCY, TYPICAL, has_word, split_at_bracket, words};
+use super::words::{LATENCY, TYPICAL, has_word, split_at_bracket, words};
 use crate::base::time::nanoseconds_in;
 
 /// Words besides [`TYPICAL`] that can stand where a unit would.

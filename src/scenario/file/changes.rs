@@ -2,6 +2,7 @@
 
 use super::overrides::{SHORT_KEYS, Setting};
 use super::{Document, Scenario};
+#[cfg(feature = "plot")]
 use netsplit::internal::figures;
 use netsplit::simulation::time::parse_span;
 use std::collections::{BTreeMap, BTreeSet};

@@ -438,7 +438,7 @@ impl FaultEntry {
     }
 
     /// Returns the name under which a sweep counts its effects, or `None` for a repair. Each event must occur, so it has its own.
-    pub(crate) fn counted_as(&self) -> Option<String> {
+    pub fn counted_as(&self) -> Option<String> {
         self.kind().map(|kind| if self.event().is_some() { self.label() } else { kind.to_string() })
     }
 }
