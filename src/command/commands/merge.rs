@@ -10,6 +10,7 @@ use crate::commands::sweep::results::ReportOptions;
 use crate::commands::sweep::state::Shared;
 use crate::commands::sweep::{figures, question, running};
 use crate::consent::Consent;
+use crate::resolve::{Named, resolve};
 use crate::stored::fingerprints::{EARLIER_TIMES, may_have_other_times};
 use crate::stored::header::Header;
 use crate::system::interrupt;
@@ -18,7 +19,7 @@ use crate::system::terminal::say_aside;
 use anyhow::{Context, Result, ensure};
 use netsplit::internal::driver::Driver;
 use netsplit_scenario::Models;
-use netsplit_scenario::internal::file::{inputs, why_missing};
+use netsplit_scenario::internal::file::{inputs, shipped, why_missing};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
@@ -145,7 +146,8 @@ fn redraw(models: &Models, directory: &Path, finished: &Header, options: &Option
 
 /// Returns the plan of a saved sweep, and its rows without runs.
 ///
-/// It prefers the scenario as it is now, whose titles and figures may have been edited.
+/// It prefers the scenario as it is now, whose titles and figures may have been edited. It refuses a file
+/// that would give other runs, because the commands that repeat a run name that file.
 fn restore(
     models: &Models,
     path: &Path,
@@ -157,17 +159,29 @@ fn restore(
     plan.input.consent = consent.clone();
 
     let changed = match plan.rows(models, Figures::Later, plots) {
-        Ok(rows) => match compare(path, saved, &plan, &rows) {
-            Ok(now) if saved.has_other_values(&now) => return as_saved(models, path, saved, &plan, plots),
-            Ok(_) => return Ok((plan, rows)),
-            Err(_) if may_have_other_times(&saved.sweep, &scenarios_of(&rows)) => Ok(rows),
-            Err(error) => Err(error),
-        },
+        Ok(rows) => {
+            let now = Header::new(&plan, &rows, saved.part())?;
+            if saved.is_changed_by_release(&now) {
+                return as_saved(
+                    models,
+                    path,
+                    saved,
+                    &plan,
+                    plots,
+                    "a default or a built-in scenario has changed",
+                );
+            }
+            match saved.check_identity(path, &now, "the scenario as it is now") {
+                Ok(()) => return Ok((plan, rows)),
+                Err(_) if may_have_other_times(&saved.sweep, &scenarios_of(&rows)) => Ok(rows),
+                Err(error) => Err(error),
+            }
+        }
+        Err(_) if is_scenario_gone(saved, &plan, models) => {
+            return as_saved(models, path, saved, &plan, plots, "its scenario is not here");
+        }
         Err(error) => Err(error),
     };
-    if !saved.scenarios.is_empty() {
-        return as_saved(models, path, saved, &plan, plots);
-    }
 
     let mut earlier = plan.clone();
     earlier.input.set.0.push(EARLIER_TIMES.to_string());
@@ -183,11 +197,19 @@ fn restore(
     Ok((plan, rows))
 }
 
-/// Returns the header that these rows would have. Fails if their scenario is not the saved one.
-fn compare(path: &Path, saved: &Header, plan: &Plan, rows: &[Row]) -> Result<Header> {
+/// Fails if the scenario of these rows is not the saved one.
+fn compare(path: &Path, saved: &Header, plan: &Plan, rows: &[Row]) -> Result<()> {
     let now = Header::new(plan, rows, saved.part())?;
-    saved.check_identity(path, &now, "the scenario as it is now")?;
-    Ok(now)
+    saved.check_identity(path, &now, "the scenario as it is now")
+}
+
+/// Returns whether a name on the saved command line no longer stands for a scenario that the file contains.
+fn is_scenario_gone(saved: &Header, plan: &Plan, models: &Models) -> bool {
+    let exists = |name: &PathBuf| match resolve(models, name) {
+        Ok(Named::Scenario(file)) => file.is_file() || shipped::text(&file).is_some(),
+        named => named.is_ok(),
+    };
+    !saved.scenarios.is_empty() && !plan.scenarios().all(exists)
 }
 
 /// Like [`restore`], with the scenarios and the values that the file contains.
@@ -197,13 +219,11 @@ fn as_saved(
     saved: &Header,
     plan: &Plan,
     plots: &PlotOptions,
+    reason: &str,
 ) -> Result<(Plan, Vec<Row>)> {
     let plan = plan.as_saved(saved);
     let rows = plan.rows(models, Figures::Later, plots)?;
-    say_aside(&format!(
-        "note: {}: the scenario or a default has changed; using the saved one",
-        path.display()
-    ));
+    say_aside(&format!("note: {}: {reason}; using the saved one", path.display()));
     Ok((plan, rows))
 }
 

@@ -5,11 +5,12 @@
 //! it contains only hashes, and of secrets only their sources and hashes.
 
 use super::NO_DIGEST;
-use super::redaction::{Redaction, Restoration};
+use super::redaction::{Redaction, Restoration, without_commented_credentials};
 use super::secret_files::SecretFiles;
 use crate::executables::Executables;
 use crate::file::nodes::{attachable, toml_string};
 use crate::file::overrides::Setting;
+use crate::file::private::is_secret;
 use crate::file::secrets::{PLACEHOLDER, Secret};
 use crate::file::withheld::Withheld;
 use crate::file::{Matrix, Scenario, read_text, shipped};
@@ -175,6 +176,11 @@ impl FailureFile {
             self.programs.iter_mut().for_each(|programs| programs.rename(|name| redaction.name(name)));
             // A reason quotes output, which can have a secret in any encoding.
             self.all_violations().for_each(|violation| violation.reason = REASON_WITH_SECRETS.to_string());
+        }
+
+        // A model has no use for a credential, but a comment can have one.
+        if scenario.inputs.first().is_some_and(|file| is_secret(file)) {
+            self.text = without_commented_credentials(&self.text);
         }
 
         let mut names = withheld.files.clone();

@@ -2,7 +2,7 @@
 //!
 //! It searches for the values, so it does not matter how one got there: as a mounted file, a copy, a variable or a name.
 
-use crate::file::credentials::{LONGEST_WORD, is_common, is_ordinary, is_telling};
+use crate::file::credentials::{Credentials, LONGEST_WORD, is_common, is_ordinary, is_telling};
 use crate::file::nodes::toml_string;
 use crate::file::secrets::{PLACEHOLDER, SHORTEST, Secret, Values};
 use crate::file::withheld::Withheld;
@@ -128,6 +128,13 @@ fn mask_in_comments(mut text: String, value: &str) -> String {
         }
     }
     text
+}
+
+/// Returns the text of a scenario without the credentials in its comments.
+pub(super) fn without_commented_credentials(text: &str) -> String {
+    let credentials = Credentials::in_file("", text.trim()).named.into_values();
+    let values = credentials.filter(|value| value.len() >= SHORTEST);
+    values.fold(text.to_string(), |text, value| mask_in_comments(text, &value))
 }
 
 /// Replaces placeholders by values.

@@ -1,6 +1,7 @@
 //! The scenario of a model before all settings, with its tables. Reading it opens no file, and runs no program.
 
 use crate::file::overrides::Setting;
+use crate::file::private::is_secret;
 use crate::file::{Matrix, Scenario, read_text};
 use crate::models::{Models, Registry};
 use anyhow::{Context, Result, ensure};
@@ -25,12 +26,18 @@ pub struct StoredScenario {
 impl StoredScenario {
     /// Returns the source of scenarios of a model that differ only in their settings.
     ///
-    /// Returns `None` if they come from a failure file, or if a table is secret, large or a pipe.
+    /// Returns `None` if they come from a failure file, if their file is a secret, or if a table is secret, large
+    /// or a pipe.
     pub fn of(scenarios: &[&Scenario]) -> Option<StoredScenario> {
         let first = scenarios.first()?;
+        let file = first.inputs.first()?;
+        if is_secret(file) {
+            return None;
+        }
+
         let mut stored = StoredScenario {
             name: first.name.clone(),
-            built_in: !first.inputs.first()?.exists(),
+            built_in: !file.exists(),
             text: first.text.source().to_string(),
             tables: BTreeMap::new(),
         };
@@ -71,7 +78,7 @@ impl StoredScenario {
 
         if scenario.plots.remove_readers_of_files() {
             warn(
-                "the plots of a saved scenario cannot read files, so those that do are left out; --plot can",
+                "figures that read a file are left out, because a saved scenario may read none; add them with --plot",
             );
         }
         Ok(scenario)

@@ -196,7 +196,7 @@ fn a_figure_that_cannot_be_drawn_loses_no_runs() {
     let svg = fs::read_to_string(directory.join("out/p50-against-clients.svg")).expect("a figure");
     assert!([">paxos<", ">commit<", ">goal.csv<"].iter().all(|text| svg.contains(text)));
     fs::write(directory.join("commit.toml"), "model = \"abd\"\nduration = \"1s\"").expect("a file");
-    draw(&directory, "merge out --plot y=p50").assert_code(0).assert_contains("using the saved one");
+    assert!(error("merge out").contains("differs from the scenario as it is now"));
     let output = draw(&directory, "run paxos.toml --set duration=1s --json --out one");
     assert!(output.stderr.contains("no figure: add --plot"));
 }

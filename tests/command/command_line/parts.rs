@@ -88,8 +88,8 @@ fn a_merge_names_missing_doubled_and_foreign_parts() {
     assert!(errors.contains("foreign/part-3-of-5.jsonl: a part of another sweep: its seeds is"), "{errors}");
 
     fs::write(here.join("../stale.toml"), STALE.replace("500ms", "600ms")).expect("a file");
-    let (_, _, errors) = merge(&[one, two]);
-    assert!(errors.contains("the scenario or a default has changed; using the saved one"), "{errors}");
+    let (status, _, errors) = merge(&[one, two]);
+    assert!(status == Some(2) && errors.contains("differs from the scenario as it is now"), "{errors}");
 }
 
 #[test]

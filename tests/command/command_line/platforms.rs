@@ -82,7 +82,7 @@ fn parts_merge_whatever_the_line_ends_of_their_table() {
     netsplit_line(&directory, "merge part-1 part-2").assert_code(0);
 
     fs::write(directory.join("rtt.csv"), table.replace("20", "30")).unwrap();
-    netsplit_line(&directory, "merge part-1 part-2").assert_code(0).assert_contains("using the saved one");
+    netsplit_line(&directory, "merge part-1 part-2").assert_code(2).assert_contains("another sweep");
 }
 
 #[test]

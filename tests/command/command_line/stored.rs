@@ -106,6 +106,35 @@ fn parts_merge_without_their_scenario_and_its_table() {
 }
 
 #[test]
+fn a_mistake_in_an_edited_scenario_is_reported() {
+    let directory = empty_directory("stored_mistake");
+    write(&directory.join("store.toml"), STORE);
+    netsplit_line(&directory, &format!("{SWEEP} --part 1/1 --out part")).assert_code(0);
+
+    write(&directory.join("store.toml"), &format!("{STORE}[[plots]]\ntitel = 'New'\n"));
+    netsplit_line(&directory, "merge part").assert_code(2).assert_contains("did you mean \"title\"");
+}
+
+#[test]
+#[cfg(unix)]
+fn a_credential_in_a_secret_scenario_is_in_no_saved_file() {
+    use std::os::unix::fs::PermissionsExt;
+
+    let directory = empty_directory("stored_secret");
+    let scenario = directory.join("store.toml");
+    write(&scenario, &format!("# API_TOKEN=zq8Xk2Lm9Pw4Rt7Vb1\n{STORE}"));
+    fs::set_permissions(&scenario, fs::Permissions::from_mode(0o600)).expect("a file");
+
+    let sweep =
+        format!("sweep store.toml --seeds 20 --search-states 0 --no-shrink {OTHER_DEFAULTS} --out out");
+    netsplit_line(&directory, &sweep).assert_code(1);
+    for file in fs::read_dir(directory.join("out")).expect("the results").flatten() {
+        let text = fs::read_to_string(file.path()).unwrap_or_default();
+        assert!(!text.contains("zq8Xk2"), "{}", file.path().display());
+    }
+}
+
+#[test]
 fn a_saved_scenario_reads_no_file_and_runs_no_program() {
     let directory = empty_directory("stored_guards");
     write(&directory.join("store.toml"), STORE);

@@ -516,7 +516,7 @@ fn a_saved_sweep_notices_an_edit_of_its_table() {
     netsplit_line(&directory, "plot s.toml --duration 100ms --seeds 1 --part 1/1 --out part").assert_code(0);
 
     fs::write(directory.join("t.csv"), "start,end\n10ms,30ms\n").expect("a file");
-    netsplit_line(&directory, "merge part").assert_code(0).assert_contains("using the saved one");
+    netsplit_line(&directory, "merge part").assert_code(2).assert_contains("another sweep");
 }
 
 #[test]

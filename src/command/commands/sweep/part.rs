@@ -128,7 +128,7 @@ impl Header {
     }
 
     /// Returns whether `now` is another sweep only because a release has changed a default or a built-in scenario.
-    pub(super) fn is_changed_by_release(&self, now: &Header) -> bool {
+    pub(crate) fn is_changed_by_release(&self, now: &Header) -> bool {
         if self.sweep.command != now.sweep.command {
             return false;
         }

@@ -86,7 +86,7 @@ impl Plan {
     }
 
     /// Returns the names of its scenarios.
-    pub(super) fn scenarios(&self) -> impl Iterator<Item = &PathBuf> {
+    pub(crate) fn scenarios(&self) -> impl Iterator<Item = &PathBuf> {
         [&self.input.scenario].into_iter().chain(&self.others)
     }
 
