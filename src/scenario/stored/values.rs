@@ -4,7 +4,7 @@
 //! and the search respects a delay. So only a value that would be another one today is written into the scenario.
 
 use crate::file::time_scale::span_of;
-use crate::file::{Document, Scenario};
+use crate::file::{Document, Node, Scenario};
 use crate::models::AnyModel;
 use anyhow::Result;
 use netsplit::observe::metrics::Metrics;
@@ -96,6 +96,8 @@ impl Values {
     }
 
     /// Returns the text of a scenario, in which the values that [have changed](Self::changed) are stated.
+    ///
+    /// A value that the text states already stays, because a user may have edited it.
     pub(crate) fn state_changed(&self, text: &str, today: &Values) -> Result<String> {
         let changed = self.changed(today);
         if changed.is_empty() {
@@ -104,8 +106,30 @@ impl Values {
 
         let mut document = Document::parse("text", text)?;
         for (key, value) in changed {
-            document.write(&Vec::from_iter(key.split('.')), value, &format!("the stored {key}"))?;
+            let path = Vec::from_iter(key.split('.'));
+            let place = format!("the stored {key}");
+            let Some(stated) = document.get(&path) else {
+                document.write(&path, value, &place)?;
+                continue;
+            };
+            for (name, value) in missing_entries(stated, value) {
+                document.write(&[&path[..], &[&name]].concat(), &value.to_string(), &place)?;
+            }
         }
         Ok(document.to_string())
     }
+}
+
+/// Returns the entries of a stored table that `stated` leaves to their defaults.
+fn missing_entries(stated: &Node, stored: &str) -> toml::Table {
+    let (Some(entries), Ok(toml::Value::Table(mut missing))) = (stated.as_table(), stored.parse()) else {
+        return toml::Table::new();
+    };
+    for entry in entries {
+        // A table with other keys has another form, such as another distribution.
+        if missing.remove(entry.name()).is_none() {
+            return toml::Table::new();
+        }
+    }
+    missing
 }

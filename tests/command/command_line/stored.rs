@@ -53,6 +53,13 @@ fn a_failure_replays_with_the_defaults_that_it_ran_with() {
     assert_eq!(replay(&json), expected);
     netsplit_line(&directory, "template failure.json").assert_contains("replicas = 5");
 
+    // A table keeps its other defaults, and an edited value counts.
+    json["text"] = json!(format!("{STORE}[parameters]\nclient.attempts = 1\n"));
+    assert_eq!(replay(&json), expected);
+    json["text"] = json!(format!("{STORE}[parameters]\nreplicas = 7\n"));
+    assert_ne!(replay(&json), expected);
+
+    json["text"] = json!(STORE);
     json["version"] = json!(2);
     json.as_object_mut().expect("an object").remove("values");
     let without_values = replay(&json);
