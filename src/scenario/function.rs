@@ -1,6 +1,6 @@
 //! Models that are one function.
 
-use crate::file::{Finder, Scenario};
+use crate::file::Scenario;
 use crate::model::Setup;
 use crate::models::{AnyModel, MakeSimulation, describe, with_nearest_servers};
 use crate::parameters::Field;
@@ -9,7 +9,7 @@ use netsplit::check::{Promise, Property};
 use netsplit::internal::engine;
 use netsplit::process::Value;
 use netsplit::simulation::page::Parameter;
-use netsplit::simulation::{Checks, Engine, NodeId, Simulation, World};
+use netsplit::simulation::{Checks, Engine, Finder, NodeId, Simulation, World};
 use serde::{Serialize, de::DeserializeOwned};
 use std::any::Any;
 use std::fmt;

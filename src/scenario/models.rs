@@ -2,8 +2,8 @@
 
 use crate::did_you_mean::{is_same, unknown};
 use crate::executables::{Ending, Executables};
+use crate::file::Scenario;
 use crate::file::overrides::{Defaults, KnownModels, Setting};
-use crate::file::{Finder, Scenario};
 use crate::model::{Count, DEFAULT_LATENCY, Ended, Model, Setup, Source, Timer, Tolerance};
 use crate::parameters::{Field, Parameters, Zero};
 use crate::trust::Resource;
@@ -15,7 +15,7 @@ use netsplit::internal::engine;
 use netsplit::internal::viewer::Label;
 use netsplit::observe::metrics::Prediction;
 use netsplit::simulation::page::Parameter;
-use netsplit::simulation::{Engine, World};
+use netsplit::simulation::{Engine, Finder, World};
 use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::Arc;

@@ -32,7 +32,7 @@ pub(crate) struct Header {
     pub(crate) values: Vec<Values>,
 }
 
-/// What all parts of a sweep have in common.
+/// The fields that are equal in all parts of a sweep.
 #[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct Identity {
     pub(crate) netsplit: String,

@@ -12,14 +12,11 @@ use netsplit::fault::{DiskFault, DnsFault, Fault, FaultKind};
 use netsplit::internal::event_triggers::{EventTrigger, Reaction};
 use netsplit::network::links::Links;
 use netsplit::simulation::time::{Duration, Time, parse_span};
-use netsplit::simulation::{NodeId, World};
+use netsplit::simulation::{Finder, NodeId, World};
 use std::collections::BTreeSet;
 use std::ops::Range;
 use std::sync::Arc;
 use toml::Spanned;
-
-/// Finds the node that a target such as `@leader` stands for.
-pub(crate) type Finder = Arc<dyn Fn(&World) -> Option<NodeId> + Send + Sync>;
 
 /// The targets of a model, by name.
 pub(crate) type Targets = [(String, Finder)];

@@ -56,7 +56,6 @@ pub use content::{Content, SECTIONS};
 pub use document::Document;
 pub(crate) use document::Node;
 pub(crate) use fault_line::FaultLine;
-pub(crate) use faults::Finder;
 pub use long_times::format_long;
 pub(crate) use long_times::format_time;
 #[cfg(feature = "plot")]

@@ -1,4 +1,4 @@
-//! What a document remembers of its key `times_follow`.
+//! The resolved value of the key `times_follow`.
 
 use crate::file::setting::Setting;
 

@@ -98,7 +98,7 @@ fn count_differences(one: &Values, other: &Values) -> usize {
     one.iter().zip(other).filter(|(one, other)| one != other).count()
 }
 
-/// What all rows of a plan have in common.
+/// The settings that all rows of a plan share.
 struct Builder<'a> {
     plan: &'a Plan,
     models: &'a Models,
@@ -112,7 +112,7 @@ struct Builder<'a> {
     axes: Option<Axes>,
 }
 
-/// What the figures of a sweep need to know of their axes before the runs.
+/// The properties of the axes that must be known before the runs.
 #[derive(Clone)]
 struct Axes {
     /// Whether a figure may show values over time.
@@ -171,7 +171,7 @@ impl Builder<'_> {
         }
         let mut scenario = self.plots.apply(scenario)?;
 
-        // Of several scenarios, only the first chooses the figures.
+        // Only the first scenario chooses the figures.
         if input.input.scenario != self.plan.input.scenario {
             scenario.plots.listed.clear();
         }
