@@ -1,8 +1,8 @@
-//! A test: a scenario with points, and what a program makes of it.
+//! A test: a scenario with points, and the result of a program in it.
 
 use crate::maelstrom::NO_FLOOD;
 use crate::privacy::with_arguments;
-use anyhow::{Result, bail, ensure};
+use anyhow::{Result, bail};
 use netsplit::check::When;
 use netsplit::internal::driver::{Driver, Event, Job};
 use netsplit::internal::experiment::{Stop, Trial};
@@ -48,16 +48,12 @@ impl FailedCheck {
         let check = basic.or(finished.violated()).or(violated.next())?;
         let breach = check.breach.as_ref()?;
 
-        let name = check.name.clone();
+        let mut failed = FailedCheck { seed, check: check.name.clone(), how: reason(check), time: None };
         if check.must_hold(When::Always) && !breach.reason.is_empty() {
-            return Some(FailedCheck {
-                seed,
-                check: name,
-                how: breach.reason.clone(),
-                time: Some(breach.at),
-            });
+            failed.how = breach.reason.clone();
+            failed.time = Some(breach.at);
         }
-        Some(FailedCheck { seed, check: name, how: reason(check), time: None })
+        Some(failed)
     }
 
     /// Says how and when the check is violated.
@@ -74,7 +70,7 @@ impl FailedCheck {
     }
 
     pub fn has_ended(&self) -> bool {
-        self.check == BASIC[0]
+        self.check == NO_END
     }
 }
 
@@ -84,9 +80,11 @@ impl fmt::Display for FailedCheck {
     }
 }
 
+const NO_END: &str = "no node ends";
+
 /// The checks of the program itself, which all workloads have.
 const BASIC: [&str; 5] = [
-    "no node ends",
+    NO_END,
     "nodes print messages only",
     NO_FLOOD,
     "answers are as documented",
@@ -143,10 +141,12 @@ impl Test {
         let name = file.file_stem().unwrap_or_default().to_string_lossy().into_owned();
         let text = read_text(file, "the test")?;
         let no_matrix = |_: &str| bail!("a test has no topology section");
+
         let slowness = if command.first().is_some_and(|program| program == "java") { 5 } else { 1 };
         let command = Setting::new("the program", &format!("parameters.command={}", json!(command)));
         let mut scenario = Scenario::parse(shown.clone(), name, text, &[command], no_matrix)?;
         scenario.boundary = boundary.cloned();
+
         let Some(grade) = scenario.content.grade.clone() else {
             bail!("{shown}: expected a section [grade] with the points of the test");
         };
@@ -168,16 +168,15 @@ impl Test {
     /// Returns an error if the program is not to blame for its failure.
     fn confirm(&self) -> Result<()> {
         let Some(failure) = self.failure() else { return Ok(()) };
-        let (title, FailedCheck { seed, check, .. }) = (self.title(), &failure);
+        if self.ending() != Some(Ending::Killed) {
+            return Ok(());
+        }
 
         // A program that kills itself does so again.
-        if self.ending() == Some(Ending::Killed) {
-            let again =
-                self.runner.run(&Trial { stop: Stop::AtFirst, ..Trial::of(*seed) }, &Observe::METRICS)?;
-            ensure!(
-                again.violation_of(check).is_some(),
-                "{title}: a node was killed from outside, perhaps for lack of memory"
-            );
+        let trial = Trial { stop: Stop::AtFirst, ..Trial::of(failure.seed) };
+        let again = self.runner.run(&trial, &Observe::METRICS)?;
+        if again.violation_of(&failure.check).is_none() {
+            bail!("{}: a node was killed from outside, perhaps for lack of memory", self.title());
         }
         Ok(())
     }
@@ -198,7 +197,7 @@ impl Test {
     /// Returns how a program has ended, if that is the failure.
     pub fn ending(&self) -> Option<Ending> {
         let (failure, ending) = self.failure.lock().unwrap_or_else(PoisonError::into_inner).clone()?;
-        ending.filter(|_| failure.has_ended())
+        if failure.has_ended() { ending } else { None }
     }
 
     pub fn points(&self) -> u32 {
@@ -208,7 +207,7 @@ impl Test {
     /// A hidden test reveals only its title and points.
     pub fn json(&self, is_hidden: bool) -> Value {
         let mut test = json!({ "title": self.title(), "points": self.points(), "of": self.grade.points });
-        if let Some(failure) = self.failure().filter(|_| !is_hidden) {
+        if !is_hidden && let Some(failure) = self.failure() {
             test["failure"] = json!({ "seed": failure.seed, "rule": failure.to_string() });
         }
         test

@@ -96,14 +96,21 @@ fn place(text: &str) -> Option<String> {
 
 fn python_frame(line: &str) -> Option<String> {
     let (file, rest) = line.strip_prefix("  File \"")?.split_once("\", line ")?;
-    let name = file.rsplit('/').next().filter(|_| !file.contains("/lib/python") && !file.starts_with('<'))?;
+    let is_library = file.contains("/lib/python") || file.starts_with('<');
+    if is_library {
+        return None;
+    }
+    let name = file.rsplit('/').next()?;
     Some(format!("{name}:{}", rest.split([',', ' ']).next()?))
 }
 
 fn python<'a>(stderr: &[&'a str]) -> RaisedError<'a> {
     let last = stderr.iter().rposition(|line| python_frame(line).is_some())?;
     let error = last + stderr[last..].iter().position(|line| !line.starts_with(' '))?;
-    is_recent(stderr, error).then_some((python_frame(stderr[last])?, stderr[error]))
+    if !is_recent(stderr, error) {
+        return None;
+    }
+    Some((python_frame(stderr[last])?, stderr[error]))
 }
 
 /// Returns the summary of a sanitizer's last report, which names the error and its place.
@@ -121,11 +128,9 @@ fn go<'a>(stderr: &[&'a str]) -> RaisedError<'a> {
     let start =
         stderr.iter().rposition(|line| line.starts_with("panic: ") || line.starts_with("fatal error: "))?;
     let trace = &stderr[start..];
-    let is_own = |line: &&&str| line.starts_with('\t') && !line.contains("/runtime/");
-    Some((
-        go_frame(trace).or_else(|| trace.iter().filter(is_own).find_map(|line| place(line)))?,
-        stderr[start],
-    ))
+    let mut own = trace.iter().filter(|line| line.starts_with('\t') && !line.contains("/runtime/"));
+    let frame = go_frame(trace).or_else(|| own.find_map(|line| place(line)))?;
+    Some((frame, stderr[start]))
 }
 
 fn rust<'a>(stderr: &[&'a str]) -> RaisedError<'a> {

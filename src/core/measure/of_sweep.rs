@@ -1,4 +1,4 @@
-//! What the command tells [`Runs`] about their sweep. None of it is merged or stored.
+//! The facts about their sweep that the command gives to [`Runs`]. They are not merged or stored.
 
 use super::runs::Runs;
 use super::theory::Theory;

@@ -112,14 +112,23 @@ pub(super) struct Series {
     pub mark: Mark,
     pub colour: Colour,
     pub points: Vec<Point>,
-    /// The place of its panel, or `usize::MAX` for all.
+    /// The place of its panel.
     pub panel: usize,
+    pub is_in_all_panels: bool,
     pub links: Vec<Link>,
 }
 
 impl Series {
     pub(super) fn new(name: impl Into<String>, mark: Mark, colour: Colour, points: Vec<Point>) -> Series {
-        Series { name: name.into(), mark, colour, points, panel: 0, links: Vec::new() }
+        Series {
+            name: name.into(),
+            mark,
+            colour,
+            points,
+            panel: 0,
+            is_in_all_panels: false,
+            links: Vec::new(),
+        }
     }
 
     /// Returns a remark for the legend.

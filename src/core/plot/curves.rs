@@ -66,7 +66,7 @@ pub(super) fn add<'p>(
             true => (Mark::Line(1), darker(lines[index])),
             false => (Mark::Line(index % 3 + 1), if index < 3 { BLACK } else { GREY }),
         };
-        chart.series.push(Series { panel: usize::MAX, ..Series::new(label, mark, colour, points) });
+        chart.series.push(Series { is_in_all_panels: true, ..Series::new(label, mark, colour, points) });
     }
     Ok(pending)
 }

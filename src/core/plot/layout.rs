@@ -1,24 +1,24 @@
 //! Divides a canvas among the title, the faults, the axes, the data, the legend and the captions, and paints them.
 
 use super::axis::{Axis, Keys};
-use super::bands::{self, Bar, LABEL_SIZE};
 use super::canvas::{Anchor, Canvas, Shape};
 use super::chart::{Caption, Chart, Mark, Point, Series};
-use super::colour::{BLACK, Colour, GREEN, GREY, ORANGE, PALE, PURPLE, SKY, VERMILLION, YELLOW};
+use super::colour::{BLACK, GREY, PALE, VERMILLION};
+use super::faults::{draw_lanes, draw_shades};
 use super::free_space::FreeSpace;
+use super::hidden;
 use super::labels::Rect;
 use super::legend::{Block, Legend};
 use super::marks::Area;
 use super::spot::Spot;
-use super::text::{EM, shorten, text_width, wrap};
-use crate::faults::fault::FaultKind;
-use crate::observe::metrics::{Band, BandKind};
+use super::text::{EM, ROW, shorten, text_width, wrap};
 
 const MARGIN: i32 = 10;
+// Sizes of type, in pixels.
 const TITLE: i32 = 24;
 const CAPTION: i32 = 14;
-/// The height of a line of text.
-const ROW: i32 = 26;
+const SMALL_TICK: i32 = 16;
+const SMALLEST_TICK: i32 = 13;
 
 /// A chart with everything that does not depend on the size of the type.
 pub(super) struct Layout<'c> {
@@ -60,21 +60,20 @@ impl Layout<'_> {
         let frame = self.draw_surroundings(&mut canvas)?;
         let ((left, top), (right, bottom)) = frame.rect;
         let panels = self.chart.panels.len() as i32;
-        let min_height =
-            ((f64::from(canvas.size.1) * min_plot).ceil() as i32).max(panels * (EM + self.panel_name()));
+        let fraction = (f64::from(canvas.size.1) * min_plot).ceil() as i32;
+        let min_height = fraction.max(panels * (EM + self.panel_name()));
         if bottom - top < min_height || right - left < 4 * EM {
             return Ok(None);
         }
 
         let (mut painted, first) = self.draw_panels(canvas.clone(), &frame, top);
         let Some(legend) = &self.legend else { return Ok(Some(painted)) };
-        let place =
-            |taken: &[(Shape, bool)]| legend.inside(first.rect, &FreeSpace::around(taken, canvas.size));
-        if let Some((block, corner)) =
-            place(&[&first.data[..], &first.shades].concat()).or_else(|| place(&first.data))
-        {
-            block.draw(&mut painted.canvas, corner);
-            return Ok(Some(painted));
+        for taken in [[&first.data[..], &first.shades].concat(), first.data] {
+            if let Some((block, corner)) = legend.inside(first.rect, &FreeSpace::around(&taken, canvas.size))
+            {
+                block.draw(&mut painted.canvas, corner);
+                return Ok(Some(painted));
+            }
         }
 
         // Without free space, the data makes room at the top.
@@ -136,29 +135,26 @@ impl Layout<'_> {
             y.ticks.iter().map(|(_, text)| text_width(text, EM)).max().unwrap_or(0).min(width / 4);
 
         let left = MARGIN + ROW * y_label.len() as i32 + tick_width + 16;
-        let last = x_ticks.last().and_then(|lines| lines.first()).filter(|_| chart.x.names.is_empty());
-        let right = width - MARGIN - last.map_or(0, |text| text_width(text, tick_size) / 2);
+        let mut right = width - MARGIN;
+        if chart.x.names.is_empty()
+            && let Some(last) = x_ticks.last().and_then(|lines| lines.first())
+        {
+            // The last number is centred on the end of the axis.
+            right -= text_width(last, tick_size) / 2;
+        }
         let area = Area { x, y: &y, rect: ((left, top), (right, bottom)) };
         top = draw_lanes(canvas, chart, &area) + self.headroom();
 
         for ((value, _), lines) in x.ticks.iter().zip(&x_ticks) {
             let at = area.pixel((x.share(*value), 0.0)).0;
             for (row, line) in (0..).zip(lines) {
-                canvas.write(
-                    line,
-                    tick_size,
-                    (at, bottom + tick_size / 2 + 9 + row * (tick_size + 3)),
-                    Anchor::Middle,
-                );
+                let middle = bottom + tick_size / 2 + 9 + row * (tick_size + 3);
+                canvas.write(line, tick_size, (at, middle), Anchor::Middle);
             }
         }
         for (row, line) in (0..).zip(x_label.iter().rev()) {
-            canvas.write(
-                line,
-                EM,
-                ((left + right) / 2, height - MARGIN - EM / 2 - row * ROW),
-                Anchor::Middle,
-            );
+            let middle = height - MARGIN - EM / 2 - row * ROW;
+            canvas.write(line, EM, ((left + right) / 2, middle), Anchor::Middle);
         }
         for (row, line) in (0..).zip(&y_label) {
             canvas.write(line, EM, (MARGIN + EM / 2 + row * ROW, (top + bottom) / 2), Anchor::Upright);
@@ -169,14 +165,14 @@ impl Layout<'_> {
     /// Returns the type size of the horizontal ticks, and the lines of each.
     fn x_ticks(&self, width: i32) -> (i32, Vec<Vec<String>>) {
         let room = (width - 8 * EM) / self.x.ticks.len().max(1) as i32;
-        let wrapped =
-            |size: i32| (size, Vec::from_iter(self.x.ticks.iter().map(|(_, text)| wrap(text, size, room))));
-        let fits = |lines: &Vec<String>| lines.len() <= 2 && !lines.concat().contains('…');
-        [EM, 16]
-            .into_iter()
-            .map(wrapped)
-            .find(|(_, ticks)| ticks.iter().all(fits))
-            .unwrap_or_else(|| wrapped(13))
+        let wrapped = |size| Vec::from_iter(self.x.ticks.iter().map(|(_, text)| wrap(text, size, room)));
+        for size in [EM, SMALL_TICK] {
+            let ticks = wrapped(size);
+            if ticks.iter().all(|lines| lines.len() <= 2 && !lines.concat().contains('…')) {
+                return (size, ticks);
+            }
+        }
+        (SMALLEST_TICK, wrapped(SMALLEST_TICK))
     }
 
     /// Draws the panels from `top` on. Also returns the contents of the first, where readers look for a legend.
@@ -200,9 +196,11 @@ impl Layout<'_> {
             draw_axes(&mut canvas, &area, chart, frame.tick_width);
 
             let start = canvas.shapes.len();
-            let is_here = |series: &&Series| series.panel == place || series.panel == usize::MAX;
+            let is_here = |series: &&Series| series.panel == place || series.is_in_all_panels;
             area.draw(&mut canvas, &Vec::from_iter(chart.series.iter().filter(is_here)));
-            if let Some(why) = chart.why_empty.filter(|_| place == chart.panels.len() / 2) {
+            if place == chart.panels.len() / 2
+                && let Some(why) = chart.why_empty
+            {
                 canvas.write(why.text(), TITLE, area.pixel((0.5, 0.5)), Anchor::Middle);
             }
             spots.extend(area.spots(&chart.series, place, canvas.size));
@@ -211,25 +209,30 @@ impl Layout<'_> {
                 canvas.shapes[start..].iter().map(|(shape, _, opacity)| (shape.clone(), *opacity == 1.0));
             first.get_or_insert_with(|| Contents { rect: area.rect, data: data.collect(), shades });
         }
-        let warnings = hidden(&chart.series, &area(top, bottom));
+        let warnings = hidden::warnings(&chart.series, &area(top, bottom));
         (Painted { canvas, spots, warnings }, first.expect("a chart has a panel"))
     }
 
     /// Draws the captions at the bottom, and returns the height that is left above them.
     fn draw_captions(&self, canvas: &mut Canvas) -> i32 {
         let chart = self.chart;
-        let (mut method, mut others) = (Vec::new(), Vec::new());
+        let mut method = Vec::new();
+        let mut others = Vec::new();
         for caption in &chart.captions {
             match caption {
-                Caption::Method(text) => method.extend(self.y_keys.1.is_none().then(|| text.clone())),
-                Caption::Definition(text) => method.push(text.clone()),
+                Caption::Method(_) if self.y_keys.1.is_some() => {}
+                Caption::Method(text) | Caption::Definition(text) => method.push(text.clone()),
                 Caption::Note(text) => others.push((text.clone(), BLACK)),
                 Caption::Warning(text) => others.push((text.clone(), VERMILLION.map(|part| part / 4 * 3))),
             }
         }
 
         let band = chart.series.iter().find(|series| series.mark == Mark::Band && !series.name.is_empty());
-        method.extend(band.filter(|_| self.has_names).map(|band| format!("Bands: {}.", band.name)));
+        if self.has_names
+            && let Some(band) = band
+        {
+            method.push(format!("Bands: {}.", band.name));
+        }
         let is_open = |point: &Point| point.x.is_open() || point.y.is_open();
         if let Some(open) = chart.series.iter().find(|series| series.points.iter().any(is_open)) {
             let sign = if matches!(open.mark, Mark::Line(_)) { "No band" } else { "Arrows" };
@@ -247,95 +250,18 @@ impl Layout<'_> {
     }
 }
 
-/// Returns warnings about series that are outside the axes or covered by another, and about zeros on logarithmic ones.
-fn hidden(all: &[Series], area: &Area) -> Vec<String> {
-    let is_zero =
-        |point: &Point| area.x.is_log && point.x.middle <= 0.0 || area.y.is_log && point.y.middle <= 0.0;
-    let has_zeros = all.iter().flat_map(|series| &series.points).any(is_zero);
-    let is_outside = |series: &&Series| {
-        !series.points.is_empty() && series.points.iter().all(|it| area.place(it).is_none())
-    };
-    let outside = all
-        .iter()
-        .filter(is_outside)
-        .filter(|series| !series.points.iter().all(is_zero))
-        .map(|series| if series.name.is_empty() { "a series" } else { &series.name });
-    let outside =
-        outside.map(|name| format!("{name}: no point is inside the axes; x_range and y_range set them"));
-    let lines =
-        Vec::from_iter(all.iter().filter(|it| matches!(it.mark, Mark::Joined(..)) && it.points.len() > 1));
-    let places = |series: &Series| Vec::from_iter(series.points.iter().map(|point| area.place(point)));
-    let covered =
-        lines.iter().enumerate().filter(|(_, series)| !is_outside(series)).filter_map(|(index, series)| {
-            let above = lines[index + 1..].iter().find(|other| places(other) == places(series))?;
-            Some(format!("{} is hidden behind {}, which has the same values", series.name, above.name))
-        });
-
-    let mut warnings = Vec::from_iter(outside.chain(covered));
-    if has_zeros {
-        warnings.push("a logarithmic axis leaves out the points at 0".to_string());
-    }
-    warnings
-}
-
-/// Places a band, if it is inside the axis. Short faults get two pixels.
-fn bar(band: &Band, area: &Area) -> Option<Bar> {
-    let from = area.x.share(band.from.as_seconds());
-    let to = band.to.map_or(1.0, |to| area.x.share(to.as_seconds()));
-    if !(from <= 1.0 && to >= 0.0) {
-        return None;
-    }
-
-    let left = area.pixel((from, 0.0)).0.min(area.rect.1.0 - 2);
-    let right = area.pixel((to, 0.0)).0.max(left + 2);
-    let Band { label, kind, target, .. } = band.clone();
-    Some(Bar { label, span: (left, right), kind, target, short_label: kind.to_string() })
-}
-
-/// Draws the names of faults and leaders at the top of an area, and returns where they end.
-fn draw_lanes(canvas: &mut Canvas, chart: &Chart, area: &Area) -> i32 {
-    let ((left, top), (right, _)) = area.rect;
-    let mut bars = Vec::from_iter(chart.lanes.iter().filter_map(|band| bar(band, area)));
-    for bar in &mut bars {
-        if let Some(name) = chart.kind_names.get(&bar.kind) {
-            bar.short_label.clone_from(name);
-        }
-    }
-
-    let lanes = bands::by_label(&bars, (left, right));
-    for lane in &lanes {
-        let bottom = top + ROW * (lane.row as i32 + 1);
-        for &(from, to) in &lane.spans {
-            canvas.draw(Shape::rectangle((from, bottom - 5), (to, bottom)), fault_colour(lane.kind));
-        }
-        for &start in &lane.label_starts {
-            canvas.write(&lane.label, LABEL_SIZE, (start, bottom - 16), Anchor::Start);
-        }
-    }
-    top + ROW * lanes.iter().map(|lane| lane.row as i32 + 1).max().unwrap_or(0)
-}
-
-/// Draws the shades of faults, and returns them.
-fn draw_shades(canvas: &mut Canvas, area: &Area, shaded: &[Band]) -> Vec<(Shape, bool)> {
-    let ((left, top), (right, bottom)) = area.rect;
-    let bars = Vec::from_iter(shaded.iter().filter_map(|band| bar(band, area)));
-    let mut shades = Vec::new();
-    for (lane, (from, to)) in bands::uncovered(&bands::by_kind(&bars, (left, right))) {
-        let shade = Shape::rectangle((from, top), (to, bottom));
-        canvas.shapes.push((shade.clone(), fault_colour(lane.kind), 0.22));
-        shades.push((shade, true));
-    }
-    shades
-}
-
 /// Draws the grid, both axes, and the texts of the vertical one.
 fn draw_axes(canvas: &mut Canvas, area: &Area, chart: &Chart, widest: i32) {
     let ((left, top), (right, bottom)) = area.rect;
-    for (value, _) in area.x.ticks.iter().filter(|_| chart.x.names.is_empty()) {
-        let x = area.pixel((area.x.share(*value), 0.0)).0;
-        canvas.draw(Shape::line(vec![(x, top), (x, bottom)], 1), PALE);
-        canvas.draw(Shape::line(vec![(x, bottom), (x, bottom + 6)], 2), BLACK);
+    if chart.x.names.is_empty() {
+        for (value, _) in &area.x.ticks {
+            let (x, _) = area.pixel((area.x.share(*value), 0.0));
+            canvas.draw(Shape::line(vec![(x, top), (x, bottom)], 1), PALE);
+            canvas.draw(Shape::line(vec![(x, bottom), (x, bottom + 6)], 2), BLACK);
+        }
     }
+
+    // A text is left out if it would overlap the one below.
     let mut below = i32::MAX;
     for (value, text) in &area.y.ticks {
         let y = area.pixel((0.0, area.y.share(*value))).1;
@@ -349,18 +275,4 @@ fn draw_axes(canvas: &mut Canvas, area: &Area, chart: &Chart, widest: i32) {
         }
     }
     canvas.draw(Shape::line(vec![(left, top), (left, bottom), (right, bottom)], 2), BLACK);
-}
-
-fn fault_colour(kind: BandKind) -> Colour {
-    use FaultKind::{
-        Clock, Crash, Duplication, Kill, Loss, Partition, Pause, SlowLinks, Terminate, Throttle, Wipe,
-    };
-    match kind {
-        BandKind::Fault(Crash | Kill | Terminate | Wipe) => ORANGE,
-        BandKind::Fault(Partition) | BandKind::Isolate => PURPLE,
-        BandKind::Fault(Pause) => GREEN,
-        BandKind::Fault(Clock) => SKY,
-        BandKind::Fault(SlowLinks | Throttle | Loss | Duplication) => YELLOW,
-        _ => GREY,
-    }
 }

@@ -58,19 +58,23 @@ pub fn draw_with(
 ) -> Result<Drawing, PlotError> {
     let it = complete(plot, &[])?;
     let is_divided = it.grouping.is_some() || it.plot.of.is_some();
-    let (name, kind, y) = (&it.name, it.kind, &it.y);
+    let name = &it.name;
+    let kind = it.kind;
+    let y = &it.y;
+
     let last = metrics.operations().last().map_or(Time::ZERO, |operation| operation.invoked);
     let end = last.max(Time::ZERO + duration);
-    let has_windows = is_divided && !window.is_zero();
-    let mut runs =
-        Runs::new(&[], end - Time::ZERO, has_windows.then_some(window)).with_variables(variables.clone());
+    let windows = if is_divided && !window.is_zero() { Some(window) } else { None };
+    let mut runs = Runs::new(&[], end - Time::ZERO, windows).with_variables(variables.clone());
     runs.add(metrics, None);
     runs.set_words(&metrics.words);
     let alone = SweepData { title, keys: &[], settings: vec![&runs] };
 
     let has_points = *y == [Measure::Latency] && kind != Kind::Cdf;
-    let durations =
-        it.plot.of.as_ref().filter(|_| has_points).and_then(|of| Some((of, metrics.of_duration(of)?)));
+    let durations = match &it.plot.of {
+        Some(of) if has_points => metrics.of_duration(of).map(|durations| (of, durations)),
+        _ => None,
+    };
 
     let mut chart = match (&y[..], &durations) {
         _ if !plot.shows_a_run() => {
@@ -90,37 +94,42 @@ pub fn draw_with(
         chart.lanes = [metrics.leaders(), metrics.bands()].concat();
         chart.panels = vec![Panel { shaded: metrics.bands().to_vec(), ..Panel::default() }];
     }
-    for limit in metrics.limits() {
-        let (value, text) = match (*limit, &y[0]) {
-            (Limit::Latency(span), y) if y.quantity() == "latency" => (span.as_secs_f64(), format_span(span)),
-            (Limit::Availability(share), Measure::Availability) => {
-                (share, format!("{} %", significant(share * 100.0, 9)))
-            }
-            (Limit::Throughput(rate), Measure::Throughput) => (rate, format!("{rate} per second")),
-            (Limit::Gauge(value), y) if y.quantity() == "gauge" => (value as f64, value.to_string()),
-            _ => continue,
-        };
-        let point = |at: f64| {
-            if kind == Kind::Cdf { Point::new(value, at) } else { Point::new(at * end.as_seconds(), value) }
-        };
-        chart.series.push(Series::new(
-            format!("limit: {text}"),
-            Mark::Line(1),
-            BLACK,
-            [0.0, 1.0].map(point).into(),
-        ));
+    chart.series.extend(metrics.limits().iter().filter_map(|limit| limit_line(*limit, &y[0], kind, end)));
+    if y[0].quantity() != "gauge"
+        && let Some(types) = metrics.selected_types()
+    {
+        chart.series.push(Series::note(format!("operations: {}", types.join(", "))));
     }
-    let types = metrics.selected_types().filter(|_| y[0].quantity() != "gauge");
-    chart.series.extend(types.map(|types| Series::note(format!("operations: {}", types.join(", ")))));
     chart.add_aliases(y, &metrics.words);
     chart.scopes[0].variables = variables.clone();
-    chart.captions.extend(alone.method(&it).filter(|_| durations.is_none()));
+
+    if durations.is_none() {
+        chart.captions.extend(alone.method(&it));
+    }
     chart.captions.extend(alone.availability(&it));
     if !has_points {
         chart.captions.extend(alone.unfinished(&it));
     }
     chart.captions.extend(alone.cautions(&it));
     draw(chart, &it.plot, name, title)
+}
+
+/// Returns the line of a limit, if that is one of the measure `y`.
+fn limit_line(limit: Limit, y: &Measure, kind: Kind, end: Time) -> Option<Series> {
+    let (value, text) = match (limit, y) {
+        (Limit::Latency(span), _) if y.quantity() == "latency" => (span.as_secs_f64(), format_span(span)),
+        (Limit::Availability(share), Measure::Availability) => {
+            (share, format!("{} %", significant(share * 100.0, 9)))
+        }
+        (Limit::Throughput(rate), Measure::Throughput) => (rate, format!("{rate} per second")),
+        (Limit::Gauge(value), _) if y.quantity() == "gauge" => (value as f64, value.to_string()),
+        _ => return None,
+    };
+    let points = match kind {
+        Kind::Cdf => vec![Point::new(value, 0.0), Point::new(value, 1.0)],
+        _ => vec![Point::new(0.0, value), Point::new(end.as_seconds(), value)],
+    };
+    Some(Series::new(format!("limit: {text}"), Mark::Line(1), BLACK, points))
 }
 
 fn distribution(metrics: &Metrics) -> Chart {
@@ -189,7 +198,8 @@ fn by_window(metrics: &Metrics, y: &[Measure], end: Time, window: Duration, basi
     };
     let (column, unit) = time_column(y);
     let mut csv = format!("{}window_start_s,{column}\n", if lines.len() > 1 { first } else { "" });
-    let (mut series, mut has_gap) = (Vec::new(), false);
+    let mut series = Vec::new();
+    let mut has_gap = false;
     for (index, (name, metrics, measure)) in lines.iter().enumerate() {
         let windows = measure.by_window(metrics, end, window);
         let csv_name = if sides.is_empty() { measure.short_label() } else { name.clone() };
@@ -204,7 +214,9 @@ fn by_window(metrics: &Metrics, y: &[Measure], end: Time, window: Duration, basi
             steps(windows.iter().map(|&(start, value)| (start, (start + window).min(end), value.into())));
         series.push(Series::new(name, Mark::Line(0), line_colour(index, lines.len()), points));
     }
-    series.extend(has_gap.then(|| Series::note(gap(&y[0]))));
+    if has_gap {
+        series.push(Series::note(gap(&y[0])));
+    }
 
     let time = Quantity::time("time", end.as_seconds());
     let mut chart = Chart::new(time, Quantity::of(y, basis, &metrics.words), series, csv);
@@ -217,10 +229,12 @@ fn gauges(metrics: &Metrics, y: &[Measure], end: Time) -> Result<Chart, PlotErro
     let totals = metrics.totals();
     let y = each_named(y, &Vec::from_iter(totals.keys().copied()))?;
     let end = totals.values().filter_map(|gauge| Some(gauge.steps().last()?.0)).fold(end, Time::max);
-    let (mut series, mut csv) = (Vec::new(), "gauge,from_s,value\n".to_string());
+    let mut series = Vec::new();
+    let mut csv = "gauge,from_s,value\n".to_string();
     for (index, gauge) in y.iter().enumerate() {
         let name = gauge.csv_label();
-        let (mut points, mut before) = (vec![Point::new(0.0, 0.0)], 0.0);
+        let mut points = vec![Point::new(0.0, 0.0)];
+        let mut before = 0.0;
         for &(time, value) in totals[&*name].steps() {
             let _ = writeln!(csv, "{},{},{value}", csv_cell(&name), time.as_seconds());
             points.extend([before, value as f64].map(|value| Point::new(time.as_seconds(), value)));

@@ -6,6 +6,8 @@ use std::sync::LazyLock;
 
 /// The type size of everything but the title and the labels of faults.
 pub(super) const EM: i32 = 20;
+/// The height of a line of text.
+pub(super) const ROW: i32 = 26;
 
 /// DejaVu Sans 2.37; see `DejaVuSans-LICENSE.txt`.
 static FONT: LazyLock<FontRef<'static>> =

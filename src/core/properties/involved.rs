@@ -26,11 +26,8 @@ impl Reason {
         let ask = || caught(|| property.ask(&mut memory.clone(), world)).ok()?.err();
         let with_ids = ask()?;
         let (with_names, nodes) = Names::of(world).mentions(ask);
-        Some(Reason {
-            with_ids,
-            with_names: with_names?,
-            nodes: nodes.into_iter().map(NodeId::new).collect(),
-        })
+        let nodes = nodes.into_iter().map(NodeId::new).collect();
+        Some(Reason { with_ids, with_names: with_names?, nodes })
     }
 }
 
@@ -55,9 +52,10 @@ pub(crate) fn needed(property: &Property<'_>, memory: &Memory, world: &World) ->
     }
     for node in world.ids() {
         let without = smallest.without(node);
-        match is_violated(&without) {
-            true => smallest = without,
-            false => needed.extend([node]),
+        if is_violated(&without) {
+            smallest = without;
+        } else {
+            needed.insert(node);
         }
     }
     needed

@@ -65,8 +65,8 @@ type OnViolation<'o> = &'o dyn Fn(Checked, &World);
 struct Judged<'j> {
     property: &'j Property<'j>,
     memory: Memory,
-    /// The time of the first violation if the property must always hold, and otherwise the time at which it first held.
-    first: Option<Time>,
+    /// Whether an eventual or reachable property has held at some moment.
+    was_true: bool,
     /// The first violation, if it must always hold.
     breach: Option<Box<Breach>>,
     /// The process types that it has looked up, until it has found one.
@@ -82,6 +82,10 @@ struct Judged<'j> {
 }
 
 impl Judged<'_> {
+    fn is_violated(&self) -> bool {
+        self.breach.is_some() || matches!(self.decision, Some((Decision::Violated(..), _)))
+    }
+
     /// Notes the items and the relapses of a liveness property before its phase.
     fn follow(&mut self, world: &World, now: Time) {
         let Judged { property, memory, relapses, stopwatch, .. } = self;
@@ -107,7 +111,7 @@ impl<'j> Judge<'j> {
         let judged = |property: &'j Property<'j>| Judged {
             property,
             memory: property.start(),
-            first: None,
+            was_true: false,
             breach: None,
             lookups: Lookups { found: !property.needs_types, ..Lookups::default() },
             decision: None,
@@ -136,9 +140,10 @@ impl<'j> Judge<'j> {
     pub(crate) fn healed_at(&self, healed: Time) -> Self {
         let mut judge = self.clone();
         if healed != self.healed {
-            (judge.healed, judge.settled) = (healed, false);
+            judge.healed = healed;
+            judge.settled = false;
             let eventual = judge.judged.iter_mut().filter(|it| it.property.when == When::EventuallyAfterHeal);
-            eventual.for_each(|it| it.first = None);
+            eventual.for_each(|it| it.was_true = false);
         }
         judge
     }
@@ -171,7 +176,7 @@ impl<'j> Judge<'j> {
 
     #[inline(never)]
     fn ask_each(&mut self, world: &World, now: Time, is_due: bool, asks_eventual: bool) -> bool {
-        let mut is_news = false;
+        let mut has_new_violation = false;
         for judged in &mut self.judged {
             if judged.property.skips(self.events) && !is_due {
                 // All eventual properties must be seen to hold together.
@@ -184,22 +189,22 @@ impl<'j> Judge<'j> {
                 continue;
             }
 
-            let Judged { property, memory, first, breach, lookups, stopwatch, .. } = judged;
+            let Judged { property, memory, was_true, breach, lookups, stopwatch, .. } = judged;
             let is_eventual = property.when == When::EventuallyAfterHeal;
-            let is_asked = if is_eventual { asks_eventual } else { first.is_none() };
+            let is_asked = if is_eventual { asks_eventual } else { !*was_true && breach.is_none() };
             if !is_asked {
                 continue;
             }
+
             let answer = stopwatch.time(property, world, || match lookups.found {
                 true => property.examine(memory, world),
                 false => record_lookups(lookups, || property.examine(memory, world)),
             });
             match answer {
                 Ok(()) if property.when == When::Always => {}
-                Ok(()) => _ = first.get_or_insert(now),
+                Ok(()) => *was_true = true,
                 Err(objection) if property.when == When::Always => {
-                    *first = Some(now);
-                    is_news = true;
+                    has_new_violation = true;
                     let breach = breach.insert(Box::new(breach_of_safety(objection, now)));
                     if let Some(on_violation) = self.on_violation {
                         on_violation(Checked::violated(&property.name, When::Always, *breach.clone()), world);
@@ -209,7 +214,7 @@ impl<'j> Judge<'j> {
                 Err(_) => {}
             }
         }
-        is_news
+        has_new_violation
     }
 
     pub(crate) fn events(&self) -> usize {
@@ -272,7 +277,9 @@ impl<'j> Judge<'j> {
 
     /// Changes the time of that verdict.
     pub(crate) fn backdate(&mut self, index: usize, to: Time) {
-        self.judged[index].decision.iter_mut().for_each(|(_, at)| *at = to);
+        if let Some((_, at)) = &mut self.judged[index].decision {
+            *at = to;
+        }
     }
 
     /// Returns for each property why its decision is inconclusive.
@@ -296,7 +303,7 @@ impl<'j> Judge<'j> {
 
     /// Returns whether a property that must always hold is violated.
     pub(crate) fn has_violation(&self) -> bool {
-        self.judged.iter().any(|it| it.property.when == When::Always && it.first.is_some())
+        self.judged.iter().any(|it| it.breach.is_some())
     }
 
     /// Returns what each property remembers. A copy costs time, so those of liveness have none before their verdict.
@@ -310,10 +317,7 @@ impl<'j> Judge<'j> {
 
     /// Returns whether the property called `name` is known to be violated.
     pub(crate) fn is_violated(&self, name: &str) -> bool {
-        self.judged.iter().any(|Judged { property, first, decision, .. }| {
-            let is_unsafe = property.when == When::Always && first.is_some();
-            (is_unsafe || matches!(decision, Some((Decision::Violated(..), _)))) && property.name == name
-        })
+        self.judged.iter().any(|judged| judged.is_violated() && judged.property.name == name)
     }
 
     /// Returns whether all nodes but clients have been down since time zero.
@@ -336,31 +340,30 @@ impl<'j> Judge<'j> {
         never: &dyn Fn(bool) -> String,
     ) -> Vec<Checked> {
         let is_over = world.is_whole() && !cut;
-        let judged = |Judged { property, mut memory, first, breach, decision, .. }: Judged<'_>| {
-            let mut reached = property.when != When::Reachable || first.is_some();
-            let breach = match property.when {
-                When::Always => breach.map(|breach| *breach),
-                _ if property.liveness.is_some() => match decision {
-                    Some((Decision::Violated(origin, how), at)) => Some(Breach::new(origin, how, at)),
-                    Some((Decision::Holds, _)) => None,
-                    Some((Decision::Inconclusive(_), _)) | None => {
-                        reached = false;
-                        None
+        let mut checks = Vec::new();
+        for Judged { property, mut memory, was_true, breach, decision, .. } in self.judged {
+            let mut check = Checked::new(&property.name, property.when.into(), None);
+            match property.when {
+                When::Always => check.breach = breach,
+                When::Reachable => check.reached = was_true,
+                When::EventuallyAfterHeal if property.liveness.is_some() => match decision {
+                    Some((Decision::Holds, _)) => {}
+                    Some((Decision::Violated(origin, how), at)) => {
+                        check.breach = Some(Box::new(Breach::new(origin, how, at)))
                     }
+                    Some((Decision::Inconclusive(_), _)) | None => check.reached = false,
                 },
-                When::EventuallyAfterHeal if !self.settled && !is_over => {
-                    reached = false;
-                    None
+                When::EventuallyAfterHeal if self.settled => {}
+                When::EventuallyAfterHeal if !is_over => check.reached = false,
+                When::EventuallyAfterHeal => {
+                    if let Err(objection) = property.examine(&mut memory, world) {
+                        check.breach = Some(Box::new(breach_of_liveness(objection, never(was_true), now)));
+                    }
                 }
-                When::EventuallyAfterHeal if !self.settled => {
-                    let objection = property.examine(&mut memory, world).err();
-                    objection.map(|objection| breach_of_liveness(objection, never(first.is_some()), now))
-                }
-                When::EventuallyAfterHeal | When::Reachable => None,
-            };
-            Checked { reached, ..Checked::new(&property.name, property.when.into(), breach) }
-        };
-        self.judged.into_iter().map(judged).collect()
+            }
+            checks.push(check);
+        }
+        checks
     }
 }
 

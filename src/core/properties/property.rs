@@ -342,7 +342,9 @@ impl<'a> Property<'a> {
     /// Returns a property with the same condition, which it borrows.
     #[cfg(feature = "explorer")]
     pub(crate) fn borrowed(&self) -> Property<'_> {
-        let (name, part, start) = (self.name.clone(), self.part.clone(), self.start.clone());
+        let name = self.name.clone();
+        let part = self.part.clone();
+        let start = self.start();
         let holds = Box::new(|memory: &mut Memory, world: &World| self.examine(memory, world));
         Property { name, part, start, holds, needs_types: false, precondition: None, liveness: None, ..*self }
     }

@@ -121,7 +121,10 @@ impl Judgement {
 
         // The programs were stopped in the middle of a turn, so the end of the run proves nothing.
         if is_cancelled() {
-            checks.iter_mut().for_each(|check| (check.breach, check.reached) = (None, false));
+            for check in &mut checks {
+                check.breach = None;
+                check.reached = false;
+            }
         }
         Judgement { checks, story, evidence }
     }
@@ -144,10 +147,8 @@ impl Ending<'_> {
         let now = sim.now();
         let last_triggered = experiment.end.last_triggered(sim);
         let is_starting = sim.world().ready_at().is_none();
-        let healed = match is_starting {
-            true => now,
-            false => sim.quiet_from(planned_repair).max(last_triggered.unwrap_or(Time::ZERO)),
-        };
+        let quiet_from = sim.quiet_from(planned_repair).max(last_triggered.unwrap_or(Time::ZERO));
+        let healed = if is_starting { now } else { quiet_from };
 
         let lookups = judge.lookups();
         let servers_never_ran = judge.servers_never_ran();
@@ -216,17 +217,12 @@ fn never(end: End, sim: &Engine, healed: Time, held: bool) -> String {
             format!("the condition does not hold{together}, and nothing is pending")
         }
         End::Settled { within, .. } => {
-            format!(
-                "the condition does not hold{together} within {} of healing{NAMES_LIMIT}",
-                format_span(within)
-            )
+            let within = format_span(within);
+            format!("the condition does not hold{together} within {within} of healing{NAMES_LIMIT}")
         }
         End::At(_) => {
-            format!(
-                "the condition never held{together} after the last fault, from {} to {}",
-                healed.brief(),
-                sim.now().brief()
-            )
+            let interval = format!("from {} to {}", healed.brief(), sim.now().brief());
+            format!("the condition never held{together} after the last fault, {interval}")
         }
     };
     match sim.overload() {
@@ -243,7 +239,8 @@ fn judge_promise(
     healed: Time,
     skips_minimizing: bool,
 ) -> (Checked, Option<Inconclusive>) {
-    let (world, now) = (sim.world(), sim.now());
+    let world = sim.world();
+    let now = sim.now();
     let judge = |healed| promise.judge(seen, &Ended { world, now, healed, skips_minimizing });
     let verdict = |breach| Checked::new(promise.name(), CheckKind::History, breach);
     let unjudged = |why| (Checked { reached: false, ..verdict(None) }, Some(why));
@@ -293,8 +290,8 @@ impl Evidence {
             Some(_) if servers_never_ran && check.must_hold(When::Always) => {
                 Some(Lack::Precondition.because("all nodes but clients are down for the whole run"))
             }
-            _ => (!check.is_judged())
-                .then(|| undecided.get(index).cloned().flatten().unwrap_or_else(|| unrepaired(sim))),
+            _ if check.is_judged() => None,
+            _ => Some(undecided.get(index).cloned().flatten().unwrap_or_else(|| unrepaired(sim))),
         };
         Evidence {
             inconclusive: checks.iter().enumerate().map(inconclusive).collect(),

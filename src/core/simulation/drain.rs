@@ -4,6 +4,7 @@ use super::{Engine, Observed};
 use crate::base::caught::caught;
 use crate::base::node::NodeId;
 use crate::base::sorted::Map;
+use crate::base::time::Time;
 use crate::observe::metrics::{Drain, Metrics};
 use std::any::Any;
 
@@ -33,26 +34,31 @@ pub fn drain_unless(sim: &mut Engine, mut metrics: Metrics, is_stopped: &dyn Fn(
     metrics.ended(sim.now);
     metrics.drain = Some(Drain::default());
     metrics.regions = sim.regions_of_nodes();
-    let mut count = metrics.operations().len();
 
     sim.close_event_triggers();
-    let others = std::mem::take(&mut sim.observers);
-    sim.observers.push(Box::new(metrics));
-    let ran = caught(|| {
-        let last_unfinished =
-            |sim: &Engine, count| sim.observer_at(0).downcast_ref::<Metrics>()?.last_unfinished(count);
-        while let Some((index, overdue)) = last_unfinished(sim, count).filter(|_| !is_stopped()) {
-            count = index + 1;
-            if overdue < sim.now || !sim.step_before(overdue) {
-                return overdue.max(sim.now);
-            }
-        }
-        sim.now
-    });
+    let count = metrics.operations().len();
+    let others = std::mem::replace(&mut sim.observers, vec![Box::new(metrics)]);
+    let ran = caught(|| finish_operations(sim, count, is_stopped));
 
     let drained: Box<dyn Any> = std::mem::replace(&mut sim.observers, others).remove(0);
     let mut metrics: Metrics = *drained.downcast().expect("the metrics are the only observer");
     let until = *ran.as_ref().unwrap_or(&sim.now);
     metrics.drain = Some(Drain { until, panic: ran.err().map(|panic| panic.text) });
     metrics
+}
+
+/// Runs until each of the first `count` operations has an outcome or is overdue. Returns that time.
+fn finish_operations(sim: &mut Engine, mut count: usize, is_stopped: &dyn Fn() -> bool) -> Time {
+    loop {
+        let metrics =
+            sim.observer_at(0).downcast_ref::<Metrics>().expect("the metrics are the only observer");
+        let Some((index, overdue)) = metrics.last_unfinished(count) else { return sim.now };
+        if is_stopped() {
+            return sim.now;
+        }
+        if overdue < sim.now || !sim.step_before(overdue) {
+            return overdue.max(sim.now);
+        }
+        count = index + 1;
+    }
 }

@@ -78,47 +78,36 @@ impl<'a> NodeEnvironment<'a> {
         next_draw: NextDraw,
         observed: bool,
     ) -> Self {
-        let (wall_offset, monotonic_clock) = (world.wall_offset(node), world.monotonic_clock(node, now));
-        let (misled, key, draws) = (Cell::new(false), world.own_key(node), world.counters(node).draws);
-        let gain = world.gain(node);
         NodeEnvironment {
             node,
-            now,
-            wall_offset,
-            external,
-            host_faults: None,
-            pauses: None,
-            monotonic_clock,
-            gain,
-            misled,
-            random,
-            key,
-            draws,
+            wall_offset: world.wall_offset(node),
+            monotonic_clock: world.monotonic_clock(node, now),
+            key: world.own_key(node),
+            draws: world.counters(node).draws,
+            gain: world.gain(node),
             next_draw,
             observed,
-            compared: false,
-            traced: false,
-            is_rehearsal: false,
+            ..NodeEnvironment::of_no_node(now, random, external)
         }
     }
 
-    /// The environment of events that no node handles.
+    /// Returns the environment of events that no node handles.
+    #[inline(always)]
     pub(super) fn of_no_node(now: Time, random: &'a Random, external: &'a External) -> Self {
-        let (misled, key, next_draw) = (Cell::new(false), NodeKey::default(), NextDraw::default());
         NodeEnvironment {
             node: NodeId::new(0),
             now,
             wall_offset: Offset::default(),
             monotonic_clock: now,
+            gain: Offset::default(),
+            misled: Cell::new(false),
+            random,
             external,
             host_faults: None,
             pauses: None,
-            gain: Offset::default(),
-            misled,
-            random,
-            key,
+            key: NodeKey::default(),
             draws: 0,
-            next_draw,
+            next_draw: NextDraw::default(),
             observed: false,
             compared: false,
             traced: false,
@@ -214,13 +203,13 @@ impl Environment for NodeEnvironment<'_> {
     fn traced(&self) -> bool {
         self.traced
     }
-
     fn compared(&self) -> bool {
         self.compared
     }
     fn forecast(&self, forecast: &mut Forecast) {
         forecast.clocks = Some((self.monotonic_clock, [self.wall_offset, self.gain]));
-        (forecast.is_observed, forecast.is_search) = (self.observed, self.is_rehearsal);
+        forecast.is_observed = self.observed;
+        forecast.is_search = self.is_rehearsal;
         forecast.is_draining = self.is_draining();
         forecast.paused = self.paused();
         match &mut forecast.numbers {

@@ -1,4 +1,4 @@
-//! What the name of a column says about it. `words` splits a name, and `units` reads its unit.
+//! Infers the meaning of a column from its name. `words` splits a name, and `units` reads its unit.
 
 use super::units::{Unit, time_unit, unit_of_name};
 use super::words::{has_word, split_at_bracket, words};

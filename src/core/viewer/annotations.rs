@@ -1,4 +1,4 @@
-//! What the page of a run shows beside its events.
+//! The verdicts and explanations that the trace viewer shows beside the events of a run.
 
 use super::lesson::{Anomaly, Caption, Moment, Point, Task};
 use super::slider::Stop;

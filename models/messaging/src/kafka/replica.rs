@@ -21,7 +21,7 @@ pub struct Replica {
     leadership: Option<Leadership>,
 }
 
-/// What only a leader knows.
+/// The state that only a leader has.
 #[derive(Clone, Debug, Hash)]
 struct Leadership {
     /// The end of the log when the epoch began.
@@ -145,7 +145,8 @@ impl Replica {
         sockets: &mut Sockets<Message>,
         ctx: &mut Context<Broker>,
     ) {
-        let (partition, registration) = (self.partition, &self.registration);
+        let partition = self.partition;
+        let registration = &self.registration;
         let (Some(leadership), Some(last)) = (&mut self.leadership, records.last()) else {
             let leader = registration.leader;
             return sockets.answer(producer, Message::NotLeaderOrFollower { partition, leader }, ctx);
@@ -153,10 +154,13 @@ impl Replica {
         if acks == Acks::All && registration.isr.len() < self.options.min_insync_replicas {
             return sockets.answer(producer, Message::NotEnoughReplicas { partition }, ctx);
         }
+
         let sequence = last.id.operation;
-        let known = self.log.last_sequence(producer).filter(|_| is_idempotent);
-        records.retain(|record| Some(record.id.operation) > known);
+        if is_idempotent && let Some(known) = self.log.last_sequence(producer) {
+            records.retain(|record| record.id.operation > known);
+        }
         records.iter_mut().for_each(|record| record.leader_epoch = registration.leader_epoch);
+
         if acks == Acks::All {
             let end = self.log.end().offset + records.len() as Offset;
             leadership.purgatory.insert((end, producer, sequence));
@@ -180,7 +184,8 @@ impl Replica {
         sockets: &mut Sockets<Message>,
         ctx: &mut Context<Broker>,
     ) {
-        let (partition, leader_epoch) = (self.partition, self.registration.leader_epoch);
+        let partition = self.partition;
+        let leader_epoch = self.registration.leader_epoch;
         let Some(leadership) = &mut self.leadership else {
             let leader = self.registration.leader;
             return sockets.answer(from, Message::NotLeaderOrFollower { partition, leader }, ctx);
@@ -190,12 +195,10 @@ impl Replica {
         }
         if !self.log.contains(position) {
             let end = self.log.last_common(position);
-            return sockets.answer(
-                from,
-                Message::DivergingEpoch { partition, leader_epoch, position, end },
-                ctx,
-            );
+            let response = Message::DivergingEpoch { partition, leader_epoch, position, end };
+            return sockets.answer(from, response, ctx);
         }
+
         let is_follower = of_epoch.is_some();
         let end = self.log.end().offset;
         let last = leadership.fetches.insert(from, LastFetch { position, end, is_follower, waits: true });
@@ -243,8 +246,8 @@ impl Replica {
 
     /// Raises the high watermark to the end of the shortest log in sync, and answers those who wait for records.
     fn complete(&mut self, sockets: &mut Sockets<Message>, ctx: &mut Context<Broker>) {
-        let (partition, leader_epoch, end) =
-            (self.partition, self.registration.leader_epoch, self.log.end().offset);
+        let partition = self.partition;
+        let end = self.log.end().offset;
         let Some(Leadership { fetches, joining, purgatory, .. }) = &mut self.leadership else { return };
         let isr = &self.registration.isr;
         if isr.len() >= self.options.min_insync_replicas {
@@ -255,26 +258,26 @@ impl Replica {
                 self.high_watermark = followers().fold(end, Offset::min).max(self.high_watermark);
             }
         }
+
         let high_watermark = self.high_watermark;
-        let consumed = self.consumed.expect("it is set when an epoch begins");
         while let Some(&(offset, producer, sequence)) = purgatory.first()
             && offset <= high_watermark
         {
             purgatory.pop_first();
             sockets.answer(producer, Message::ProduceResponse { partition, sequence }, ctx);
         }
+
         for (&id, LastFetch { position, is_follower, waits, .. }) in fetches {
             let end = if *is_follower { end } else { high_watermark };
             if *waits && position.offset < end {
                 *waits = false;
-                let (position, records) = (*position, self.log.between(position.offset, end));
                 let response = Message::FetchResponse {
                     partition,
-                    leader_epoch,
-                    position,
-                    records,
+                    leader_epoch: self.registration.leader_epoch,
+                    position: *position,
+                    records: self.log.between(position.offset, end),
                     high_watermark,
-                    consumed,
+                    consumed: self.consumed.expect("it is set when an epoch begins"),
                 };
                 sockets.answer(id, response, ctx);
             }
@@ -293,12 +296,11 @@ impl Replica {
 
     /// Asks the leader for the next records. This also tells it which ones the follower has.
     pub(super) fn fetch(&mut self, sockets: &mut Sockets<Message>, ctx: &mut Context<Broker>) {
-        let (partition, position) = (self.partition, self.log.end());
-        if let Some(leader) = self.registration.leader {
-            let leader_epoch = Some(self.registration.leader_epoch);
-            sockets.request(leader, Message::Fetch { partition, leader_epoch, position }, ctx);
-            ctx.set_timer(BrokerTimer::Fetch(partition), self.options.replica_fetch_wait_max);
-        }
+        let Some(leader) = self.registration.leader else { return };
+        let partition = self.partition;
+        let leader_epoch = Some(self.registration.leader_epoch);
+        sockets.request(leader, Message::Fetch { partition, leader_epoch, position: self.log.end() }, ctx);
+        ctx.set_timer(BrokerTimer::Fetch(partition), self.options.replica_fetch_wait_max);
     }
 
     /// Returns whether an answer to a fetch is for this state of the log.

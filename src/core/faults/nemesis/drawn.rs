@@ -1,14 +1,18 @@
 //! The faults that a nemesis has generated for one seed.
 
+use super::Action;
 use super::kind::magnitude;
 use super::programs::adaptive::AdaptiveFault;
 use super::table::{self, Use};
-use super::{Action, AimedFault};
+use crate::base::node::NodeId;
 use crate::base::random::Random;
 use crate::base::time::Time;
 use crate::faults::fault::{Fault, FaultKind, FaultPlan};
 
-/// The faults that a nemesis has drawn.
+/// The range of the time of a fault during the start-up, in nanoseconds.
+const START_UP: (u64, u64) = (100_000, 2_000_000_000);
+
+/// The faults that a nemesis has generated.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Drawn {
     /// The faults without a target, and their repairs.
@@ -17,7 +21,7 @@ pub struct Drawn {
     pub(crate) before_start: FaultPlan,
     /// The faults with a target.
     pub(crate) aimed: Vec<AimedFault>,
-    /// The faults that can adapt to a run of programs. The timed ones are in the plan, too, until they are taken out.
+    /// The faults that can adapt to a run of programs. The timed ones are also in the plan at first.
     pub(super) adaptive_faults: Vec<AdaptiveFault>,
     /// One for each fault.
     pub origins: Vec<Origin>,
@@ -34,48 +38,78 @@ pub struct Origin {
     pub(crate) fault: Option<Fault>,
 }
 
+/// A fault whose node is determined when it happens, with the time of its repair.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct AimedFault {
+    pub(crate) at: Time,
+    pub(crate) until: Time,
+    /// The name of the target, such as `leader`.
+    pub(crate) target: String,
+    /// The fault as drawn, for `node`, which the target replaces.
+    pub(super) fault: Fault,
+    node: NodeId,
+}
+
+impl AimedFault {
+    /// Returns the fault if the target is `node`.
+    pub(crate) fn hitting(&self, node: NodeId) -> Fault {
+        self.fault.swapped(self.node, node)
+    }
+}
+
 impl Drawn {
-    /// Moves the faults of some seeds so that the first falls into the start-up. Returns whether this is such a seed.
+    /// Moves the faults of some seeds so that the first falls into the start-up. Returns whether it has.
     pub(crate) fn strike_start_up(&mut self, seed: u64) -> bool {
-        let first = self.plan.iter().find(|planned| planned.fault.kind() != Some(FaultKind::Threads));
-        let Some(first) =
-            first.or(self.plan.iter().next()).map(|it| it.at).filter(|_| table::strikes_start_up(seed))
-        else {
+        if !table::strikes_start_up(seed) {
             return false;
-        };
+        }
+
+        // Faults of threads begin at time zero, so they count only if there are no others.
+        let timed = self.plan.iter().find(|planned| planned.fault.kind() != Some(FaultKind::Threads));
+        let Some(first) = timed.or(self.plan.iter().next()).map(|planned| planned.at) else { return false };
+
         let random = Random::new(seed);
-        let at = magnitude(&mut Use::StartUp.stream(&random), 100_000, 2_000_000_000);
+        let at = magnitude(&mut Use::StartUp.stream(&random), START_UP.0, START_UP.1);
         let moved = |time: Time| time.min(Time::from_nanoseconds(at) + (time.max(first) - first));
         self.plan = self.plan.moved(moved);
-        self.origins
-            .iter_mut()
-            .filter(|it| it.fault.is_some())
-            .for_each(|origin| origin.at = moved(origin.at));
+        self.move_origins(moved);
         true
     }
 
-    /// Gives the faults that have waited for the end of the start-up their times in the run. The engine has taken their plan.
+    /// Shifts the faults that have waited for the end of the start-up to their times in the run.
     pub(crate) fn count_from(&mut self, ready: Time) {
-        let waited = self.origins.iter_mut().filter(|origin| origin.fault.is_some() && self.plan.is_empty());
-        waited.for_each(|origin| origin.at = ready + (origin.at - Time::ZERO));
+        // The engine takes the plan of faults that wait.
+        if self.plan.is_empty() {
+            self.move_origins(|at| ready + (at - Time::ZERO));
+        }
     }
 
-    pub(super) fn add(&mut self, at: Time, until: Time, fault: &Fault, action: &Action) {
-        action.companion.iter().for_each(|companion| companion.add(fault.nodes()[0], at, until, self));
+    /// Changes the recorded times of the faults without a target.
+    fn move_origins(&mut self, moved: impl Fn(Time) -> Time) {
+        for origin in self.origins.iter_mut().filter(|origin| origin.fault.is_some()) {
+            origin.at = moved(origin.at);
+        }
+    }
 
-        let (name, kind) = (action.to_string(), action.kind.fault());
-        self.origins.push(Origin { name, at, kind, fault: action.target.is_none().then(|| fault.clone()) });
-        match &action.target {
-            Some(target) => {
-                let (target, fault, node) = (target.clone(), fault.clone(), fault.nodes()[0]);
-                self.aimed.push(AimedFault { at, until, target, fault, node });
-            }
-            None => {
-                self.plan.add(at, fault.clone());
-                if let Some(repair) = fault.repair().filter(|_| !action.stays) {
-                    self.plan.add(until, repair);
-                }
-            }
+    /// Adds a fault of `action`, and its repair at `until`.
+    pub(super) fn add(&mut self, at: Time, until: Time, fault: &Fault, action: &Action) {
+        if let Some(companion) = &action.companion {
+            companion.add(fault.nodes()[0], at, until, self);
+        }
+
+        let origin = Origin { name: action.to_string(), at, kind: action.kind.fault(), fault: None };
+        if let Some(target) = action.target.clone() {
+            self.origins.push(origin);
+            self.aimed.push(AimedFault { at, until, target, fault: fault.clone(), node: fault.nodes()[0] });
+            return;
+        }
+
+        self.origins.push(Origin { fault: Some(fault.clone()), ..origin });
+        self.plan.add(at, fault.clone());
+        if !action.stays
+            && let Some(repair) = fault.repair()
+        {
+            self.plan.add(until, repair);
         }
     }
 }

@@ -10,6 +10,7 @@
 //! **Each seed uses a random subset of the kinds**, because some faults hide the bugs that others would reveal (Groce et
 //! al., "Swarm Testing", ISSTA 2012). Seeds 2n and 2n + 1 use complementary subsets, or both use all kinds.
 
+mod action;
 mod allowed;
 pub(crate) mod drawn;
 mod kind;
@@ -23,7 +24,7 @@ pub(crate) mod table;
 mod tolerance;
 
 pub(crate) use allowed::AllowedFaults;
-pub(crate) use drawn::{Drawn, Origin};
+pub(crate) use drawn::{AimedFault, Drawn, Origin};
 pub use kind::Kind;
 pub(crate) use kind::{SLOWEST, magnitude};
 pub(crate) use message_faults::MessageFaults;
@@ -36,13 +37,12 @@ pub(crate) use style::Style;
 pub use tolerance::{Assumption, Tolerance};
 
 use crate::base::node::NodeId;
-use crate::base::random::{Random, Stream};
-use crate::base::time::{Time, milliseconds, nanoseconds_of, seconds};
-use crate::faults::fault::{Fault, FaultKind};
-use kind::{DRIFTS, one_of};
+use crate::base::random::Random;
+use crate::base::time::{nanoseconds_of, seconds};
+use crate::faults::fault::FaultKind;
+use action::{Action, Group, SHORTEST, Victims};
 use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 use table::Use;
@@ -64,54 +64,6 @@ pub struct Nemesis {
     pub(crate) may_cut_power: bool,
     /// Whether [`without`](Self::without) has removed [`slow_links`].
     excludes_slow_links: bool,
-}
-
-/// A kind of fault.
-#[derive(Clone, Debug, PartialEq, Eq)]
-struct Action {
-    kind: Kind,
-    /// The name of its target, if it has one.
-    target: Option<String>,
-    /// The shortest and the longest span of a fault. `None` depends on the length of the plan.
-    lasting: Option<(Duration, Duration)>,
-    /// The average time between two faults. `None` depends on the length of the plan.
-    every: Option<Duration>,
-    /// The smallest and the largest drift of a clock, in parts per million.
-    drifts: (u64, u64),
-    group: Group,
-    /// The longest timeout of the nodes, if its faults are fitted to that, or else zero.
-    timeout: Duration,
-    /// Whether it is in a [long] run.
-    is_long: bool,
-    /// The nodes that it hits, if they are not those other than clients.
-    victims: Option<Victims>,
-    /// The grace periods of the nodes that do not have [`Fault::GRACE`].
-    graces: BTreeMap<NodeId, Duration>,
-    /// Its faults get no repair.
-    stays: bool,
-    /// The fault of DNS that comes with its kills or crashes in the current seed.
-    companion: Option<programs::lookups::Companion>,
-}
-
-/// How a kind of fault has come into a nemesis.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Group {
-    /// The user has named it.
-    Named,
-    /// It is a part of [`all`].
-    All,
-    /// It is a part of [`programs`], which chooses among its kinds by their weights.
-    Programs { weight: u64 },
-}
-
-/// The nodes to which a kind of fault is limited.
-#[derive(Clone, Debug, PartialEq, Eq)]
-struct Victims {
-    /// Empty for those of [`for_programs`].
-    name: String,
-    nodes: Vec<NodeId>,
-    /// The nodes from which a victim can be cut off, and the victims.
-    all: Vec<NodeId>,
 }
 
 /// Generates all faults of networks, processes and clocks, and slow disks. Start with this nemesis.
@@ -279,62 +231,20 @@ pub fn throttles() -> Nemesis {
     Nemesis::of(Kind::Throttles)
 }
 
-/// A fault whose node is determined when it happens, with the time of its repair.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct AimedFault {
-    pub(crate) at: Time,
-    pub(crate) until: Time,
-    /// The name of the target, such as `leader`.
-    pub(crate) target: String,
-    /// The fault as drawn, for `node`, which the target replaces.
-    fault: Fault,
-    node: NodeId,
-}
-
 /// Returns the name of a target in reports and tallies.
 pub(crate) fn describe_target(name: &str) -> String {
     format!("the target `{name}`")
 }
 
-impl AimedFault {
-    /// Returns the fault if the target is `node`.
-    pub(crate) fn hitting(&self, node: NodeId) -> Fault {
-        self.fault.swapped(self.node, node)
-    }
-}
-
-impl fmt::Display for Action {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Action { kind, target, victims, .. } = self;
-        match target
-            .as_ref()
-            .or(victims.as_ref().map(|victims| &victims.name).filter(|name| !name.is_empty()))
-        {
-            Some(target) => write!(f, "{kind}@{target}"),
-            None => write!(f, "{kind}"),
-        }
-    }
-}
-
 impl Nemesis {
     /// Returns a nemesis that draws one kind of fault for ten seconds.
     pub fn of(kind: Kind) -> Self {
-        let action = Action {
-            kind,
-            target: None,
-            lasting: None,
-            every: None,
-            drifts: DRIFTS,
-            group: Group::Named,
-            timeout: Duration::ZERO,
-            is_long: false,
-            victims: None,
-            graces: BTreeMap::new(),
-            stays: false,
-            companion: None,
-        };
+        Nemesis::of_group([(kind, Group::Named)])
+    }
+
+    fn of_group(kinds: impl IntoIterator<Item = (Kind, Group)>) -> Self {
         Nemesis {
-            actions: vec![action],
+            actions: kinds.into_iter().map(|(kind, group)| Action::new(kind, group)).collect(),
             until: seconds(10),
             has_end: false,
             horizon: Duration::ZERO,
@@ -344,22 +254,16 @@ impl Nemesis {
         }
     }
 
-    fn of_group(kinds: impl IntoIterator<Item = (Kind, Group)>) -> Self {
-        let of_kind = |(kind, group)| {
-            let mut nemesis = Nemesis::of(kind);
-            nemesis.actions[0].group = group;
-            nemesis
-        };
-        kinds.into_iter().map(of_kind).reduce(Nemesis::and).expect("a group has kinds")
-    }
-
     /// Combines two nemeses, which then act at the same time. The end is the later of those that [`until`](Self::until) has set.
     #[must_use]
     pub fn and(mut self, other: Nemesis) -> Self {
         self.actions.extend(other.actions);
         self.may_cut_power &= other.may_cut_power;
         self.excludes_slow_links |= other.excludes_slow_links;
-        (self.has_end, self.until) = (self.has_end, self.until).max((other.has_end, other.until));
+        if (other.has_end, other.until) > (self.has_end, self.until) {
+            self.has_end = other.has_end;
+            self.until = other.until;
+        }
         self
     }
 
@@ -381,31 +285,31 @@ impl Nemesis {
 
     /// Like [`without`](Self::without), but returns the problem.
     pub fn try_without(mut self, other: &Nemesis) -> Result<Self, String> {
-        let covers = |unwanted: &Action, action: &Action| match unwanted.kind {
-            Kind::Partitions => {
-                action.kind.fault() == FaultKind::Partition
-                    || action.kind == Kind::Losses && action.group == Group::All
-            }
-            kind => action.kind == kind && (unwanted.target.is_none() || action.target == unwanted.target),
-        };
-        // The losses may have gone with the partitions, and the power failures of `all` are a part of its crashes.
-        let has = |it: &Action| {
-            matches!(it.kind, Kind::Losses | Kind::PowerFailures) && self.has_all()
-                || self.actions.iter().any(|own| covers(it, own))
-        };
-        if let Some(absent) = other.actions.iter().find(|it| !has(it)) {
+        if let Some(absent) = other.actions.iter().find(|unwanted| !self.has(unwanted)) {
             return Err(format!("the nemesis has no {absent}"));
         }
-        self.may_cut_power &= other.actions.iter().all(|it| it.kind != Kind::PowerFailures);
+
+        self.may_cut_power &= other.actions.iter().all(|unwanted| unwanted.kind != Kind::PowerFailures);
         self.excludes_slow_links |= other.actions.iter().any(Action::slows_links);
-        self.actions.retain(|own| !other.actions.iter().any(|it| covers(it, own)));
-        if self.actions.is_empty() { Err("no kind of fault is left".to_string()) } else { Ok(self) }
+        self.actions.retain(|own| !other.actions.iter().any(|unwanted| unwanted.covers(own)));
+        if self.actions.is_empty() {
+            return Err("no kind of fault is left".to_string());
+        }
+        Ok(self)
+    }
+
+    /// Returns whether [`without`](Self::without) can remove `unwanted`.
+    fn has(&self, unwanted: &Action) -> bool {
+        // The losses of `all` may have gone with its partitions, and its power failures are among its crashes.
+        let is_implied = matches!(unwanted.kind, Kind::Losses | Kind::PowerFailures) && self.has_all();
+        is_implied || self.actions.iter().any(|own| unwanted.covers(own))
     }
 
     /// Sets the time at which the nemesis ends. The default is ten seconds, or a longer duration of the sweep.
     #[must_use]
     pub fn until(mut self, span: Duration) -> Self {
-        (self.until, self.has_end) = (span, true);
+        self.until = span;
+        self.has_end = true;
         self
     }
 
@@ -453,8 +357,8 @@ impl Nemesis {
             (1..1_000_000).contains(&parts_per_million),
             "max_drift({parts_per_million}): expected 1 to 999,999 parts per million"
         );
-        let most = u64::from(parts_per_million);
-        self.actions.iter_mut().for_each(|action| action.drifts = (most.div_ceil(4), most));
+        let max = u64::from(parts_per_million);
+        self.actions.iter_mut().for_each(|action| action.drifts = (max.div_ceil(4), max));
         self
     }
 
@@ -562,7 +466,7 @@ impl Nemesis {
         let splits_clients = splits_clients && self.actions.iter().any(|action| action.kind == Kind::Losses);
         for action in &mut nemesis.actions {
             if action.victims.is_none() && action.hits_clients(has_server_traffic, splits_clients) {
-                action.victims = Some(Victims { name: String::new(), nodes: all.clone(), all: all.clone() });
+                action.victims = Some(Victims::unnamed(&all));
             }
         }
         nemesis
@@ -570,10 +474,12 @@ impl Nemesis {
 
     /// Limits the crashes, kills and pauses of [`all`] to these nodes, if there are any.
     pub(crate) fn focus(&mut self, nodes: &[NodeId]) {
-        for action in self.actions.iter_mut().filter(|it| it.group == Group::All && !nodes.is_empty()) {
+        if nodes.is_empty() {
+            return;
+        }
+        for action in self.actions.iter_mut().filter(|action| action.group == Group::All) {
             if matches!(action.kind.fault(), FaultKind::Crash | FaultKind::Kill | FaultKind::Pause) {
-                let victims = || Victims { name: String::new(), nodes: nodes.to_vec(), all: nodes.to_vec() };
-                action.victims.get_or_insert_with(victims);
+                action.victims.get_or_insert_with(|| Victims::unnamed(nodes));
             }
         }
     }
@@ -598,140 +504,28 @@ impl Nemesis {
     pub(crate) fn draw(&self, random: &Random, nodes: &[NodeId]) -> Drawn {
         let mut drawn = Drawn::default();
         let whole = nanoseconds_of(self.until);
-        let place = |index: usize| {
-            let Action { kind, .. } = self.actions[index];
-            let earlier = self.actions[..index].iter().filter(|other| other.kind == kind).count();
-            table::place(kind, earlier)
-        };
-        let is_chosen = |index: &usize| table::is_in_subset(random.seed(), place(*index));
         let actions = programs::lookups::with_companions(&self.actions, random);
         programs::few::draw(&actions, random, whole, &mut drawn);
-        for action in actions.iter().filter(|action| action.kind == Kind::Stalls) {
-            programs::stalls::draw(action, random, nodes, self.until, &mut drawn);
+
+        let mut repeated = Vec::new();
+        for (index, action) in actions.iter().enumerate() {
+            if action.kind == Kind::Stalls {
+                programs::stalls::draw(action, random, nodes, self.until, &mut drawn);
+            } else if action.weight().is_none() {
+                let earlier = actions[..index].iter().filter(|other| other.kind == action.kind).count();
+                repeated.push((action, table::place(action.kind, earlier)));
+            }
         }
 
-        let is_repeated = |action: &Action| action.weight().is_none() && action.kind != Kind::Stalls;
-        let all = (0..self.actions.len()).filter(|index| is_repeated(&self.actions[*index]));
-        let chosen: Vec<usize> = all.clone().filter(is_chosen).collect();
-        for index in if chosen.is_empty() { all.collect() } else { chosen } {
-            let action @ Action { kind, .. } = &actions[index];
-            let mut stream = Use::Faults(place(index)).stream(random);
-            let mut time = 0;
-            while whole >= SHORTEST && !action.nodes(nodes).is_empty() {
-                time += action.pause(&mut stream, whole);
-                let (shortest, longest) = action.spans(whole);
-                let end = (time + magnitude(&mut stream, shortest, longest)).min(whole);
-                if time >= end {
-                    break;
-                }
-                let faults = action.faults(&mut stream, nodes);
-                if faults.is_empty() {
-                    break;
-                }
-                for (from, to) in kind.phases(&mut stream, time, end) {
-                    let (from, to) = (Time::from_nanoseconds(from), Time::from_nanoseconds(to));
-                    faults.iter().for_each(|fault| drawn.add(from, to, fault, action));
-                }
-                time = end;
-            }
+        // A seed whose subset is empty has all kinds.
+        let is_chosen = |(_, place): &(&Action, u64)| table::is_in_subset(random.seed(), *place);
+        if repeated.iter().any(is_chosen) {
+            repeated.retain(is_chosen);
+        }
+        for (action, place) in repeated {
+            action.repeat(&mut Use::Faults(place).stream(random), nodes, whole, &mut drawn);
         }
         drawn
-    }
-}
-
-/// Plans that are shorter than this many nanoseconds have no faults.
-const SHORTEST: u64 = 1_000;
-/// The largest number of faults of one kind in a plan, on average.
-const MOST_FAULTS: u64 = 100_000;
-
-impl Action {
-    fn slows_links(&self) -> bool {
-        self.kind == Kind::SlowLinks
-    }
-
-    fn hits_clients(&self, has_server_traffic: bool, splits_clients: bool) -> bool {
-        let is_of_all = self.group == Group::All;
-        match self.kind.fault() {
-            FaultKind::Loss | FaultKind::Duplication => true,
-            FaultKind::SlowLinks => !has_server_traffic || is_of_all,
-            FaultKind::Partition => !has_server_traffic || is_of_all && splits_clients,
-            FaultKind::Throttle => !has_server_traffic,
-            _ => false,
-        }
-    }
-
-    /// Returns its weight, if it is a part of [`programs`].
-    fn weight(&self) -> Option<u64> {
-        if let Group::Programs { weight } = self.group { Some(weight) } else { None }
-    }
-
-    /// Draws the time to the next fault.
-    fn pause(&self, stream: &mut Stream<'_>, whole: u64) -> u64 {
-        match self.every {
-            Some(every) => stream.between(1, 2 * nanoseconds_of(every).clamp(whole / MOST_FAULTS + 1, whole)),
-            // Long faults of all kinds at once would leave nothing of the system.
-            None if self.is_long => stream.between(1, whole / 4 * 3),
-            None => magnitude(stream, whole / 200, whole / 7),
-        }
-    }
-
-    /// Returns the shortest pause of a random walk. Without one, faults in succession would outlast the user's limit.
-    fn min_pause(&self, whole: u64) -> u64 {
-        if self.lasting.is_none() {
-            return 0;
-        }
-        self.every.map_or(whole, nanoseconds_of).min(whole / 200)
-    }
-
-    /// Returns how long a fault lasts at least and at most.
-    fn spans(&self, whole: u64) -> (u64, u64) {
-        match self.lasting {
-            Some((shortest, longest)) => (nanoseconds_of(shortest), nanoseconds_of(longest)),
-            None if self.is_long => self.long_spans(whole),
-            None => {
-                // A shorter termination would be a kill.
-                let shortest = match self.kind {
-                    Kind::Terminations => nanoseconds_of(seconds(1)).min(whole / 7),
-                    _ => nanoseconds_of(milliseconds(1)).min(whole / 50),
-                };
-                (shortest, self.beyond_timeout().clamp(whole / 7, whole / 2))
-            }
-        }
-    }
-
-    /// Returns a duration in which every timeout expires, or zero if it is not known.
-    fn beyond_timeout(&self) -> u64 {
-        3 * nanoseconds_of(self.timeout)
-    }
-
-    /// Draws faults that happen at the same time.
-    fn faults(&self, stream: &mut Stream<'_>, nodes: &[NodeId]) -> Vec<Fault> {
-        let mut faults = match &self.victims {
-            None => self.kind.draw(stream, nodes, self.drifts),
-            Some(Victims { nodes, .. }) if self.splits_victims() || self.kind == Kind::PowerFailures => {
-                self.kind.draw(stream, nodes, self.drifts)
-            }
-            Some(Victims { nodes, all, .. }) => {
-                let kind = if self.kind.hits_one_node() { self.kind } else { Kind::Isolations };
-                let (victim, faults) = (one_of(nodes, stream), kind.draw(stream, all, self.drifts));
-                faults.iter().map(|fault| fault.swapped(fault.nodes()[0], victim)).collect()
-            }
-        };
-        if let [Fault::Terminate { node, grace }] = &mut faults[..] {
-            *grace = self.graces.get(node).copied().unwrap_or(*grace);
-        }
-        if let [Fault::SlowLinks { by, .. }] = &mut faults[..]
-            && self.beyond_timeout() > SLOWEST
-        {
-            *by = Duration::from_nanos(magnitude(
-                stream,
-                nanoseconds_of(milliseconds(1)),
-                self.beyond_timeout(),
-            ));
-        }
-
-        debug_assert!(faults.iter().all(|fault| self.permits(fault, nodes)), "{self} drew {faults:?}");
-        faults
     }
 }
 

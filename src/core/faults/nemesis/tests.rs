@@ -1,8 +1,8 @@
 //! Tests of the plans that each kind of nemesis draws.
 
 use super::*;
-use crate::faults::fault::FaultKind;
-use crate::faults::fault::FaultPlan;
+use crate::base::time::{Time, milliseconds};
+use crate::faults::fault::{Fault, FaultPlan};
 use std::collections::{BTreeMap, BTreeSet};
 
 fn nodes(count: usize) -> Vec<NodeId> {

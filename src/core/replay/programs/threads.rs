@@ -1,4 +1,6 @@
-//! Shrinks the faults of threads. A run has hundreds of stalls, and each moves all later ones, so they have a search of their own.
+//! Shrinks the faults of threads.
+//!
+//! A run has hundreds of stalls, and each moves all later ones, so they have a search of their own.
 
 use crate::base::node::NodeId;
 use crate::base::time::Time;
@@ -6,7 +8,7 @@ use crate::faults::fault::{Fault, Stall, ThreadFault};
 use crate::replay::shrink::{Mode, Options, Shrinking, Shrunk, Subject};
 use crate::run::case::{Case, Failure, FaultInterval};
 
-/// The runs that may fail to remove earlier stalls. Where these have set the stage for the last one, there is no end to trying.
+/// The max number of failed attempts to remove earlier stalls. If the last stall depends on them, all fail.
 const MAX_IN_VAIN: u32 = 24;
 /// The changes of an address that are tried: fewer syscalls, and more arrivals at its breakpoint.
 const NEARBY: [(u64, u32); 10] =
@@ -50,11 +52,12 @@ pub(in crate::replay) fn shrink(
     let mut shrunk = shrink_rest(Subject { run: &run, ..subject }, &search.rest, &left)?;
 
     let has_fewer = shrunk.case.items() < search.rest.items() || !shrunk.case.absent.is_empty();
-    (search.rest, search.failure) = (shrunk.case, shrunk.failure);
+    search.rest = shrunk.case;
+    search.failure = shrunk.failure;
     search.runs += shrunk.runs;
 
     shrunk.after.faults -= search.rest.faults.len();
-    if search.remove_restart() == Some(true) || has_fewer {
+    if search.remove_restart() || has_fewer {
         is_minimal = search.remove_earlier();
     }
 
@@ -100,7 +103,9 @@ impl Search<'_> {
         let failure = self.subject.spend(&joined(&rest, &threads), Mode::Full).failure;
 
         let Some(failure) = failure.filter(|it| it.is_like(&self.failure)) else { return false };
-        (self.rest, self.threads, self.failure) = (rest, threads, failure);
+        self.rest = rest;
+        self.threads = threads;
+        self.failure = failure;
         true
     }
 
@@ -126,11 +131,11 @@ impl Search<'_> {
         let Some((node, ThreadFault::Stall(last))) = self.threads.last().and_then(of_threads) else { return };
 
         for (fewer_syscalls, more_arrivals) in NEARBY {
-            let syscall = last
-                .syscall
-                .checked_sub(fewer_syscalls)
-                .filter(|_| more_arrivals == 0 || last.breakpoint.is_some());
-            let Some(syscall) = syscall.filter(|_| self.threads.len() > settings.len() + 1) else { continue };
+            let is_alone = self.threads.len() <= settings.len() + 1;
+            if is_alone || (more_arrivals > 0 && last.breakpoint.is_none()) {
+                continue;
+            }
+            let Some(syscall) = last.syscall.checked_sub(fewer_syscalls) else { continue };
 
             let breakpoint =
                 last.breakpoint.map(|(place, arrivals)| (place, arrivals.saturating_add(more_arrivals)));
@@ -141,16 +146,19 @@ impl Search<'_> {
 
     /// Removes pieces from before the last fault, large ones first. Returns whether it has tried each single fault.
     fn remove_earlier(&mut self) -> bool {
-        let (mut length, mut in_vain) = (self.threads.len().saturating_sub(1), 0);
+        let mut length = self.threads.len().saturating_sub(1);
+        let mut in_vain = 0;
         while length > 0 {
-            let (before, mut end) = (self.threads.len(), self.threads.len() - 1);
+            let before = self.threads.len();
+            let mut end = before - 1;
             while end > 0 {
                 if in_vain == MAX_IN_VAIN || self.is_stopped() {
                     return false;
                 }
                 let start = end.saturating_sub(length);
-                in_vain +=
-                    u32::from(!self.try_threads([&self.threads[..start], &self.threads[end..]].concat()));
+                if !self.try_threads([&self.threads[..start], &self.threads[end..]].concat()) {
+                    in_vain += 1;
+                }
                 end = start;
             }
             length = if length > 1 || self.threads.len() < before { length.div_ceil(2) } else { 0 };
@@ -164,26 +172,32 @@ impl Search<'_> {
         true
     }
 
-    /// A restart may matter only because it gives a program another schedule. Tries that schedule in the first start, without faults.
-    fn remove_restart(&mut self) -> Option<bool> {
-        let restarted = |interval: &FaultInterval| {
-            interval.until.and(interval.fault.repair()).filter(|it| matches!(it, Fault::Restart(_)))
+    /// Tries the schedule of the culprit's last start in its first start, without other faults. A restart may
+    /// matter only because it gives a program another schedule.
+    fn remove_restart(&mut self) -> bool {
+        if !self.rest.faults.iter().any(ends_with_restart) || self.is_stopped() {
+            return false;
+        }
+
+        let ran = (self.subject.run)(&joined(&self.rest, &self.threads), Mode::Listening);
+        let Some(node) = ran.failure.and_then(|failure| failure.origin.culprit) else { return false };
+        let own = Vec::from_iter(ran.heard.threads.iter().filter(|(other, _)| *other == node));
+        let Some(last_start) = own.iter().rposition(|(_, fault)| matches!(fault, ThreadFault::Schedule(_)))
+        else {
+            return false;
         };
-        self.rest.faults.iter().find_map(restarted).filter(|_| !self.is_stopped())?;
 
-        let whole = joined(&self.rest, &self.threads);
-        let ran = (self.subject.run)(&whole, Mode::Listening);
-        let node = ran.failure?.origin.culprit?;
-        let own =
-            Vec::from_iter(ran.heard.threads.iter().filter(|(other, _)| *other == node).map(|(_, it)| *it));
-        let last_start = own.iter().rposition(|fault| matches!(fault, ThreadFault::Schedule(_)))?;
-
-        let in_first_start = own[last_start..].iter().map(|fault| match *fault {
-            ThreadFault::Stall(stall) => ThreadFault::Stall(Stall { restarts: 0, ..stall }),
-            other => other,
-        });
         let mut threads = listed(&self.threads, &[]);
-        threads.extend(in_first_start.map(|fault| from_start((node, fault))));
-        Some(self.try_case(Case { faults: Vec::new(), ..self.rest.clone() }, threads))
+        for &&(_, mut fault) in &own[last_start..] {
+            if let ThreadFault::Stall(stall) = &mut fault {
+                stall.restarts = 0;
+            }
+            threads.push(from_start((node, fault)));
+        }
+        self.try_case(Case { faults: Vec::new(), ..self.rest.clone() }, threads)
     }
+}
+
+fn ends_with_restart(interval: &FaultInterval) -> bool {
+    interval.until.is_some() && matches!(interval.fault.repair(), Some(Fault::Restart(_)))
 }

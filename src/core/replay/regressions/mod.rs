@@ -91,8 +91,8 @@ impl Kept {
     /// If the case does not fit the scenario.
     pub fn new(experiment: &Experiment<'_>, case: &Case, property: &str) -> Result<Kept, Misfit> {
         let case = &with_triggers(experiment, case, property);
-        let (run, timeline, _) =
-            run_timed(experiment, &Trial { stop: Stop::At(property), ..Trial::case(case) })?;
+        let trial = Trial { stop: Stop::At(property), ..Trial::case(case) };
+        let (run, timeline, _) = run_timed(experiment, &trial)?;
         let violated = run.checks.into_iter().find(|check| check.name == property);
         Ok(Kept {
             property: one_line(property),
@@ -119,8 +119,9 @@ impl Kept {
         experiment: &Experiment<'_>,
         events: u64,
     ) -> Result<(Option<Again>, Tally), Misfit> {
-        let (run, timeline, tally) =
-            run_timed(experiment, &Trial { stop: Stop::AtFirst, ..Trial::case(&self.recorded()) })?;
+        let recorded = self.recorded();
+        let trial = Trial { stop: Stop::AtFirst, ..Trial::case(&recorded) };
+        let (run, timeline, tally) = run_timed(experiment, &trial)?;
         Ok((self.search(experiment, &run, &timeline, events)?, tally))
     }
 
@@ -152,20 +153,23 @@ impl Kept {
         if events == 0 {
             return Ok(None);
         }
+
         let mut unseen: Vec<&Anchor> = self.anchors().filter(|anchor| !timeline.has_name(anchor)).collect();
         let bounds = Bounds::of(experiment, &self.case, run.sim.world());
-        let (mut spent, mut number) = (0, 0);
+        let mut spent = 0;
+        let mut number = 0;
         while spent < events {
             let neighbour = Neighbour::new(self, &bounds, number);
             let mut case = if number == 0 { neighbour.anchored(timeline) } else { neighbour.unanchored() };
             for _ in 0..ROUNDS {
-                let limit = neighbour.limit(&case).filter(|_| is_always).unwrap_or(Time::MAX);
-                let (run, timeline, _) =
-                    run_timed(experiment, &Trial { stop: Stop::AtFirst, limit, ..Trial::case(&case) })?;
+                let limit = if is_always { neighbour.limit(&case).unwrap_or(Time::MAX) } else { Time::MAX };
+                let trial = Trial { stop: Stop::AtFirst, limit, ..Trial::case(&case) };
+                let (run, timeline, _) = run_timed(experiment, &trial)?;
                 let counts = |check: &&Checked| is_kept(&check.name) || check.must_hold(When::Always);
                 if let Some(check) = first_violated(run.checks.iter().filter(counts)) {
                     return Ok(Some(Again { case, check: check.clone() }));
                 }
+
                 spent += timeline.events + EVENTS_OF_SETUP;
                 unseen.retain(|anchor| !timeline.has_name(anchor));
                 let anchored = neighbour.anchored(&timeline);
@@ -183,10 +187,11 @@ impl Kept {
 /// Checks that the messages, timers and records of these anchors occur under some seed.
 fn check_names(experiment: &Experiment<'_>, mut anchors: Vec<&Anchor>) -> Result<(), Misfit> {
     for seed in 0..SAMPLES {
-        if !anchors.is_empty() {
-            let (_, timeline, _) = run_timed(experiment, &Trial::of(seed))?;
-            anchors.retain(|anchor| !timeline.has_name(anchor));
+        if anchors.is_empty() {
+            break;
         }
+        let (_, timeline, _) = run_timed(experiment, &Trial::of(seed))?;
+        anchors.retain(|anchor| !timeline.has_name(anchor));
     }
     let Some(Anchor { event, .. }) = anchors.first() else { return Ok(()) };
     let name = format!("{} `{}`", event.action.verb(), event.name);

@@ -18,6 +18,7 @@ use crate::run::Started;
 use crate::run::case::{Base, Case, FaultInterval};
 use crate::run::experiment::{Experiment, Trial};
 use crate::world::World;
+use std::ops::RangeInclusive;
 use std::time::Duration;
 
 /// The limits on the faults of neighbours.
@@ -36,30 +37,22 @@ pub(in crate::replay) struct Bounds {
 impl Bounds {
     /// Returns the smallest bounds that contain a case and the faults of some seeds.
     pub(in crate::replay) fn of(experiment: &Experiment<'_>, case: &Case, world: &World) -> Bounds {
-        let (mut intervals, mut end) = (case.faults.clone(), Time::ZERO);
+        let mut intervals = case.faults.clone();
+        let mut end = Time::ZERO;
         for seed in 0..SAMPLES {
-            let Ok(Started { sim, plan, drawn, healed }) =
-                Started::new(experiment, &Trial::of(seed), &mut |_| {})
-            else {
-                break;
-            };
-            intervals.extend(FaultInterval::of(&plan));
-            let server = sim.world().ids().find(|node| !sim.world().is_client(*node));
-            for (aimed, server) in drawn.aimed.iter().filter_map(|aimed| Some((aimed, server?))) {
-                intervals.push(FaultInterval {
-                    at: aimed.at,
-                    until: Some(aimed.until),
-                    fault: aimed.hitting(server),
-                });
-            }
-            end = end.max(healed);
+            let Ok(started) = Started::new(experiment, &Trial::of(seed), &mut |_| {}) else { break };
+            intervals.extend(intervals_of(&started));
+            end = end.max(started.healed);
         }
+
         let start = intervals.iter().map(|interval| interval.at).min().unwrap_or(Time::ZERO);
-        let (mut longest, mut partitioned) = (Map::new(), Set::new());
+        let mut longest = Map::new();
+        let mut partitioned = Set::new();
         for FaultInterval { at, until, fault } in intervals {
             let until = until.unwrap_or(at);
+            end = end.max(until);
             let known: &mut Duration = longest.entry(fault.kind()).or_default();
-            (*known, end) = ((until - at).max(*known), end.max(until));
+            *known = (until - at).max(*known);
             if let Fault::Partition(_) = fault {
                 partitioned.extend(fault.nodes());
             }
@@ -67,12 +60,22 @@ impl Bounds {
         Bounds { start, end, longest, partitioned, allowed: experiment.faults.allowed(world) }
     }
 
-    /// Returns whether a fault is neither too early, too late nor too long. One without a repair counts as an instant.
+    /// Returns whether a fault is neither too early, too late nor too long. One without a repair counts as an
+    /// instant.
     pub(in crate::replay) fn contain(&self, FaultInterval { at, until, fault }: &FaultInterval) -> bool {
         let until = until.unwrap_or(*at);
-        self.start <= *at
-            && until <= self.end
-            && self.longest.get(&fault.kind()).is_some_and(|longest| until - *at <= *longest)
+        let longest = self.longest.get(&fault.kind());
+        self.start <= *at && until <= self.end && longest.is_some_and(|longest| until - *at <= *longest)
+    }
+
+    /// Shortens a fault to fit. Returns `None` if it begins too late, or if its kind is unknown.
+    fn clip(&self, mut interval: FaultInterval) -> Option<FaultInterval> {
+        if interval.at > self.end {
+            return None;
+        }
+        let latest = self.end.min(interval.at + *self.longest.get(&interval.fault.kind())?);
+        interval.until = interval.until.map(|until| until.min(latest));
+        Some(interval)
     }
 
     /// Adds `node` to a side of a partition, to the first if `prefers_first`. An allowed partition stays allowed.
@@ -80,18 +83,29 @@ impl Bounds {
         let permits = |links: &Links| self.allowed.permits(&Fault::Partition(links.clone()));
         for is_first in [prefers_first, !prefers_first] {
             let mut wider = links.clone();
-            if is_first {
-                wider.from.push(node)
-            } else {
-                wider.to.push(node)
-            }
-
+            let side = if is_first { &mut wider.from } else { &mut wider.to };
+            side.push(node);
             if permits(&wider) || !permits(links) {
                 *links = wider;
                 return;
             }
         }
     }
+}
+
+/// Returns the faults of a seed. Those with a target hit the first server.
+fn intervals_of(started: &Started) -> Vec<FaultInterval> {
+    let mut intervals = FaultInterval::of(&started.plan);
+    let world = started.sim.world();
+    let Some(server) = world.ids().find(|node| !world.is_client(*node)) else { return intervals };
+    for aimed in &started.drawn.aimed {
+        intervals.push(FaultInterval {
+            at: aimed.at,
+            until: Some(aimed.until),
+            fault: aimed.hitting(server),
+        });
+    }
+    intervals
 }
 
 /// How a neighbour finds the occurrence that a fault or edit is anchored to.
@@ -120,6 +134,23 @@ impl Aim {
         };
         all.get(index.saturating_add_signed(self.shift)).copied()
     }
+
+    /// Moves a fault to its event. Returns `None` if the run lacks that.
+    fn fault(self, interval: &FaultInterval, anchor: &Anchor, timeline: &Timeline) -> Option<FaultInterval> {
+        // The remainder is not scaled, so that a fault a nanosecond after its event stays after it.
+        let offset = anchor.offset / 100 * self.percent as i64 + anchor.offset % 100;
+        let after = |occurrence: &Occurrence| occurrence.time.as_nanoseconds().saturating_add_signed(offset);
+        let found =
+            self.find(anchor, timeline, |other| after(other).abs_diff(interval.at.as_nanoseconds()))?;
+        Some(moved(interval, Time::from_nanoseconds(after(&found))))
+    }
+
+    /// Moves an edit to its message. Returns `None` if the run lacks that.
+    fn edit(self, edit: &Edit, anchor: &Anchor, timeline: &Timeline) -> Option<Edit> {
+        let found = self.find(anchor, timeline, |other| other.number.abs_diff(edit.address.number))?;
+        let kind = Some(anchor.event.kind().to_string()).filter(|name| !name.is_empty());
+        Some(Edit { address: Address { number: found.number, ..edit.address }, kind, ..edit.clone() })
+    }
 }
 
 /// A variation of a kept failure.
@@ -140,8 +171,8 @@ impl<'k> Neighbour<'k> {
     /// Returns the neighbour with this number. It depends on nothing else than the arguments.
     pub(super) fn new(kept: &'k Kept, bounds: &'k Bounds, number: u64) -> Self {
         let plain = Aim { by_ordinal: number == 0, shift: 0, percent: 100 };
-        let (case, aims) = (kept.case.clone(), vec![plain; kept.case.items()]);
-        let mut neighbour = Neighbour { kept, bounds, number, case, aims };
+        let aims = vec![plain; kept.case.items()];
+        let mut neighbour = Neighbour { kept, bounds, number, case: kept.case.clone(), aims };
         if number >= PLAIN {
             neighbour.vary(&mut Stream::new(&Random::new(kept.case.seed), Domain::Nemesis, number));
         }
@@ -156,30 +187,32 @@ impl<'k> Neighbour<'k> {
     /// Changes each aspect with a probability of its own, so that most neighbours differ in only a few.
     fn vary(&mut self, random: &mut Stream<'_>) {
         let case = &mut self.case;
-        let percent = |random: &mut Stream<'_>, one_in, low, high| match random.below(one_in) {
-            0 => random.between(low, high),
-            _ => 100,
-        };
-        let (tempo, by_ordinal) = (percent(random, 2, 60, 150), random.below(2) == 0);
+        let tempo = percent(random, 2, 60..=150);
+        let by_ordinal = random.below(2) == 0;
         for aim in &mut self.aims {
             let shift = if random.below(3) == 0 { random.between(0, 6) as isize - 3 } else { 0 };
-            *aim = Aim { by_ordinal, shift, percent: percent(random, 3, 1, 200) };
+            *aim = Aim { by_ordinal, shift, percent: percent(random, 3, 1..=200) };
         }
+
         for FaultInterval { at, until, .. } in &mut case.faults {
-            let lasting = until.map(|until| scaled(until - *at, tempo * percent(random, 2, 50, 200) / 100));
+            let lasting = until.map(|until| scaled(until - *at, tempo * percent(random, 2, 50..=200) / 100));
             *at = Time::ZERO + scaled(*at - Time::ZERO, tempo);
             *until = lasting.map(|lasting| *at + lasting);
         }
         for operations in case.operations.values_mut() {
-            let (mut before, mut now) = (Time::ZERO, Time::ZERO);
+            let mut previous = Time::ZERO;
+            let mut now = Time::ZERO;
             for (_, at) in operations {
-                now = now + scaled(*at - before, tempo * percent(random, 4, 50, 150) / 100);
-                (before, *at) = (*at, now.min(self.bounds.end.max(*at)));
+                now = now + scaled(*at - previous, tempo * percent(random, 4, 50..=150) / 100);
+                previous = *at;
+                *at = now.min(self.bounds.end.max(*at));
             }
         }
+
         // Shrinking has removed all slack. These give it back: the nodes, operations and delays of the scenario.
         if random.below(4) == 0 {
-            (case.absent, case.operations) = Default::default();
+            case.absent = Set::new();
+            case.operations = Map::new();
         }
         if random.below(4) == 0 && case.base != Base::Drawn {
             case.base = Base::Lossless;
@@ -201,69 +234,73 @@ impl<'k> Neighbour<'k> {
 
     /// Returns when a run of `case` has gone on long enough to violate a property that must always hold.
     pub(super) fn limit(&self, case: &Case) -> Option<Time> {
-        let time = self.kept.time.filter(|_| self.number >= PLAIN)?;
-        Some(case.faults.iter().map(|interval| interval.at).fold(time, Time::max) + time.since(Time::ZERO))
+        if self.number < PLAIN {
+            return None;
+        }
+        let time = self.kept.time?;
+        let last = case.faults.iter().map(|interval| interval.at).fold(time, Time::max);
+        Some(last + time.since(Time::ZERO))
     }
 
     /// Returns the case without regard to its anchors.
     pub(super) fn unanchored(&self) -> Case {
-        Case {
-            faults: self.bounded(self.case.faults.iter().cloned().map(Some).collect()),
-            ..self.case.clone()
-        }
+        let faults = self.case.faults.iter().cloned().map(Some).collect();
+        Case { faults: self.bounded(faults), ..self.case.clone() }
     }
 
     /// Returns the case with its faults and edits at the events of a similar run. A fault whose event did not occur is left
     /// out: it may have prevented that event, by being too early.
     pub(super) fn anchored(&self, timeline: &Timeline) -> Case {
         let (of_faults, of_edits) = self.aims.split_at(self.case.faults.len());
-        let fault = |((interval, anchor), aim): ((&FaultInterval, &Option<Anchor>), &Aim)| {
-            let Some(anchor) = anchor else { return Some(interval.clone()) };
-            // The remainder is not scaled, so that a fault a nanosecond after its event stays after it.
-            let offset = anchor.offset / 100 * aim.percent as i64 + anchor.offset % 100;
-            let after =
-                |occurrence: &Occurrence| occurrence.time.as_nanoseconds().saturating_add_signed(offset);
-            let found =
-                aim.find(anchor, timeline, |other| after(other).abs_diff(interval.at.as_nanoseconds()))?;
-            Some(moved(interval, Time::from_nanoseconds(after(&found))))
-        };
-        let faults = self.case.faults.iter().zip(&self.kept.faults).zip(of_faults).map(fault).collect();
-        let edit = |((edit, anchor), aim): ((&Edit, &Option<Anchor>), &Aim)| {
-            let Some(anchor) = anchor else { return Some(edit.clone()) };
-            let found = aim.find(anchor, timeline, |other| other.number.abs_diff(edit.address.number))?;
-            let kind = Some(anchor.event.kind().to_string()).filter(|name| !name.is_empty());
-            Some(Edit { address: Address { number: found.number, ..edit.address }, kind, ..edit.clone() })
-        };
+
+        let mut faults = Vec::new();
+        for ((interval, anchor), aim) in self.case.faults.iter().zip(&self.kept.faults).zip(of_faults) {
+            faults.push(match anchor {
+                Some(anchor) => aim.fault(interval, anchor, timeline),
+                None => Some(interval.clone()),
+            });
+        }
+
+        let mut edits = Vec::new();
+        for ((edit, anchor), aim) in self.case.edits.iter().zip(&self.kept.edits).zip(of_edits) {
+            edits.extend(match anchor {
+                Some(anchor) => aim.edit(edit, anchor, timeline),
+                None => Some(edit.clone()),
+            });
+        }
+
+        // Two edits can move to the same message, which takes only one.
         let mut taken = Set::new();
-        let edits = self.case.edits.iter().zip(&self.kept.edits).zip(of_edits).filter_map(edit);
-        let edits = edits.filter(|edit| taken.insert(edit.address)).collect();
+        edits.retain(|edit| taken.insert(edit.address));
         Case { faults: self.bounded(faults), edits, ..self.case.clone() }
     }
 
     /// Brings the faults within the bounds. A fault that began after the repair of another one still does: a protocol may
     /// tolerate only one at a time.
     fn bounded(&self, mut faults: Vec<Option<FaultInterval>>) -> Vec<FaultInterval> {
-        let (recorded, end) = (&self.kept.case.faults, self.bounds.end);
-        let mut order: Vec<usize> = (0..faults.len()).collect();
+        let recorded = &self.kept.case.faults;
+        let mut order = Vec::from_iter(0..faults.len());
         order.cold_sort_by_key(|index| recorded[*index].at);
+
         for (place, &index) in order.iter().enumerate() {
-            let is_before =
-                |other: &&usize| recorded[**other].until.is_some_and(|until| until <= recorded[index].at);
-            let repairs =
-                order[..place].iter().filter(is_before).filter_map(|other| faults[*other].as_ref()?.until);
-            let earliest = repairs.max().unwrap_or(Time::ZERO);
-            faults[index] = faults[index].take().and_then(|interval| {
-                let FaultInterval { at, until, fault } = moved(&interval, interval.at.max(earliest));
-                let latest = (at + *self.bounds.longest.get(&fault.kind())?).min(end);
-                (at <= end).then_some(FaultInterval {
-                    at,
-                    until: until.map(|until| until.min(latest)),
-                    fault,
-                })
-            });
+            let Some(interval) = faults[index].take() else { continue };
+            let mut at = interval.at;
+            for &other in &order[..place] {
+                if recorded[other].until.is_some_and(|until| until <= recorded[index].at)
+                    && let Some(FaultInterval { until: Some(repair), .. }) = faults[other]
+                {
+                    at = at.max(repair);
+                }
+            }
+            faults[index] = self.bounds.clip(moved(&interval, at));
         }
         faults.into_iter().flatten().collect()
     }
+}
+
+/// Samples a percentage from `range` in one of `one_in` cases. Returns 100 in the others.
+fn percent(random: &mut Stream<'_>, one_in: u64, range: RangeInclusive<u64>) -> u64 {
+    if random.below(one_in) == 0 { random.between(*range.start(), *range.end()) } else { 100 }
 }
 
 fn scaled(span: Duration, percent: u64) -> Duration {

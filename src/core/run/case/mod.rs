@@ -124,23 +124,28 @@ impl FaultInterval {
     /// Pairs the faults of a plan with their repairs. The result is in the order of the repairs, since repairs
     /// that are due at the same time happen in their order. Repairs without a fault are left out.
     pub fn of(plan: &FaultPlan) -> Vec<FaultInterval> {
-        let (mut intervals, mut open): (Vec<FaultInterval>, Vec<FaultInterval>) = (Vec::new(), Vec::new());
+        let mut intervals = Vec::new();
+        let mut open = Vec::new();
         for planned in plan.iter() {
-            let (at, fault) = (planned.at, planned.fault.normalized());
+            let at = planned.at;
+            let fault = planned.fault.normalized();
             if fault.kind().is_some() {
                 open.push(FaultInterval { at, until: None, fault });
                 continue;
             }
-            let ends = |interval: &mut FaultInterval| {
-                interval.fault.repair().as_ref() == Some(&fault)
-                    || fault == Fault::Heal && interval.fault.links().is_some()
-            };
-            let all = matches!(fault, Fault::Heal | Fault::SetClock(_));
-            let ended = open.extract_if(.., ends).take(if all { usize::MAX } else { 1 });
+
+            // Faults nest, so most repairs end only one.
+            let count = if matches!(fault, Fault::Heal | Fault::SetClock(_)) { open.len() } else { 1 };
+            let ended = open.extract_if(.., |interval| interval.is_ended_by(&fault)).take(count);
             intervals.extend(ended.map(|interval| FaultInterval { until: Some(at), ..interval }));
         }
         intervals.extend(open);
         intervals
+    }
+
+    fn is_ended_by(&self, repair: &Fault) -> bool {
+        let is_healed = *repair == Fault::Heal && self.fault.links().is_some();
+        is_healed || self.fault.repair().as_ref() == Some(repair)
     }
 }
 

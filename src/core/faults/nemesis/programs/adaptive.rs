@@ -20,6 +20,9 @@ const EXCHANGE: u64 = 4;
 const MAX_ORDINAL: u64 = 15;
 /// The range of the time from a moment to a fault that does not follow at once, in nanoseconds.
 const DELAYS: (u64, u64) = (30_000, 15_000_000);
+/// The moments that a fault can aim at. One in so many faults does.
+const MARKS_OF_LINKS: [(Mark, u64); 2] = [(Mark::Reconnect(None), 4), (Mark::Data, 3)];
+const MARKS_OF_DISKS: [(Mark, u64); 2] = [(Mark::Rename, 2), (Mark::Sync, 4)];
 
 /// The [fact](crate::process::Context::report_fact) that a program has done something at which a fault can be aimed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -70,7 +73,9 @@ impl Strike {
     /// Returns the faults and their repairs if they begin at this time.
     pub(crate) fn at(&self, at: Time) -> Drawn {
         let mut drawn = Drawn::default();
-        self.faults.iter().for_each(|fault| drawn.add(at, at + self.lasting, fault, &self.action));
+        for fault in &self.faults {
+            drawn.add(at, at + self.lasting, fault, &self.action);
+        }
         drawn
     }
 
@@ -178,17 +183,18 @@ impl AdaptiveFault {
     ) -> Option<AdaptiveFault> {
         let reach = strike.action.every.map_or(whole, nanoseconds_of).min(whole);
         let ends_process = matches!(strike.action.kind.fault(), FaultKind::Kill | FaultKind::Crash);
-        let of_links = [(Mark::Reconnect(None), 4), (Mark::Data, 3)];
-        let of_disks = [(Mark::Rename, 2), (Mark::Sync, 4)].into_iter().filter(|_| ends_process);
+        let of_disks: &[_] = if ends_process { &MARKS_OF_DISKS } else { &[] };
 
         let mut aims = Vec::new();
-        for (mark, one_in) in of_links.into_iter().chain(of_disks) {
+        for &(mark, one_in) in MARKS_OF_LINKS.iter().chain(of_disks) {
             if stream.below(one_in) == 0 {
                 aims.push(Aim::draw(mark, at, reach, stream));
             }
         }
-        let adapts = !aims.is_empty() || substitute.is_some();
-        adapts.then_some(AdaptiveFault { strike, substitute, aims, latest: at, is_timed: true })
+        if aims.is_empty() && substitute.is_none() {
+            return None;
+        }
+        Some(AdaptiveFault { strike, substitute, aims, latest: at, is_timed: true })
     }
 
     /// Draws a fault without a duration that happens at a reconnect or not at all.
@@ -200,7 +206,10 @@ impl AdaptiveFault {
 
     /// Returns the faults that suit the run so far.
     pub(crate) fn strike(&self, seen: &Seen) -> &Strike {
-        self.substitute.as_ref().filter(|_| !self.strike.can_have_effect(seen)).unwrap_or(&self.strike)
+        match &self.substitute {
+            Some(substitute) if !self.strike.can_have_effect(seen) => substitute,
+            _ => &self.strike,
+        }
     }
 
     /// Counts a moment. Returns the time until the faults begin, if it is an awaited one.
@@ -208,15 +217,19 @@ impl AdaptiveFault {
         if self.aims.iter().all(|aim| now < aim.from) || !self.strike(seen).hits(sighting) {
             return None;
         }
-        let mut begun = self.aims.iter_mut().filter(|aim| aim.from <= now);
-        let delay = begun.find_map(|aim| aim.count(sighting).then_some(aim.delay))?;
-        Some(delay.min(self.latest - now))
+        for aim in self.aims.iter_mut().filter(|aim| aim.from <= now) {
+            if aim.count(sighting) {
+                return Some(aim.delay.min(self.latest - now));
+            }
+        }
+        None
     }
 
     /// Leaves the current reconnect to another fault, and waits for the next.
     pub(crate) fn forget_reconnect(&mut self) {
         for aim in self.aims.iter_mut().filter(|aim| matches!(aim.mark, Mark::Reconnect(_))) {
-            (aim.mark, aim.count) = (Mark::Reconnect(None), 0);
+            aim.mark = Mark::Reconnect(None);
+            aim.count = 0;
         }
     }
 }
@@ -274,7 +287,8 @@ mod tests {
 
     #[test]
     fn each_moment_draws_faults_within_the_limits_of_the_nemesis() {
-        let (lasting, end) = (seconds(1)..=seconds(2), seconds(3));
+        let lasting = seconds(1)..=seconds(2);
+        let end = seconds(3);
         let nemesis = for_programs(&nodes()[..1], &nodes()[1..]).lasting(lasting.clone()).until(end);
         let allowed = AllowedFaults::new(Some(&nemesis), nodes()[..1].to_vec());
 

@@ -4,7 +4,7 @@ use crate::base::node::NodeId;
 use crate::base::random::Random;
 use crate::base::time::{Duration, Time};
 use crate::faults::fault::{Fault, ThreadFault};
-use crate::faults::nemesis::kind::Kind;
+use crate::faults::nemesis::kind::{Kind, one_of};
 use crate::faults::nemesis::table::{self, Use};
 use crate::faults::nemesis::{Action, Drawn, Nemesis};
 
@@ -29,7 +29,7 @@ pub(in crate::faults::nemesis) fn draw(
     }
 
     let stream = &mut Use::Faults(table::place(Kind::Stalls, 0)).stream(random);
-    let cpus = crate::faults::nemesis::one_of(&CPUS, stream);
+    let cpus = one_of(&CPUS, stream);
     for &node in action.nodes(servers) {
         let fault = ThreadFault::RandomStalls { lasting, seed: stream.below(1_000_000) };
         drawn.add(Time::ZERO, Time::ZERO + lasting, &Fault::Threads { node, fault }, action);
