@@ -73,7 +73,7 @@ fn lossy_scenarios() -> Vec<PathBuf> {
 }
 
 fn is_lossy(scenario: &Scenario) -> bool {
-    scenario.content.nemesis.is_some() && scenario.loses_messages()
+    scenario.content.nemesis.is_some() && f64::from(scenario.setup.link.loss_probability) > 0.0
 }
 
 /// Returns the settings of the batch that begins with `seed`, as `--set` takes them.

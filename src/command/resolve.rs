@@ -10,7 +10,7 @@ use netsplit_scenario::Models;
 use netsplit_scenario::internal::did_you_mean::{closest, unknown_for};
 use netsplit_scenario::internal::failure::file::is_failure;
 use netsplit_scenario::internal::file::overrides::Setting;
-use netsplit_scenario::internal::file::{Scenario, Source, shipped};
+use netsplit_scenario::internal::file::{Scenario, ScenarioFile, shipped};
 use netsplit_scenario::internal::following::with_following_times;
 use netsplit_scenario::internal::models::Registry;
 use netsplit_scenario::internal::short_forms::{of_model, with_short_keys, with_short_keys_as_written};
@@ -108,7 +108,7 @@ pub(crate) fn read(
     let typed = name.display().to_string();
     let (scenario, meaning) = match named {
         Named::Scenario(file) => {
-            let source = Source::read(&file)?;
+            let source = ScenarioFile::read(&file)?;
             let scenario = rules.apply(models, settings, &|settings| read_source(&source, settings))?;
             let meaning = format!("the scenario {}", scenario.name);
             (scenario, (file.file_stem() != name.file_stem()).then_some(meaning))
@@ -151,7 +151,7 @@ fn report_tables(scenario: &Scenario) {
 }
 
 /// Returns the scenario of a file after `settings`, and prints the warnings of Compose.
-fn read_source(source: &Source, settings: &[Setting]) -> Result<Scenario> {
+fn read_source(source: &ScenarioFile, settings: &[Setting]) -> Result<Scenario> {
     let mut warnings = Vec::new();
     let scenario = scenario_of(source, settings, &mut warnings);
     warnings.iter().for_each(|warning| warn_once(warning));

@@ -2,12 +2,12 @@
 
 use anyhow::Result;
 use netsplit_scenario::internal::file::overrides::Setting;
-use netsplit_scenario::internal::file::{Scenario, Source};
+use netsplit_scenario::internal::file::{Scenario, ScenarioFile};
 
 /// Returns the scenario of a file after `settings`.
 #[cfg(not(target_family = "wasm"))]
 pub(crate) fn scenario_of(
-    source: &Source,
+    source: &ScenarioFile,
     settings: &[Setting],
     warnings: &mut Vec<String>,
 ) -> Result<Scenario> {
@@ -18,7 +18,11 @@ pub(crate) fn scenario_of(
 }
 
 #[cfg(target_family = "wasm")]
-pub(crate) fn scenario_of(source: &Source, settings: &[Setting], _: &mut Vec<String>) -> Result<Scenario> {
+pub(crate) fn scenario_of(
+    source: &ScenarioFile,
+    settings: &[Setting],
+    _: &mut Vec<String>,
+) -> Result<Scenario> {
     // The services of a compose file are programs.
     if source.is_compose_file {
         netsplit_course::executable::check_platform()?;

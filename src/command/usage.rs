@@ -4,7 +4,6 @@ use crate::resolve::{Named, resolve};
 use crate::system::terminal::{program_name, quoted, say_aside};
 use clap::Command;
 use clap::error::{ContextKind, ErrorKind};
-use netsplit::simulation::page::Parameter;
 use netsplit_scenario::Models;
 use netsplit_scenario::internal::did_you_mean::{closest, unknown_for};
 use netsplit_scenario::internal::file::{Scenario, settable};
@@ -132,12 +131,12 @@ impl<'a> Line<'a> {
         if !flags_of(self.command).iter().any(|flag| flag == "--set") {
             return Vec::new();
         }
-        let parameters = self.words[self.depth..].iter().find_map(|word| self.parameters_of(word));
-        settable::keys(&parameters.unwrap_or_default())
+        let keys = self.words[self.depth..].iter().find_map(|word| self.keys_of(word));
+        keys.unwrap_or_else(|| settable::keys(Vec::new(), &[]))
     }
 
     /// Reads only plain scenarios: other files may ask a question, or start a program.
-    fn parameters_of(&self, name: &str) -> Option<Vec<Parameter>> {
+    fn keys_of(&self, name: &str) -> Option<Vec<String>> {
         let model = match resolve(self.models, Path::new(name)).ok()? {
             Named::Model(model) => self.models.find(model)?.clone(),
             Named::Scenario(file) if file.extension()? == "toml" => {
@@ -145,7 +144,8 @@ impl<'a> Line<'a> {
             }
             _ => return None,
         };
-        model.parameters(None).ok()
+        let names = model.parameters(None).ok()?.into_iter().map(|parameter| parameter.name);
+        Some(settable::keys(names.collect(), &model.values(None).ok()?))
     }
 
     /// Returns the flag that gives a key the value which follows `typed`.

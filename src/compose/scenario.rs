@@ -12,15 +12,15 @@ use netsplit::internal::report::shell;
 use netsplit::simulation::time::format_span;
 use netsplit_scenario::internal::did_you_mean::{closest, unknown};
 use netsplit_scenario::internal::file::overrides::Setting;
-use netsplit_scenario::internal::file::{Document, Scenario, Source, shipped};
+use netsplit_scenario::internal::file::{Document, Scenario, ScenarioFile, shipped};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use toml::{Table, Value};
 
-/// Returns the scenario of a source that [needs Compose](Source::needs_compose).
+/// Returns the scenario of a source that [needs Compose](ScenarioFile::needs_compose).
 ///
 /// It has `nodes` in the place of `compose`.
-pub fn read(source: &Source, settings: &[Setting], warnings: &mut Vec<String>) -> Result<Scenario> {
+pub fn read(source: &ScenarioFile, settings: &[Setting], warnings: &mut Vec<String>) -> Result<Scenario> {
     let file = shipped::shown(&source.path);
     let mut text = source.document(settings)?;
     let mut own = text.to_table();

@@ -2,7 +2,7 @@
 
 use crate::{project, read};
 use netsplit_scenario::internal::file::overrides::Setting;
-use netsplit_scenario::internal::file::{Scenario, Source};
+use netsplit_scenario::internal::file::{Scenario, ScenarioFile};
 use serde_json::{Value, json};
 use std::fs;
 use std::path::Path;
@@ -44,7 +44,7 @@ fn scenario(test: &str, scenario: &str, settings: &[&str]) -> Result<Scenario, S
     fs::write(directory.join("s.toml"), scenario).expect("a file");
     let settings: Vec<Setting> = settings.iter().map(|text| Setting::new("--set", text)).collect();
     let path = directory.join(if scenario.is_empty() { "c.json" } else { "s.toml" });
-    let scenario = Source::read(&path).and_then(|source| read(&source, &settings, &mut Vec::new()));
+    let scenario = ScenarioFile::read(&path).and_then(|source| read(&source, &settings, &mut Vec::new()));
     fs::remove_dir_all(&directory).expect("it was created");
     scenario.map_err(|error| format!("{error:#}"))
 }

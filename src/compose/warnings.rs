@@ -22,7 +22,7 @@ pub(crate) fn blind_spots(scenario: &Scenario) -> Vec<String> {
                  if it is a server: --set nodes.{name}.client=false"
             ));
         }
-        if node.may_be_test() {
+        if node.implied_check(name).is_some() {
             spots.push(format!(
                 "each run waits for {name} to end, and takes it for a load if its requests go on; \
                  set nodes.{name}.ends to true for a test, or to false"

@@ -14,7 +14,7 @@ use netsplit_host::{Host, KERNEL, Packet};
 use netsplit_scenario::internal::did_you_mean::unknown;
 use netsplit_scenario::internal::executables::{Ending, Executables};
 use netsplit_scenario::internal::file::Scenario;
-use netsplit_scenario::internal::models::{AnyModel, MakeSimulation, describe};
+use netsplit_scenario::internal::models::{AnyModel, MakeSimulation, ParameterValues, describe, values_of};
 use netsplit_scenario::internal::trust::{Boundary, Resource};
 use netsplit_scenario::parameters::Field;
 use serde::{Deserialize, Serialize};
@@ -171,6 +171,9 @@ impl AnyModel for Maelstrom {
     fn parameters(&self, scenario: Option<&Scenario>) -> Result<Vec<Parameter>> {
         Ok(describe(Parameters::read(scenario)?.fields()))
     }
+    fn values(&self, scenario: Option<&Scenario>) -> Result<ParameterValues> {
+        Ok(values_of(&Parameters::read(scenario)?.fields()))
+    }
     fn properties(&self, _: Option<&Scenario>) -> Vec<Property<'static>> {
         Test::default().properties()
     }
@@ -189,9 +192,6 @@ impl AnyModel for Maelstrom {
         })
     }
     fn runs_programs(&self) -> bool {
-        true
-    }
-    fn hides_ids(&self) -> bool {
         true
     }
     fn executables(&self, scenario: &Scenario) -> Option<Executables> {

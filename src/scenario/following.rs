@@ -61,7 +61,7 @@ struct Timers<'s> {
     scenario: &'s Scenario,
     settings: &'s [Setting],
     declared: Vec<Timer>,
-    /// The effective values of all parameters, by their paths in a scenario.
+    /// The effective values of all parameters.
     values: toml::Value,
 }
 
@@ -82,18 +82,14 @@ impl Short {
 impl<'s> Timers<'s> {
     fn of(model: &'s dyn AnyModel, scenario: &'s Scenario, settings: &'s [Setting]) -> Result<Timers<'s>> {
         let declared = model.timers(scenario)?;
-        let mut values = toml::Table::new();
-        if !declared.is_empty() {
-            let parameters = model.parameters(Some(scenario))?.into_iter();
-            let parameters = parameters.filter_map(|it| Some((it.name, it.value.parse().ok()?)));
-            values.insert("parameters".to_string(), toml::Table::from_iter(parameters).into());
-        }
-        Ok(Timers { model, scenario, settings, declared, values: values.into() })
+        let values = toml::Table::from_iter(model.values(Some(scenario))?).into();
+        Ok(Timers { model, scenario, settings, declared, values })
     }
 
     fn value_of(&self, key: &str) -> Option<Duration> {
         if key != DEADLINE {
-            return span_of(value_at(&self.values, &path_of(key, &Content::names()))?);
+            let path = path_of(key, &Content::names());
+            return span_of(value_at(&self.values, path.strip_prefix(&["parameters"])?)?);
         }
 
         // The timeout of an attempt extends the default.

@@ -2,8 +2,9 @@
 
 use crate::file::Scenario;
 use crate::model::Setup;
-use crate::models::{AnyModel, MakeSimulation, describe, with_nearest_servers};
+use crate::models::{AnyModel, MakeSimulation, ParameterValues, describe, with_nearest_servers};
 use crate::parameters::Field;
+use crate::parameters::reading::values_of;
 use anyhow::Result;
 use netsplit::check::{Promise, Property};
 use netsplit::internal::engine;
@@ -111,7 +112,7 @@ impl Protocol {
         (sim, definition)
     }
 
-    fn values(&self, scenario: Option<&Scenario>) -> Result<Values> {
+    fn read(&self, scenario: Option<&Scenario>) -> Result<Values> {
         let mut values = self.define(&Vec::new(), &Setup::default(), 0).1.defaults;
         if let Some(scenario) = scenario {
             scenario.read_parameters(fields(&mut values))?;
@@ -122,7 +123,7 @@ impl Protocol {
     /// Returns its own checks, and those that `netsplit::check` would add.
     fn checks(&self, scenario: Option<&Scenario>) -> Checks {
         // `simulation` reports invalid parameters.
-        let values = self.values(scenario).unwrap_or_default();
+        let values = self.read(scenario).unwrap_or_default();
         let (sim, Definition { mut checks, .. }) = self.define(&values, &self.setup(scenario), 0);
 
         let mut implied = engine::checks_with_defaults(&sim);
@@ -144,18 +145,19 @@ impl AnyModel for Protocol {
     }
 
     fn parameters(&self, scenario: Option<&Scenario>) -> Result<Vec<Parameter>> {
-        Ok(describe(fields(&mut self.values(scenario)?)))
+        Ok(describe(fields(&mut self.read(scenario)?)))
+    }
+
+    fn values(&self, scenario: Option<&Scenario>) -> Result<ParameterValues> {
+        Ok(values_of(&fields(&mut self.read(scenario)?)))
     }
 
     fn simulation(&self, scenario: Option<&Scenario>) -> Result<MakeSimulation> {
         let protocol = self.clone();
-        let values = self.values(scenario)?;
+        let values = self.read(scenario)?;
         let setup = self.setup(scenario);
         let make = Box::new(move |seed| Ok(protocol.define(&values, &setup, seed).0));
-        match scenario {
-            Some(scenario) => with_nearest_servers(scenario, make),
-            None => Ok(make),
-        }
+        with_nearest_servers(scenario, make)
     }
 
     fn properties(&self, scenario: Option<&Scenario>) -> Vec<Property<'static>> {

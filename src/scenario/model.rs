@@ -50,7 +50,7 @@ pub trait Model: Clone + Send + Sync + 'static {
     /// # Errors
     /// If two parameters contradict each other.
     #[allow(unused_variables)]
-    fn resolve(&self, parameters: &mut Self::Parameters, source: &Source<'_>) -> Result<(), String> {
+    fn resolve(&self, parameters: &mut Self::Parameters, given: &GivenKeys<'_>) -> Result<(), String> {
         Ok(())
     }
 
@@ -161,10 +161,10 @@ pub trait Model: Clone + Send + Sync + 'static {
     }
 }
 
-/// The scenario from which parameters were read, for [`Model::resolve`].
-pub struct Source<'s>(pub(crate) Option<&'s Scenario>);
+/// The keys that a scenario has set, for [`Model::resolve`].
+pub struct GivenKeys<'s>(pub(crate) Option<&'s Scenario>);
 
-impl Source<'_> {
+impl GivenKeys<'_> {
     /// Returns `defaults`, with the values of `table` for the keys of `client` that the scenario sets.
     ///
     /// `synonyms` has the keys of `client` that another parameter sets, too, each with that parameter.
@@ -182,9 +182,9 @@ impl Source<'_> {
     }
 }
 
-impl fmt::Debug for Source<'_> {
+impl fmt::Debug for GivenKeys<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Source").finish_non_exhaustive()
+        f.debug_struct("GivenKeys").finish_non_exhaustive()
     }
 }
 

@@ -4,7 +4,8 @@ use crate::did_you_mean::{is_same, unknown};
 use crate::executables::{Ending, Executables};
 use crate::file::Scenario;
 use crate::file::overrides::{Defaults, KnownModels, Setting};
-use crate::model::{Count, DEFAULT_LATENCY, Ended, Model, Setup, Source, Timer, Tolerance};
+use crate::model::{Count, DEFAULT_LATENCY, Ended, GivenKeys, Model, Setup, Timer, Tolerance};
+use crate::parameters::reading::values_of;
 use crate::parameters::{Field, Parameters, Zero};
 use crate::trust::Resource;
 use anyhow::{Error, Result, anyhow};
@@ -74,12 +75,19 @@ impl BugScenario for KnownBug {
 /// Makes the simulation of a scenario for a seed. Fails if a parameter is out of range.
 pub type MakeSimulation = Box<dyn Fn(u64) -> Result<Engine, String> + Sync>;
 
+/// The names and values of parameters, in the order of declaration. An absent option is left out.
+pub type ParameterValues = Vec<(String, toml::Value)>;
+
 /// A [`Model`] without its type parameters, or real programs in the place of one.
 pub trait AnyModel: Send + Sync {
     fn name(&self) -> &'static str;
     fn about(&self) -> &'static str;
     /// Describes the parameters with their values in a scenario, or else with their defaults.
     fn parameters(&self, scenario: Option<&Scenario>) -> Result<Vec<Parameter>>;
+    /// Returns the same values for decisions, which do not read the text of a description.
+    fn values(&self, _: Option<&Scenario>) -> Result<ParameterValues> {
+        Ok(Vec::new())
+    }
     /// Reads the parameters of a scenario. Without one, all parameters have their defaults.
     fn simulation(&self, scenario: Option<&Scenario>) -> Result<MakeSimulation>;
     fn properties(&self, scenario: Option<&Scenario>) -> Vec<Property<'static>>;
@@ -149,16 +157,12 @@ pub trait AnyModel: Send + Sync {
     fn offered_load(&self, _: &Scenario) -> Option<f64> {
         None
     }
-    /// Returns whether the nodes are real programs, which cannot be copied.
+    /// Returns whether the nodes are real programs, which cannot be copied. Reports never call them `n0`.
     fn runs_programs(&self) -> bool {
         false
     }
     /// Returns whether some seed must exercise each of its checks, as under `netsplit::check`.
     fn needs_evidence(&self) -> bool {
-        false
-    }
-    /// Returns whether reports call its nodes only by their names, and never `n0`.
-    fn hides_ids(&self) -> bool {
         false
     }
     /// Returns a line about the output of each node, which shows that a run has tested something.
@@ -325,8 +329,11 @@ impl Defaults for Arc<dyn AnyModel> {
     fn model(&self) -> &'static str {
         self.name()
     }
-    fn values(&self, scenario: Option<&Scenario>) -> Result<Vec<Parameter>> {
-        self.parameters(scenario)
+    fn parameter_names(&self) -> Vec<String> {
+        self.parameters(None).into_iter().flatten().map(|parameter| parameter.name).collect()
+    }
+    fn values_in(&self, scenario: &Scenario) -> Result<toml::Table> {
+        Ok(self.values(Some(scenario))?.into_iter().collect())
     }
     fn delay(&self) -> Distribution {
         self.setup(None).link.delay
@@ -342,11 +349,11 @@ pub fn describe(fields: Vec<Field<'_>>) -> Vec<Parameter> {
 fn read<M: Model>(model: &M, scenario: Option<&Scenario>) -> Result<M::Parameters> {
     // The hint for an unknown key lists the keys of the complete defaults.
     let mut parameters = M::Parameters::default();
-    model.resolve(&mut parameters, &Source(None)).map_err(Error::msg)?;
+    model.resolve(&mut parameters, &GivenKeys(None)).map_err(Error::msg)?;
 
     if let Some(scenario) = scenario {
         scenario.read_parameters(parameters.fields())?;
-        model.resolve(&mut parameters, &Source(Some(scenario))).map_err(Error::msg)?;
+        model.resolve(&mut parameters, &GivenKeys(Some(scenario))).map_err(Error::msg)?;
     }
     Ok(parameters)
 }
@@ -363,6 +370,9 @@ impl<M: Model> AnyModel for M {
     }
     fn parameters(&self, scenario: Option<&Scenario>) -> Result<Vec<Parameter>> {
         Ok(describe(read(self, scenario)?.fields()))
+    }
+    fn values(&self, scenario: Option<&Scenario>) -> Result<ParameterValues> {
+        Ok(values_of(&read(self, scenario)?.fields()))
     }
     fn zero_of(&self, key: &str) -> Option<Zero> {
         M::Parameters::default().fields().iter().find_map(|field| field.zero_of(key))
@@ -437,18 +447,16 @@ impl<M: Model> AnyModel for M {
         let parameters = read(self, scenario)?;
         let setup = self.setup(scenario);
         let make = Box::new(move |seed| model.simulation(&parameters, &setup, seed).map(Engine::from));
-        match scenario {
-            Some(scenario) => with_nearest_servers(scenario, make),
-            None => Ok(make),
-        }
+        with_nearest_servers(scenario, make)
     }
 }
 
 /// Applies `topology.nearest` to the simulations of `make`.
-pub(crate) fn with_nearest_servers(scenario: &Scenario, make: MakeSimulation) -> Result<MakeSimulation> {
-    if !scenario.uses_nearest_servers() {
-        return Ok(make);
-    }
+pub(crate) fn with_nearest_servers(
+    scenario: Option<&Scenario>,
+    make: MakeSimulation,
+) -> Result<MakeSimulation> {
+    let Some(scenario) = scenario.filter(|scenario| scenario.uses_nearest_servers()) else { return Ok(make) };
     if make(scenario.content.seed).is_ok_and(|mut sim| !engine::try_use_nearest_servers(&mut sim)) {
         let problem = "nearest has no effect: expected a model whose clients can ask any server, such as dynamo, \
                        and regions for both in `place`";

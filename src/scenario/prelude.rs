@@ -22,7 +22,7 @@ macro_rules! define_scenario {
         /// Begins a test of a model or a `protocol`, or of the model, the built-in scenario or the file with this name.
         #[track_caller]
         pub fn scenario(subject: impl $crate::test::Subject) -> $crate::test::Scenario {
-            $crate::test::Scenario::new(subject.named($models))
+            subject.into_test($models)
         }
     };
 }

@@ -138,15 +138,10 @@ impl Runner {
     pub fn new(models: &Models, scenario: impl Into<Arc<Scenario>>) -> Result<Runner> {
         let scenario = scenario.into();
         let model = models.of(&scenario)?;
-        Runner::of_model(&model, &scenario)
+        Runner::of_test(&model, &scenario, Vec::new(), None)
     }
 
-    /// Checks a scenario against a model.
-    pub fn of_model(model: &Arc<dyn AnyModel>, scenario: &Arc<Scenario>) -> Result<Runner> {
-        Runner::of_test(model, scenario, Vec::new(), None)
-    }
-
-    /// Like [`of_model`](Self::of_model), with the properties of a Rust test, and the check that it expects to fail.
+    /// Checks a scenario against a model, with the properties of a Rust test, and the check that it expects to fail.
     pub(crate) fn of_test(
         model: &Arc<dyn AnyModel>,
         scenario: &Arc<Scenario>,
@@ -473,7 +468,7 @@ impl Runner {
         }
         let end = sim.now();
         let mut recording = recording.map(|recording| sim.observer(recording).clone()).unwrap_or_default();
-        if self.model.hides_ids() {
+        if self.model.runs_programs() {
             recording.hide_ids();
         }
         let others =
@@ -624,7 +619,7 @@ impl Finished {
     }
 
     /// Returns why the run has not exercised a check.
-    pub fn inconclusive(&self, check: &Checked) -> Option<&str> {
+    pub(crate) fn inconclusive(&self, check: &Checked) -> Option<&str> {
         match self.verdict(check) {
             Verdict::Inconclusive(unjudged) => Some(&unjudged.why),
             _ => None,

@@ -1,7 +1,5 @@
 //! The short forms that the command and Rust tests accept: a model in the place of a scenario, and short names of keys.
 
-pub use crate::did_you_mean::is_same;
-
 use crate::file::nodes::PROGRAMS;
 use crate::file::overrides::{KnownModels, SHORT_KEYS, Setting};
 use crate::file::{Scenario, shipped};

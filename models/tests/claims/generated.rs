@@ -3,8 +3,8 @@
 use crate::claim::{Claim, each_model, from_environment, run, runner};
 use netsplit::check::When;
 use netsplit::simulation::page::Parameter;
+use netsplit::simulation::role_of;
 use netsplit::simulation::time::{format_span, parse_span};
-use netsplit_scenario::internal::file::roles_of;
 use proptest::option::weighted;
 use proptest::prelude::*;
 use proptest::sample::select;
@@ -66,8 +66,8 @@ fn table(base: Table, entries: Vec<Entry>) -> BoxedStrategy<Table> {
 fn scenario(claim: &Claim) -> BoxedStrategy<Table> {
     let mut base = claim.scenario();
     let runner = runner(&base).expect("a built-in scenario is valid");
-    let sim = (runner.experiment.scenario)(0);
-    let roles: Vec<String> = roles_of(sim.world()).into_iter().map(str::to_string).collect();
+    let mut roles = Vec::from_iter(runner.names.iter().map(|name| role_of(name).to_string()));
+    roles.dedup();
 
     let described = runner.model.parameters(Some(&runner.scenario)).expect("its parameters are valid");
     let own = base.get("parameters").and_then(Value::as_table).cloned().unwrap_or_default();

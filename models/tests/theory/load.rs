@@ -4,9 +4,8 @@ use netsplit::internal::experiment::Trial;
 use netsplit::observe::metrics::{Metrics, Operation};
 use netsplit::simulation::time::{Duration, milliseconds};
 use netsplit_models::prelude::scenario;
-use netsplit_scenario::internal::runner::Observe;
+use netsplit_scenario::internal::runner::{Observe, Runner};
 use netsplit_tests::sample;
-use std::mem::ManuallyDrop;
 
 const OPERATIONS: u32 = 4_000;
 
@@ -89,7 +88,7 @@ impl System {
             "queue" => test.set("arrivals.exponential", interval),
             _ => test.set("client.arrivals.open.exponential", interval).set("client.timeout", "5s"),
         };
-        ManuallyDrop::new(test).runner().run(&Trial::of(1), &Observe::METRICS).unwrap().metrics
+        Runner::from(test).run(&Trial::of(1), &Observe::METRICS).unwrap().metrics
     }
 }
 

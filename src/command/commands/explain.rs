@@ -14,6 +14,7 @@ use netsplit::check::explain::{Comparison, Effort, Explanation, SingleFault};
 use netsplit::check::shrink::{Case, Failure, Options as Search};
 use netsplit::internal::experiment::End;
 use netsplit::internal::judge::Checked;
+use netsplit::internal::tally::Verdict;
 use netsplit::internal::{Partial, engine, explain_in_steps};
 use netsplit::plot::Drawing;
 use netsplit::simulation::time::{Time, seconds};
@@ -156,8 +157,10 @@ pub(crate) fn explain(models: &Models, options: &Options) -> Result<Exit> {
     let explanation = explanation?;
 
     say_heading(&scenario, runner.model.name(), &format!("seed {seed}"));
-    for check in finished.checks.iter().filter(|check| finished.inconclusive(check).is_some()) {
-        say_fitted(&format!("  inconclusive {}: {} ({})", check.when, check.name, finished.reason(check)));
+    for check in &finished.checks {
+        if let Verdict::Inconclusive(unjudged) = finished.verdict(check) {
+            say_fitted(&format!("  inconclusive {}: {} ({})", check.when, check.name, unjudged.why));
+        }
     }
     gaps::warn_of_unused_keys(&[(&runner, &finished.tally)]);
     for trigger in engine::describe_event_triggers(&(runner.experiment.scenario)(seed)) {

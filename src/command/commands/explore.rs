@@ -21,7 +21,7 @@ use netsplit::internal::judge::Checked;
 use netsplit::internal::timed::Obstacle;
 use netsplit_scenario::internal::failure::Counterexample;
 use netsplit_scenario::internal::file::Scenario;
-use netsplit_scenario::internal::models::BugScenario;
+use netsplit_scenario::internal::models::{BugScenario, Registry};
 use netsplit_scenario::internal::page::{page, whole};
 use netsplit_scenario::internal::runner::{Observe, Runner};
 use netsplit_scenario::{KnownBug, Models};
@@ -309,7 +309,8 @@ fn search(options: &Options, runner: &Runner, watch: &dyn Fn(&Progress) -> bool)
     if options.partitions > 0 && servers > MOST_SPLIT {
         bail!("--partitions: at most {MOST_SPLIT} nodes are supported, but {} has {servers}", scenario.file);
     }
-    let mut checks = Runner::of_model(model, scenario)?.experiment;
+    let models = Models::default().with_any(model.clone());
+    let mut checks = Runner::new(&models, scenario.clone())?.experiment;
     let (promises, at_end): (Vec<_>, Vec<_>) = checks.promises.into_iter().partition(Promise::holds_before);
     let mut left_out: Vec<String> = at_end.iter().map(|promise| promise.name().to_string()).collect();
     let reduces = !options.no_reduction && options.partitions == 0 && promises.is_empty();

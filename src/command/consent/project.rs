@@ -8,7 +8,7 @@ use anyhow::{Result, ensure};
 use netsplit_scenario::Models;
 use netsplit_scenario::internal::failure::file::{FailureFile, sources_of};
 use netsplit_scenario::internal::file::private::secrets_in;
-use netsplit_scenario::internal::file::{LARGEST_SCENARIO, Source, read_text_up_to};
+use netsplit_scenario::internal::file::{LARGEST_SCENARIO, ScenarioFile, read_text_up_to};
 use netsplit_scenario::internal::models::Registry;
 use netsplit_scenario::internal::trust::Resource;
 use std::collections::BTreeSet;
@@ -94,7 +94,7 @@ impl Grant {
         let keys = ["command", "image", "compose", "services", "include", "times"];
         ensure!(keys.iter().any(|key| text.contains(key)), "it reads no files");
 
-        let scenario = scenario_of(&Source::read(file)?, &[], &mut Vec::new())?;
+        let scenario = scenario_of(&ScenarioFile::read(file)?, &[], &mut Vec::new())?;
         let mut reads = models.of(&scenario)?.reads(&scenario)?;
         let has_same_programs = failure.runs_programs_of(&scenario, &reads);
         reads.extend(sources_of(&scenario, &reads)?);

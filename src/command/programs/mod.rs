@@ -9,6 +9,8 @@ mod recovery;
 
 use anyhow::{Context, Result};
 use netsplit::check::{Promise, Property};
+use netsplit::fault::FaultKind;
+use netsplit::nemesis::{Kind, Nemesis};
 use netsplit::simulation::page::Parameter;
 use netsplit::simulation::{Engine, NodeId, Simulation, World};
 use netsplit_course::executable::{check_platform, reads};
@@ -73,9 +75,6 @@ impl AnyModel for Programs {
         types.into_iter().map(netsplit_host::consistent).collect()
     }
     fn runs_programs(&self) -> bool {
-        true
-    }
-    fn hides_ids(&self) -> bool {
         true
     }
     fn printed(&self, world: &World) -> Vec<String> {
@@ -176,7 +175,7 @@ fn host(scenario: &Scenario, node: &NodeEntry, name: &str, index: usize) -> Resu
     if node.never_prints.is_some() || node.prints.is_some() || node.history.is_some() {
         host = host.with_checked_output();
     }
-    if scenario.tests_dns() {
+    if tests_dns(scenario) {
         host = host.dns_only();
     }
     if node.may_fail {
@@ -251,6 +250,16 @@ fn simulation(scenario: &Scenario) -> Result<MakeSimulation> {
         schedule.begin(&mut sim, shared);
         Ok(Engine::from(sim))
     }))
+}
+
+/// Returns whether a fault of a scenario, or a kind that its nemesis lists, changes the answers of DNS.
+fn tests_dns(scenario: &Scenario) -> bool {
+    let of_names =
+        [Kind::MissingNames, Kind::SlowLookups, Kind::UnansweredLookups, Kind::NewAddresses].map(Nemesis::of);
+    let mut written = scenario.content.faults.iter().filter_map(|entry| entry.get_ref().kind());
+    let listed = scenario.content.nemesis.iter().flat_map(|entry| &entry.get_ref().kinds).flatten();
+    written.any(|kind| matches!(kind, FaultKind::Dns | FaultKind::Readdress))
+        || listed.flat_map(|kind| &kind.get_ref().untargeted).any(|nemesis| of_names.contains(nemesis))
 }
 
 fn properties(scenario: &Scenario) -> Vec<Property<'static>> {

@@ -38,7 +38,7 @@ impl Starts {
             has_start_up: nodes.iter().any(|(_, node)| node.ready.is_some() || !node.after.is_empty()),
             declared_waits: nodes.iter().filter_map(|(_, node)| declared_wait(node)).sum(),
             spares_start_up: !strikes_start_up(scenario),
-            draws_call_time: scenario.content.nemesis.as_ref().is_some_and(|it| it.get_ref().has_default()),
+            draws_call_time: has_default_nemesis(scenario),
         }
     }
 
@@ -76,6 +76,12 @@ impl Starts {
         }
         node.ready.iter().map(sign).fold(host, Host::ready)
     }
+}
+
+fn has_default_nemesis(scenario: &Scenario) -> bool {
+    let Some(nemesis) = &scenario.content.nemesis else { return false };
+    let Some(kinds) = &nemesis.get_ref().kinds else { return true };
+    kinds.iter().any(|kind| kind.get_ref().untargeted.is_none())
 }
 
 /// The entry scripts of common images take a half-initialized volume for a complete one, and Compose does not repeat a failed job.

@@ -40,7 +40,7 @@ pub(crate) fn record(
 
     let recorded = |index: usize| {
         let mut recording = run.sim.observer(observed).get(index, run.sim.now())?;
-        if runner.model.hides_ids() {
+        if runner.model.runs_programs() {
             recording.hide_ids();
         }
         Some(recording)

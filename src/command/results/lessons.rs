@@ -1,8 +1,8 @@
 //! Finds lessons by name and by scenario.
 
 use netsplit_scenario::Models;
+use netsplit_scenario::internal::did_you_mean::is_same;
 use netsplit_scenario::internal::models::Registry;
-use netsplit_scenario::internal::short_forms::is_same;
 
 /// A page of `reports/`.
 pub(crate) struct Lesson {

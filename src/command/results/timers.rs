@@ -53,15 +53,12 @@ pub(crate) fn early(runner: &Runner, seed: u64, is_stuck: bool) -> Option<String
 /// Returns the parameters that are durations, with those inside tables.
 fn durations(runner: &Runner) -> Vec<(String, Duration)> {
     let mut values = Vec::new();
-    for parameter in runner.model.parameters(Some(&runner.scenario)).unwrap_or_default() {
-        match parameter.value.parse() {
-            Ok(toml::Value::Table(table)) => {
-                values.extend(
-                    table.into_iter().map(|(key, value)| (format!("{}.{key}", parameter.name), value)),
-                );
+    for (name, value) in runner.model.values(Some(&runner.scenario)).unwrap_or_default() {
+        match value {
+            toml::Value::Table(table) => {
+                values.extend(table.into_iter().map(|(key, value)| (format!("{name}.{key}"), value)));
             }
-            Ok(value) => values.push((parameter.name, value)),
-            Err(_) => {}
+            value => values.push((name, value)),
         }
     }
     values.into_iter().filter_map(|(key, value)| Some((key, parse_span(value.as_str()?).ok()?))).collect()

@@ -47,14 +47,13 @@ pub(crate) fn check_nodes(
     read: &dyn Fn(Setting) -> Result<Scenario>,
 ) -> Result<()> {
     let Some(limit) = memory::limit() else { return Ok(()) };
-    let Ok(parameters) = models.of(scenario).and_then(|model| model.parameters(Some(scenario))) else {
+    let Ok(parameters) = models.of(scenario).and_then(|model| model.values(Some(scenario))) else {
         // Preparing the run reports the error.
         return Ok(());
     };
 
-    for parameter in parameters {
-        let name = parameter.name;
-        let count = parameter.value.parse().unwrap_or(0);
+    for (name, value) in parameters {
+        let Ok(count) = value.try_into::<u64>() else { continue };
         let nodes = count / SAMPLED;
         if nodes < MIN_SAMPLE {
             continue;

@@ -6,7 +6,7 @@ use anyhow::{Context, Result, ensure};
 use netsplit_linux::{InImage, Source, User, Volume};
 use netsplit_scenario::internal::file::Scenario;
 use netsplit_scenario::internal::file::nodes::NodeEntry;
-use netsplit_scenario::internal::file::volumes::{Mount, Origin};
+use netsplit_scenario::internal::file::volumes::{Mount, MountKind};
 use std::path::{Path, PathBuf};
 
 /// The variables of a node, unless its image sets them. Python needs two to repeat, and to show lines when it prints them.
@@ -106,9 +106,9 @@ impl Image {
 }
 
 pub(super) fn volume(scenario: &Scenario, mount: &Mount<'_>) -> Result<Volume> {
-    let source = match mount.origin {
+    let source = match mount.kind {
         _ if !mount.is_filled => Source::Copy(PathBuf::new(), Vec::new()),
-        Origin::Path(name) => copy(scenario, name)?,
+        MountKind::Path(name) => copy(scenario, name)?,
         _ => Source::Image,
     };
     Ok(Volume { target: mount.target.into(), source, is_read_only: mount.is_read_only })

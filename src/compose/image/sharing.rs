@@ -6,7 +6,7 @@ use anyhow::{Context, Result};
 use netsplit_linux::{SharedDisks, SharedMount, SharedVolume, Volumes};
 use netsplit_scenario::internal::file::Scenario;
 use netsplit_scenario::internal::file::nodes::NodeEntry;
-use netsplit_scenario::internal::file::volumes::{Mount, Origin};
+use netsplit_scenario::internal::file::volumes::{Mount, MountKind};
 use std::collections::BTreeMap;
 use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
@@ -48,11 +48,11 @@ struct Use<'s> {
 
 impl<'s> Use<'s> {
     fn new(role: &'s str, node: &'s NodeEntry, mount: Mount<'s>, directory: &Path) -> Option<Use<'s>> {
-        let (name, real) = match mount.origin {
-            Origin::Anonymous => return None,
-            Origin::Named(name) => (name.to_string(), None),
-            Origin::Of(owner) => (format!("{} of {owner}", mount.target), None),
-            Origin::Path(path) => (path.to_string(), Some(canonical(&directory.join(path)))),
+        let (name, real) = match mount.kind {
+            MountKind::Anonymous => return None,
+            MountKind::Named(name) => (name.to_string(), None),
+            MountKind::Of(owner) => (format!("{} of {owner}", mount.target), None),
+            MountKind::Path(path) => (path.to_string(), Some(canonical(&directory.join(path)))),
         };
         Some(Use { role, node, mount, name, real })
     }
@@ -84,8 +84,11 @@ impl<'s> Use<'s> {
 
 fn shared_mounts(scenario: &Scenario) -> Result<BTreeMap<String, Vec<SharedMount>>> {
     let mut uses = Vec::new();
-    // A load must not spare the files of its server from crashes.
-    for (role, node) in scenario.nodes().into_iter().filter(|(role, _)| !scenario.is_load_copy(role)) {
+    for (role, node) in scenario.nodes() {
+        // The client that runs the load of a server must not spare that server's files from crashes.
+        if role.ends_with("-load") && scenario.text.find(&["nodes", role]).is_none() {
+            continue;
+        }
         let mounts = Mount::parse_all(&node.volumes)?;
         uses.extend(mounts.into_iter().filter_map(|mount| Use::new(role, node, mount, &scenario.directory)));
     }

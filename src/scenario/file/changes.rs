@@ -2,8 +2,6 @@
 
 use super::overrides::{SHORT_KEYS, Setting};
 use super::{Document, Scenario};
-#[cfg(feature = "plot")]
-use netsplit::internal::figures;
 use netsplit::simulation::time::parse_span;
 use std::collections::{BTreeMap, BTreeSet};
 use toml::Value;
@@ -112,12 +110,6 @@ impl Document {
 }
 
 impl Scenario {
-    /// Returns whether one of its figures needs a varied key, so that its words were written for several values.
-    #[cfg(feature = "plot")]
-    pub fn is_written_for_sweeps(&self) -> bool {
-        self.plots.listed.iter().any(|(_, plot)| figures::check(plot, &[]).is_err())
-    }
-
     /// Returns whether `--vary` has changed a value that the scenario states.
     pub fn is_varied(&self) -> bool {
         self.text.changes.iter().any(Setting::is_varied)

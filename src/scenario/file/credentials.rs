@@ -35,7 +35,7 @@ pub(crate) const LONGEST_WORD: usize = 13;
 const MAX_RANDOM: usize = 200;
 
 /// Returns whether a value occurs in other texts by chance: `1`, `true`, `8080`, `127.0.0.1`, `100000`.
-pub fn is_common(value: &str) -> bool {
+pub(crate) fn is_common(value: &str) -> bool {
     if value.bytes().all(|byte| byte.is_ascii_digit()) {
         return value.len() < SHORTEST_WORD || value.ends_with("000");
     }

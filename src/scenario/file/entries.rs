@@ -523,16 +523,6 @@ pub struct DrawnKind {
     pub target: Option<String>,
 }
 
-/// Returns the kinds that change the answers of DNS.
-pub(super) fn kinds_of_names() -> [Nemesis; 4] {
-    [
-        nemesis::missing_names(),
-        nemesis::slow_lookups(),
-        nemesis::unanswered_lookups(),
-        nemesis::new_addresses(),
-    ]
-}
-
 impl<'de> Deserialize<'de> for DrawnKind {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let text = String::deserialize(deserializer)?;
@@ -554,12 +544,5 @@ impl<'de> Deserialize<'de> for DrawnKind {
             return Err(de::Error::custom(crate::did_you_mean::unknown("value", kind, &known)));
         };
         Ok(DrawnKind { untargeted: Some(Nemesis::of(found)), hits_one_node: found.hits_one_node(), target })
-    }
-}
-
-impl NemesisEntry {
-    /// Returns whether it includes the default nemesis for programs.
-    pub fn has_default(&self) -> bool {
-        self.kinds.as_ref().is_none_or(|kinds| kinds.iter().any(|kind| kind.get_ref().untargeted.is_none()))
     }
 }

@@ -1,8 +1,8 @@
 //! Turns the section `faults` of a scenario into faults of its nodes.
 
 use super::entries::{
-    Action, ClockEntry, DiskEntry, DnsEntry, FaultEntry, Names, SlowEntry, ThrottleEntry, UnreliableEntry,
-    kinds_of_names,
+    Action, ClockEntry, DiskEntry, DnsEntry, FaultEntry, Names, SlowEntry, ThreadsEntry, ThrottleEntry,
+    UnreliableEntry,
 };
 use super::file_fault::{FileFault, MakeFaults};
 use super::{Scenario, roles_of};
@@ -23,6 +23,9 @@ pub(crate) type Targets = [(String, Finder)];
 
 /// Finds the named nodes, or returns `None` if a target does not exist at the moment.
 type FindNodes = Box<dyn Fn(&World) -> Option<Vec<NodeId>> + Send + Sync>;
+
+/// The two ends of some links. `None` is the rest.
+type Sides = [Option<FindNodes>; 2];
 
 const ONE_OF: &str = "expected either `node` or `between`";
 
@@ -129,13 +132,7 @@ impl Scenario {
             is_zero: fault.is_zero(),
             at,
             until,
-            faults: Vec::new(),
-            repairs: Vec::new(),
-            nodes: Default::default(),
-            aimed: None,
-            trigger: None,
-            missed: None,
-            edit: None,
+            ..FileFault::default()
         };
         if is_aimed {
             // Skips faults that make no sense with the current target, such as separating the leader from itself.
@@ -206,10 +203,8 @@ impl Scenario {
             }
             Action::Nodes(names, make) => each(find(names)?, move |node| vec![make(node)]),
             Action::Isolate(names) => isolations(find(names)?),
-            Action::Partition([from, to]) => {
-                let sides = [from, to].map(|side| (!is_rest(side)).then(|| find(side)).transpose());
-                let [from, to] = sides;
-                links_between(from?, to?, one_way, Fault::Partition)
+            Action::Partition(between) => {
+                links_between(find_sides(between, find)?, one_way, Fault::Partition)
             }
             Action::Clock(clock) => each(find(&clock.node)?, self.clock_faults(clock)?),
             Action::Terminate(names) => {
@@ -219,23 +214,22 @@ impl Scenario {
                 each(find(names)?, move |node| vec![Fault::Terminate { node, grace: grace(node) }])
             }
             Action::Slow(SlowEntry { node, between, by }) => {
-                let (by, span) = (self.span(by)?, by.span());
-                let [from, to] =
-                    sides(node, between, find)?.ok_or_else(|| self.error(span, format!("slow: {ONE_OF}")))?;
-                links_between(from, to, one_way, move |links| Fault::SlowLinks { links, by })
+                let neither = || self.error(by.span(), format!("slow: {ONE_OF}"));
+                let by = self.span(by)?;
+                let sides = sides(node, between, find)?.ok_or_else(neither)?;
+                links_between(sides, one_way, move |links| Fault::SlowLinks { links, by })
             }
             Action::Throttle(&ThrottleEntry { ref node, ref between, bytes_per_second }) => {
-                let [from, to] = sides(node, between, find)?
+                let sides = sides(node, between, find)?
                     .ok_or_else(|| self.error(entry.span(), format!("throttle: {ONE_OF}")))?;
-                links_between(from, to, one_way, move |links| Fault::Throttle { links, bytes_per_second })
+                links_between(sides, one_way, move |links| Fault::Throttle { links, bytes_per_second })
             }
             Action::Unreliable(UnreliableEntry { node, between, .. }, fault) => {
-                let all = || -> Option<FindNodes> { Some(Box::new(|world| Some(world.ids().collect()))) };
-                let [from, to] = match (node, between) {
-                    (None, None) => [all(), all()],
+                let sides = match (node, between) {
+                    (None, None) => [Some(all_nodes()), Some(all_nodes())],
                     _ => sides(node, between, find)?.ok_or_else(|| self.error(entry.span(), ONE_OF))?,
                 };
-                links_between(from, to, one_way, move |links| Fault::Link { links, fault })
+                links_between(sides, one_way, move |links| Fault::Link { links, fault })
             }
             Action::Edit(key, ..) if entry.get_ref().event().is_none() || entry.get_ref().r#for.is_some() => {
                 let problem = format!(
@@ -251,8 +245,16 @@ impl Scenario {
                     faults.iter().map(|&fault| Fault::Disk { node, fault }).collect()
                 })
             }
-            Action::Threads(threads) => each(find(&threads.node)?, self.thread_fault(&threads.fault)?),
-            Action::Dns(dns) => each(find(&dns.node)?, self.dns_faults(dns)?),
+            Action::Threads(ThreadsEntry { node, fault }) => {
+                let nodes = find(node)?;
+                let fault = fault.get_ref().parse().map_err(|why: String| self.error(fault.span(), why))?;
+                each(nodes, move |node| vec![Fault::Threads { node, fault }])
+            }
+            Action::Dns(dns) => {
+                let nodes = find(&dns.node)?;
+                let faults = self.dns_faults(dns)?;
+                each(nodes, move |node| faults.iter().map(|&fault| Fault::Dns { node, fault }).collect())
+            }
             Action::Heal => Arc::new(|_: &World| vec![Fault::Heal]),
         };
         Ok((make, is_aimed))
@@ -283,28 +285,23 @@ impl Scenario {
 
     /// Refuses the faults that only programs can notice.
     pub(crate) fn refuse_faults_of_programs(&self) -> Result<()> {
+        use FaultKind::{Dns, Readdress, Reset, Silence, Terminate, Threads, Throttle};
+
         for entry in &self.content.faults {
-            if let Some(
-                kind @ (FaultKind::Terminate
-                | FaultKind::Reset
-                | FaultKind::Throttle
-                | FaultKind::Silence
-                | FaultKind::Readdress
-                | FaultKind::Dns
-                | FaultKind::Threads),
-            ) = entry.get_ref().kind()
+            if let Some(kind) = entry.get_ref().kind()
+                && [Terminate, Reset, Throttle, Silence, Readdress, Dns, Threads].contains(&kind)
             {
-                return Err(self.error(
-                    entry.span(),
-                    format!("{kind}: only programs have this fault, and models do not"),
-                ));
+                let problem = format!("{kind}: only programs have this fault, and models do not");
+                return Err(self.error(entry.span(), problem));
             }
         }
+
         let mut disks = self.content.faults.iter().filter_map(|entry| entry.get_ref().disk.as_ref());
-        let problem = "disk: only programs get errors from their disks; for a model, expected `slow`";
-        disks
-            .find(|disk| disk.errors().next().is_some())
-            .map_or(Ok(()), |disk| Err(self.error(disk.node.span(), problem)))
+        if let Some(disk) = disks.find(|disk| disk.errors().next().is_some()) {
+            let problem = "disk: only programs get errors from their disks; for a model, expected `slow`";
+            return Err(self.error(disk.node.span(), problem));
+        }
+        Ok(())
     }
 
     fn disk_faults(&self, entry: &DiskEntry) -> Result<Vec<DiskFault>> {
@@ -320,17 +317,7 @@ impl Scenario {
         Ok(faults)
     }
 
-    /// Returns what makes the fault of a node's threads.
-    fn thread_fault(
-        &self,
-        text: &Spanned<String>,
-    ) -> Result<impl Fn(NodeId) -> Vec<Fault> + Send + Sync + 'static> {
-        let fault = text.get_ref().parse().map_err(|problem: String| self.error(text.span(), problem))?;
-        Ok(move |node| vec![Fault::Threads { node, fault }])
-    }
-
-    /// Returns what makes the DNS faults of a node.
-    fn dns_faults(&self, entry: &DnsEntry) -> Result<impl Fn(NodeId) -> Vec<Fault> + Send + Sync + 'static> {
+    fn dns_faults(&self, entry: &DnsEntry) -> Result<Vec<DnsFault>> {
         let slow = entry.slow.as_ref().map(|by| self.span(by)).transpose()?;
         let faults = [
             entry.missing.then_some(DnsFault::Missing),
@@ -342,22 +329,9 @@ impl Scenario {
             (false, false) => "dns: expected `slow`, or `missing` or `unanswered` set to true",
             (true, true) => "dns: `missing` and `slow` change an answer, and `unanswered` leaves none",
             _ if slow == Some(Duration::ZERO) => "dns: expected `slow` to be above 0s",
-            _ => {
-                return Ok(move |node| {
-                    faults.iter().flatten().map(|&fault| Fault::Dns { node, fault }).collect()
-                });
-            }
+            _ => return Ok(faults.into_iter().flatten().collect()),
         };
         Err(self.error(entry.node.span(), problem))
-    }
-
-    /// Returns whether an entry, or a kind that the nemesis lists, changes the answers of DNS.
-    #[doc(hidden)]
-    pub fn tests_dns(&self) -> bool {
-        let mut written = self.content.faults.iter().filter_map(|entry| entry.get_ref().kind());
-        let listed = self.content.nemesis.iter().flat_map(|entry| &entry.get_ref().kinds).flatten();
-        written.any(|kind| matches!(kind, FaultKind::Dns | FaultKind::Readdress))
-            || listed.flat_map(|kind| &kind.get_ref().untargeted).any(|it| kinds_of_names().contains(it))
     }
 
     /// Resolves names of nodes, roles and `@targets`.
@@ -478,26 +452,31 @@ pub(super) fn is_rest(names: &Names) -> bool {
     names.get_ref().as_slice() == ["rest"]
 }
 
-/// Returns the two sides of the keys `node` and `between`, unless both or neither are given.
+fn all_nodes() -> FindNodes {
+    Box::new(|world| Some(world.ids().collect()))
+}
+
+/// Returns the sides of the keys `node` and `between`, unless both or neither are given.
 fn sides(
     node: &Option<Names>,
     between: &Option<[Names; 2]>,
     mut find: impl FnMut(&Names) -> Result<FindNodes>,
-) -> Result<Option<[Option<FindNodes>; 2]>> {
+) -> Result<Option<Sides>> {
     Ok(match (node, between) {
         (Some(names), None) => Some([Some(find(names)?), Some(peers(find(names)?))]),
-        (None, Some(sides)) => {
-            let [from, to] = sides.each_ref().map(|side| (!is_rest(side)).then(|| find(side)).transpose());
-            Some([from?, to?])
-        }
+        (None, Some(between)) => Some(find_sides(between, find)?),
         _ => None,
     })
 }
 
-/// Makes a fault of the links between two sides. `None` is the rest.
+fn find_sides(names: &[Names; 2], mut find: impl FnMut(&Names) -> Result<FindNodes>) -> Result<Sides> {
+    let [from, to] = names.each_ref().map(|side| if is_rest(side) { Ok(None) } else { find(side).map(Some) });
+    Ok([from?, to?])
+}
+
+/// Makes a fault of the links between two sides.
 fn links_between(
-    from: Option<FindNodes>,
-    to: Option<FindNodes>,
+    [from, to]: Sides,
     one_way: bool,
     make: impl Fn(Links) -> Fault + Send + Sync + 'static,
 ) -> MakeFaults {

@@ -15,14 +15,14 @@ use std::sync::Arc;
 pub(super) type MakeFaults = Arc<dyn Fn(&World) -> Vec<Fault> + Send + Sync>;
 
 /// An entry of `[[faults]]` with its nodes and times.
-#[derive(Clone)]
-pub struct FileFault {
-    pub label: String,
+#[derive(Clone, Default)]
+pub(crate) struct FileFault {
+    pub(crate) label: String,
     /// `None` for a repair.
-    pub kind: Option<FaultKind>,
+    pub(crate) kind: Option<FaultKind>,
     /// The name under which a sweep counts its effects, or `None` for a repair.
     pub(crate) counted_as: Option<String>,
-    pub may_be_inert: bool,
+    pub(crate) may_be_inert: bool,
     /// Whether its size is zero, so that a lack of effect needs no warning.
     pub(crate) is_zero: bool,
     /// Zero for an entry with an event, until it is [placed](place) in a run.
@@ -168,7 +168,7 @@ impl FileFault {
 /// Returns the end of each of the [bands](Metrics::bands) of a run, or `None` if it lasts to the end.
 ///
 /// The metrics take a repair for that of the oldest fault on the same links, but the file says which one it repairs.
-pub fn ends(entries: &[FileFault], plan: &FaultPlan, metrics: &Metrics) -> Vec<Option<Time>> {
+pub(crate) fn ends(entries: &[FileFault], plan: &FaultPlan, metrics: &Metrics) -> Vec<Option<Time>> {
     let bands = metrics.bands();
     let mut ends: Vec<Option<Time>> = bands.iter().map(|band| band.to).collect();
     for (index, band) in bands.iter().enumerate() {

@@ -3,7 +3,7 @@
 use super::Scenario;
 use super::command_line::CommandLine;
 use super::nodes::NodeEntry;
-use super::volumes::{Mount, Origin};
+use super::volumes::{Mount, MountKind};
 use anyhow::Result;
 use std::path::{Component, Path};
 use toml::Spanned;
@@ -43,7 +43,7 @@ impl NodeEntry {
     /// Moves the load to a new client with the same software. The volumes with the server's data stay its own.
     fn split_off_load(&mut self) -> NodeEntry {
         let is_bound = |text: &&String| {
-            Mount::parse(text).is_ok_and(|it| matches!(it.origin, Origin::Path(_) | Origin::Anonymous))
+            Mount::parse(text).is_ok_and(|it| matches!(it.kind, MountKind::Path(_) | MountKind::Anonymous))
         };
         let mut client = NodeEntry {
             load: self.load.take(),

@@ -1,11 +1,11 @@
 //! Scenario files: a model, its environment and its faults, as TOML.
 //!
-//! A [`Source`] parses a file into a [`Document`]. [`overrides`], `variables` and [`time_scale`] change that
+//! A [`ScenarioFile`] parses a file into a [`Document`]. [`overrides`], `variables` and [`time_scale`] change that
 //! tree, and `reading` deserializes it into the [`Content`] of a [`Scenario`]. Most other modules read one
 //! section.
 
 pub mod changes;
-pub mod command_line;
+mod command_line;
 mod content;
 pub mod credentials;
 pub(crate) mod document;
@@ -13,9 +13,9 @@ pub mod dotenv;
 mod entries;
 mod failures;
 mod fault_line;
-pub mod faults;
+pub(crate) mod faults;
 mod figures;
-pub mod file_fault;
+pub(crate) mod file_fault;
 pub mod grade;
 pub mod inputs;
 mod keys;
@@ -40,7 +40,7 @@ mod setting;
 pub mod shipped;
 pub mod slider;
 mod source;
-pub mod steps;
+mod steps;
 mod syntax;
 mod tables;
 pub mod tasks;
@@ -60,8 +60,9 @@ pub use long_times::format_long;
 pub(crate) use long_times::format_time;
 #[cfg(feature = "plot")]
 pub use plots::{Plots, is_same_file};
-pub use roles::{UnknownRole, roles_of};
-pub use source::Source;
+pub use roles::UnknownRole;
+pub(crate) use roles::roles_of;
+pub use source::ScenarioFile;
 pub(crate) use text_files::read_scenario;
 pub use text_files::{LARGEST_SCENARIO, read_text, read_text_up_to, why_missing};
 

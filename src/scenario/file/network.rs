@@ -4,20 +4,10 @@ use super::Scenario;
 use super::content::LinksEntry;
 use crate::setup::Setup;
 use anyhow::Result;
-use netsplit::network::{Link, Probability};
+use netsplit::network::Link;
 use netsplit::simulation::Engine;
 
 impl Scenario {
-    /// Returns whether the network loses messages without a fault.
-    pub fn loses_messages(&self) -> bool {
-        self.content.network.loss_probability != Probability::ZERO
-    }
-
-    /// Returns whether all links keep order.
-    pub(crate) fn is_ordered(&self) -> bool {
-        self.content.network.ordered
-    }
-
     pub(crate) fn sets_delay(&self) -> bool {
         self.content.network.delay.is_some()
     }
@@ -33,7 +23,7 @@ impl Scenario {
             sim.set_delay_of_kind(kind, delay.clone());
         }
 
-        if self.is_ordered() {
+        if self.content.network.ordered {
             sim.keep_order();
         }
         for links in &self.content.links {
@@ -79,7 +69,7 @@ impl Scenario {
     fn read_link(&self, entry: &LinksEntry, default: &Link) -> Result<Option<Link>> {
         if let Some(ordered) = &entry.ordered
             && !ordered.get_ref()
-            && self.is_ordered()
+            && self.content.network.ordered
         {
             let problem = "network.ordered applies to all links; set `ordered` in [[links]] instead";
             return Err(self.error(ordered.span(), problem));

@@ -12,7 +12,7 @@ use std::sync::{Mutex, PoisonError};
 const MAX_FILES: usize = 100;
 
 /// Returns whether a file is a secret, under this name or as the target of a link.
-pub fn is_secret(file: &Path) -> bool {
+pub(crate) fn is_secret(file: &Path) -> bool {
     let named = std::path::absolute(file).ok().and_then(|file| {
         let directory = file.parent()?.canonicalize().ok()?;
         Some(directory.join(file.file_name()?))

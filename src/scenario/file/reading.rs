@@ -1,7 +1,7 @@
 //! Makes a scenario of a document: deserializes it, reads the files that it names, and checks it.
 
 use super::overrides::Setting;
-use super::{Content, Document, Matrix, Scenario, Source, nodes, read_text, secrets, shipped};
+use super::{Content, Document, Matrix, Scenario, ScenarioFile, nodes, read_text, secrets, shipped};
 use crate::setup::Setup;
 use anyhow::{Context, Result, bail};
 use netsplit::simulation::time::format_span;
@@ -18,7 +18,7 @@ type ReadMatrix<'r> = Box<dyn FnOnce(&str) -> Result<Matrix> + 'r>;
 impl Scenario {
     /// Reads a scenario file and applies `settings`.
     pub fn read(path: &Path, settings: &[Setting]) -> Result<Scenario> {
-        Source::read(path)?.scenario(settings)
+        ScenarioFile::read(path)?.scenario(settings)
     }
 
     /// Parses a scenario. Errors name `file`, and `matrix` reads the file of `topology.round_trip_times`.

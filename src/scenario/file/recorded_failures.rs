@@ -66,7 +66,7 @@ impl FailuresEntry {
         let keys = [
             ("columns", self.columns.is_some()),
             ("unit", self.unit.is_some()),
-            ("where", !self.r#where.is_empty()),
+            ("where", !self.r#where.0.is_empty()),
             ("missing", self.missing.is_some()),
             ("ignore", !self.ignore.is_empty()),
             ("last_column", self.last_column.is_some()),
@@ -90,7 +90,7 @@ impl FailuresEntry {
         let has_durations = self.keys().has_durations.unwrap_or(names::is_duration(columns.last()?));
 
         let mut table = Vec::from_iter(columns.into_iter().map(in_quotes)).join(",");
-        table += &line_end(self.r#where.keys());
+        table += &line_end(self.r#where.0.keys());
         for Outage { node, start, end, .. } in outages {
             let node = node.as_ref().map(|node| in_quotes(node) + ",").unwrap_or_default();
             let end = end.map(|end| format_span(if has_durations { end - *start } else { end }));
@@ -111,7 +111,7 @@ impl FailuresEntry {
     /// Returns the column of the node, and those of the start and the end.
     fn find_columns(&self, table: &mut Table) -> Result<(Option<usize>, [usize; 2]), Flaw> {
         // Any further column can have the names of machines, which must not fail together by mistake.
-        let has_node = table.column("node").is_ok() || table.columns(2).len() > 2 + self.r#where.len();
+        let has_node = table.column("node").is_ok() || table.columns(2).len() > 2 + self.r#where.0.len();
         let advice = "set `columns` to those of the node, the start and the end, or to the last two if all nodes fail together";
 
         let mut columns = Vec::new();

@@ -124,7 +124,7 @@ impl Scenario {
         let placeholder = format!("{:032x}", fingerprint(&self.text.to_string()));
         let mut tables = Vec::from_iter(self.tables_of_failures());
         if let Some(entry) = self.content.requests.as_ref().filter(|entry| !entry.has_lines()) {
-            let header = in_quotes(entry.column_name()) + &line_end(entry.r#where.keys());
+            let header = in_quotes(entry.column_name()) + &line_end(entry.r#where.0.keys());
             let row = placeholder.clone() + &line_end(entry.r#where.example());
             tables.push((entry.times.span(), format!("{header}{row}{row}")));
         }

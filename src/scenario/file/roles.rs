@@ -21,7 +21,7 @@ impl fmt::Display for UnknownRole {
 impl std::error::Error for UnknownRole {}
 
 /// Returns the roles of all nodes: `replica` for `replica-0`.
-pub fn roles_of(world: &World) -> Vec<&str> {
+pub(crate) fn roles_of(world: &World) -> Vec<&str> {
     let mut roles = Vec::from_iter(world.ids().map(|id| role_of(world, world.name(id))));
     roles.dedup();
     roles
@@ -85,21 +85,16 @@ impl Scenario {
         let is_tested = self.content.nodes.values().any(|node| works(node) || has_check(node));
         self.has_faults() && !is_tested
     }
-
-    /// Returns whether a role is the client that runs the `load` of a server.
-    pub fn is_load_copy(&self, role: &str) -> bool {
-        role.strip_suffix("-load").is_some_and(|_| self.text.find(&["nodes", role]).is_none())
-    }
 }
 
 impl NodeEntry {
-    /// Returns the name of the check that it gets if it [may be a test](Self::may_be_test).
+    /// Returns the name of the check that it gets if it may be a test.
     pub fn implied_check(&self, role: &str) -> Option<String> {
         self.may_be_test().then(|| format!("{role} ends, or goes on as a load"))
     }
 
     /// Returns whether it is a container that may be a test or an endless load: a client that ends once it succeeds, and whose status counts.
-    pub fn may_be_test(&self) -> bool {
+    fn may_be_test(&self) -> bool {
         let is_once = self
             .restart
             .as_ref()

@@ -60,9 +60,7 @@ impl Secret {
             Secret::Line { of, number } => {
                 let text = of.value(directory)?;
                 let line = number.checked_sub(1).and_then(|index| text.lines().nth(index));
-                line.map(Vec::from).with_context(|| {
-                    format!("{} has no line {number}", of.outside().unwrap_or("the text".into()))
-                })
+                line.map(Vec::from).with_context(|| format!("{} has no line {number}", of.name()))
             }
             Secret::Word { of, number } | Secret::Field { of, number } => {
                 let text = of.value(directory)?;
@@ -82,51 +80,45 @@ impl Secret {
 
     /// Returns what [`Secret::read`] reads.
     pub fn source(&self, directory: &Path) -> Option<Resource> {
-        match self {
-            Secret::File(file) | Secret::Dotenv { file, .. } => {
-                let path = directory.join(file);
-                // A pipe such as `/dev/stdin` has no canonical path, and is in no directory.
-                let pipe = || path.exists().then(|| format!("<{file}>").into());
-                path.canonicalize().ok().or_else(pipe).map(Resource::File)
-            }
-            Secret::Variable(name) => Some(Resource::Variable(name.clone())),
-            Secret::Line { of, .. } | Secret::Word { of, .. } | Secret::Field { of, .. } => {
-                of.source(directory)
-            }
-            Secret::Text(_) => None,
+        if let Secret::Variable(name) = self.whole() {
+            return Some(Resource::Variable(name.clone()));
         }
+
+        let file = self.file()?;
+        let path = directory.join(file);
+        // A pipe such as `/dev/stdin` has no canonical path, and is in no directory.
+        let pipe = || path.exists().then(|| format!("<{file}>").into());
+        path.canonicalize().ok().or_else(pipe).map(Resource::File)
     }
 
     /// Returns whether it is a pipe that no node has needed yet.
     fn may_block(&self, directory: &Path) -> bool {
-        match self {
-            Secret::File(file) | Secret::Dotenv { file, .. } => {
-                let path = directory.join(file);
-                !path.is_file() && !pipes().contains_key(&path)
-            }
-            Secret::Line { of, .. } | Secret::Word { of, .. } | Secret::Field { of, .. } => {
-                of.may_block(directory)
-            }
-            Secret::Variable(_) | Secret::Text(_) => false,
-        }
+        let Some(file) = self.file() else { return false };
+        let path = directory.join(file);
+        !path.is_file() && !pipes().contains_key(&path)
     }
 
     /// Returns the file that it is, or is a part of.
     pub(crate) fn file(&self) -> Option<&str> {
-        match self {
+        match self.whole() {
             Secret::File(file) | Secret::Dotenv { file, .. } => Some(file),
-            Secret::Line { of, .. } | Secret::Word { of, .. } | Secret::Field { of, .. } => of.file(),
-            Secret::Variable(_) | Secret::Text(_) => None,
+            _ => None,
         }
     }
 
-    /// Names the source if it is outside the scenario.
-    fn outside(&self) -> Option<String> {
+    /// Names its source in an error.
+    fn name(&self) -> String {
+        match self.whole() {
+            Secret::Variable(name) => format!("${name}"),
+            _ => self.file().unwrap_or("the text").to_string(),
+        }
+    }
+
+    /// Returns the secret that it is a line, a word or a field of, or else itself.
+    fn whole(&self) -> &Secret {
         match self {
-            Secret::File(file) | Secret::Dotenv { file, .. } => Some(file.clone()),
-            Secret::Variable(name) => Some(format!("${name}")),
-            Secret::Line { of, .. } | Secret::Word { of, .. } | Secret::Field { of, .. } => of.outside(),
-            Secret::Text(_) => None,
+            Secret::Line { of, .. } | Secret::Word { of, .. } | Secret::Field { of, .. } => of.whole(),
+            _ => self,
         }
     }
 }

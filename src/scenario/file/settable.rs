@@ -3,7 +3,6 @@
 use super::content::{Content, SECTIONS};
 use super::overrides::path_of;
 use crate::did_you_mean::closest;
-use netsplit::simulation::page::Parameter;
 
 /// Words, and the keys that they can mean.
 const SYNONYMS: [(&str, &str); 10] = [
@@ -23,10 +22,10 @@ const SYNONYMS: [(&str, &str); 10] = [
 ];
 
 /// Returns the parameters of a model and the keys of all scenarios, with those inside tables.
-pub fn keys(parameters: &[Parameter]) -> Vec<String> {
-    let mut keys = Vec::from_iter(parameters.iter().map(|parameter| parameter.name.clone()));
-    for Parameter { name, value, .. } in parameters {
-        if let Ok(toml::Value::Table(table)) = value.parse() {
+pub fn keys(parameters: Vec<String>, values: &[(String, toml::Value)]) -> Vec<String> {
+    let mut keys = parameters;
+    for (name, value) in values {
+        if let Some(table) = value.as_table() {
             keys.extend(table.keys().map(|key| format!("{name}.{key}")));
         }
     }

@@ -3,7 +3,6 @@
 use super::Scenario;
 use anyhow::Result;
 use netsplit::distribution::Distribution;
-use netsplit::simulation::page::Parameter;
 use std::fmt::Debug;
 use std::sync::Arc;
 
@@ -13,10 +12,10 @@ pub const ADD_FAULT: &str = "faults+=";
 /// The keys for which `--set` and `--vary` also take the name of their flag, unless it is a parameter.
 pub const SHORT_KEYS: [(&str, &str); 2] = [("loss", "network.loss_probability"), ("delay", "network.delay")];
 
-/// `KEY=VALUE` and its source.
+/// `KEY=VALUE` with the flag or the line that has it.
 #[derive(Clone, Debug)]
 pub struct Setting {
-    source: Source,
+    set_by: SetBy,
     text: String,
     /// The types and defaults of parameters. Without them, a key inside one is written as in a file.
     pub(in crate::file) models: Option<Arc<dyn KnownModels>>,
@@ -24,12 +23,12 @@ pub struct Setting {
 
 impl PartialEq for Setting {
     fn eq(&self, other: &Setting) -> bool {
-        self.source == other.source && self.text == other.text
+        self.set_by == other.set_by && self.text == other.text
     }
 }
 
 #[derive(Clone, Debug, PartialEq)]
-enum Source {
+enum SetBy {
     Flag(&'static str),
     /// The place of a key in a set of settings, which a variable has chosen.
     File(String),
@@ -37,11 +36,11 @@ enum Source {
 
 impl Setting {
     pub fn new(flag: &'static str, text: &str) -> Setting {
-        Setting { source: Source::Flag(flag), text: text.to_string(), models: None }
+        Setting { set_by: SetBy::Flag(flag), text: text.to_string(), models: None }
     }
 
     pub(crate) fn of_file(place: String, text: String) -> Setting {
-        Setting { source: Source::File(place), text, models: None }
+        Setting { set_by: SetBy::File(place), text, models: None }
     }
 
     /// Returns the setting for a scenario of one of `models`.
@@ -52,18 +51,18 @@ impl Setting {
     }
 
     pub(in crate::file) fn is_flag(&self) -> bool {
-        matches!(self.source, Source::Flag(_))
+        matches!(self.set_by, SetBy::Flag(_))
     }
 
     pub(in crate::file) fn is_varied(&self) -> bool {
-        self.source == Source::Flag("--vary")
+        self.set_by == SetBy::Flag("--vary")
     }
 
     /// Returns the flag or the line that errors name.
     pub(in crate::file) fn place(&self) -> String {
-        match &self.source {
-            Source::Flag(flag) => format!("{flag} {}", self.text),
-            Source::File(place) => place.clone(),
+        match &self.set_by {
+            SetBy::Flag(flag) => format!("{flag} {}", self.text),
+            SetBy::File(place) => place.clone(),
         }
     }
 
@@ -125,7 +124,8 @@ pub trait KnownModels: Debug + Send + Sync {
 /// The values that a model gives the keys which a scenario omits.
 pub trait Defaults {
     fn model(&self) -> &'static str;
-    /// Describes the parameters with their values in a scenario, or else with their defaults.
-    fn values(&self, scenario: Option<&Scenario>) -> Result<Vec<Parameter>>;
+    fn parameter_names(&self) -> Vec<String>;
+    /// Returns the effective value of each parameter in a scenario.
+    fn values_in(&self, scenario: &Scenario) -> Result<toml::Table>;
     fn delay(&self) -> Distribution;
 }

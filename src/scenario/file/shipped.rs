@@ -56,7 +56,7 @@ pub fn shown(path: &Path) -> String {
 
 /// Returns the path of a table that a scenario in `directory` names: beside it, or else inside the command. Scenarios inside the command
 /// are beside all files of the current directory.
-pub fn table(directory: &Path, named: &str) -> PathBuf {
+pub(crate) fn table(directory: &Path, named: &str) -> PathBuf {
     let (own, inside) = (directory.join(named), Path::new(DIRECTORY).join(named));
     match own.exists() {
         true => own,

@@ -6,16 +6,16 @@ use anyhow::{Result, bail};
 use std::path::{Path, PathBuf};
 
 /// A parsed file, before settings.
-pub struct Source {
+pub struct ScenarioFile {
     pub path: PathBuf,
     /// Whether it is a compose file or the JSON of one. Its document then only names that file.
     pub is_compose_file: bool,
     document: Document,
 }
 
-impl Source {
+impl ScenarioFile {
     /// Reads a file or a built-in scenario.
-    pub fn read(path: &Path) -> Result<Source> {
+    pub fn read(path: &Path) -> Result<ScenarioFile> {
         let path = shipped::resolve(path)?;
         let file = shipped::shown(&path);
         let text = read_scenario(&path)?;
@@ -29,12 +29,12 @@ impl Source {
         if is_yaml || parsed.is_err() && has_services(&path, &text) {
             let name = path.file_name().unwrap_or_default().display().to_string();
             let document = parse(&file, &format!("compose = {}\n", toml::Value::from(name)))?;
-            return Ok(Source { path, is_compose_file: true, document });
+            return Ok(ScenarioFile { path, is_compose_file: true, document });
         }
         if is_json {
             bail!("{file}:1: expected a scenario in TOML, not JSON");
         }
-        Ok(Source { path, is_compose_file: false, document: parsed? })
+        Ok(ScenarioFile { path, is_compose_file: false, document: parsed? })
     }
 
     /// Returns whether it is a compose file or names one. Only `netsplit-compose` makes a scenario of those.
@@ -103,7 +103,7 @@ mod tests {
             ("stack.json", r#"{"services": {}}"#, true),
         ] {
             fs::write(directory.join(name), text).expect("a file");
-            let source = Source::read(&directory.join(name)).expect(name);
+            let source = ScenarioFile::read(&directory.join(name)).expect(name);
             assert_eq!(source.needs_compose(), needs_compose, "{name}");
         }
         fs::remove_dir_all(&directory).expect("it was created");

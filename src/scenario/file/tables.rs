@@ -12,7 +12,7 @@ use toml::Spanned;
 /// The key `where`: the texts that a row may have in each of some columns.
 #[derive(Default, serde::Deserialize)]
 #[serde(try_from = "BTreeMap<String, Texts>")]
-pub(super) struct Conditions(BTreeMap<String, Condition>);
+pub(super) struct Conditions(pub(super) BTreeMap<String, Condition>);
 
 #[derive(serde::Deserialize)]
 #[serde(untagged, expecting = "expected text in quotes, a whole number, true or false, or a list of these")]
@@ -44,14 +44,6 @@ impl Conditions {
     /// Returns the cells of a row that meets all conditions.
     pub(super) fn example(&self) -> impl Iterator<Item = &String> {
         self.0.values().map(|condition| &condition.texts()[0])
-    }
-}
-
-impl std::ops::Deref for Conditions {
-    type Target = BTreeMap<String, Condition>;
-
-    fn deref(&self) -> &Self::Target {
-        &self.0
     }
 }
 

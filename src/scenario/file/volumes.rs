@@ -9,7 +9,7 @@ const MAX_FILES: usize = 100;
 
 /// An entry of the key `volumes`.
 pub struct Mount<'t> {
-    pub origin: Origin<'t>,
+    pub kind: MountKind<'t>,
     pub target: &'t str,
     pub is_read_only: bool,
     /// Whether it begins with the files of the image, or the real ones.
@@ -18,7 +18,7 @@ pub struct Mount<'t> {
     pub subpath: &'t str,
 }
 
-pub enum Origin<'t> {
+pub enum MountKind<'t> {
     Anonymous,
     Named(&'t str),
     /// The anonymous volume that this role has at the same target, for Compose's `volumes_from`.
@@ -47,13 +47,13 @@ impl Mount<'_> {
             _ => bail!("expected a volume such as \"data:/data\" or \"./conf:/etc/conf:ro\", not {text:?}"),
         };
         check_target(target)?;
-        let origin = match source {
-            "" => Origin::Anonymous,
-            _ if source.starts_with('.') || source.contains('/') => Origin::Path(source),
-            _ => source.strip_prefix('@').map_or(Origin::Named(source), Origin::Of),
+        let kind = match source {
+            "" => MountKind::Anonymous,
+            _ if source.starts_with('.') || source.contains('/') => MountKind::Path(source),
+            _ => source.strip_prefix('@').map_or(MountKind::Named(source), MountKind::Of),
         };
 
-        let mut mount = Mount { origin, target, is_read_only: false, is_filled: true, subpath: "" };
+        let mut mount = Mount { kind, target, is_read_only: false, is_filled: true, subpath: "" };
         for option in options.split(',') {
             match (option, option.strip_prefix("subpath=")) {
                 ("ro" | "rw", _) => mount.is_read_only = option == "ro",
@@ -61,7 +61,7 @@ impl Mount<'_> {
                 (_, Some(subpath)) => {
                     let is_below = !subpath.starts_with('/') && subpath.split('/').all(|name| name != "..");
                     ensure!(
-                        is_below && matches!(mount.origin, Origin::Named(_)),
+                        is_below && matches!(mount.kind, MountKind::Named(_)),
                         "expected a subpath inside a named volume, not {text:?}"
                     );
                     (mount.subpath, mount.is_filled) = (subpath, false);
@@ -87,7 +87,7 @@ pub(super) fn check_target(target: &str) -> Result<()> {
 pub(super) fn copied(volumes: &[String], directory: &Path) -> Vec<String> {
     let mut all = Vec::new();
     for mount in volumes.iter().flat_map(|text| Mount::parse(text)).filter(|mount| mount.is_filled) {
-        let Origin::Path(name) = mount.origin else { continue };
+        let MountKind::Path(name) = mount.kind else { continue };
         let (mut names, mut next) = (vec![name.trim_end_matches('/').to_string()], 0);
         while next < names.len() && names.len() <= MAX_FILES {
             let parent = names[next].clone();

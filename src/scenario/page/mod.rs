@@ -118,7 +118,7 @@ pub fn add_verdicts(recording: &mut Recording, finished: &Finished) {
 }
 
 /// Returns the names and the SVG of the figures that are not empty.
-pub fn shown(figures: Vec<Drawing>) -> Vec<(String, String)> {
+fn shown(figures: Vec<Drawing>) -> Vec<(String, String)> {
     let figures = figures.into_iter().filter(|figure| figure.why_empty.is_none());
     figures.map(|figure| (figure.name.clone(), figure.svg())).collect()
 }

@@ -1,6 +1,6 @@
 //! The parameters of models, with their defaults and help.
 
-mod reading;
+pub(crate) mod reading;
 
 use crate::file::Node;
 use crate::file::document::errors::{Error, Problem};
@@ -52,8 +52,8 @@ impl fmt::Debug for Field<'_> {
 /// The value of a parameter, with its type erased.
 pub(crate) trait Value {
     fn read(&mut self, value: &Node) -> Result<(), Error>;
-    /// Returns the value in the syntax of a scenario.
-    fn show(&self) -> String;
+    /// Returns `None` if TOML has no such value, as for an absent option.
+    fn get(&self) -> Option<toml::Value>;
 }
 
 struct Plain<'p, T>(&'p mut T);
@@ -63,8 +63,8 @@ impl<T: Serialize + DeserializeOwned> Value for Plain<'_, T> {
         *self.0 = T::deserialize(value)?;
         Ok(())
     }
-    fn show(&self) -> String {
-        toml::Value::try_from(&*self.0).map(|value| value.to_string()).unwrap_or_default()
+    fn get(&self) -> Option<toml::Value> {
+        toml::Value::try_from(&*self.0).ok()
     }
 }
 
@@ -75,8 +75,8 @@ impl Value for Span<'_> {
         *self.0 = span::deserialize(value)?;
         Ok(())
     }
-    fn show(&self) -> String {
-        format!("\"{}\"", format_span(*self.0))
+    fn get(&self) -> Option<toml::Value> {
+        Some(format_span(*self.0).into())
     }
 }
 
@@ -125,7 +125,7 @@ impl<'p> Field<'p> {
     /// Describes the parameter with its current value.
     pub(crate) fn describe(self) -> Parameter {
         let name = self.name.to_string();
-        let value = self.value.show();
+        let value = self.value.get().map(|value| value.to_string()).unwrap_or_default();
         let help = match self.zero {
             Some(Zero::Unlimited(words) | Zero::Special(words)) => {
                 format!("{}; {}: {words}", self.help, self.zero_text)
@@ -137,17 +137,17 @@ impl<'p> Field<'p> {
 
     /// Returns the values that it can have, in the syntax of a scenario, if they have names. Changes its value.
     fn choices(mut self) -> Vec<String> {
-        if self.read("true").is_ok() {
+        if self.try_value(true).is_ok() {
             return vec!["true".to_string(), "false".to_string()];
         }
-        // The error for an unknown variant lists the known ones. Some of them need more than a name.
-        let Err(Problem::UnknownValue { known, .. }) = self.read("\"?\"") else { return Vec::new() };
-        known.iter().map(|name| format!("\"{name}\"")).filter(|name| self.read(name).is_ok()).collect()
+
+        // The error for an unknown variant has the known ones. Some of them need more than a name.
+        let Err(Problem::UnknownValue { known, .. }) = self.try_value("?") else { return Vec::new() };
+        known.iter().filter(|name| self.try_value(**name).is_ok()).map(|name| format!("\"{name}\"")).collect()
     }
 
-    fn read(&mut self, text: &str) -> Result<(), Problem> {
-        let value = Node::parse_value(text).map_err(|error| Problem::Other(error.to_string()))?;
-        self.value.read(&value).map_err(|error| error.problem)
+    fn try_value(&mut self, scalar: impl Into<toml::Value>) -> Result<(), Problem> {
+        self.value.read(&Node::scalar(scalar.into())).map_err(|error| error.problem)
     }
 }
 

@@ -7,6 +7,11 @@ use crate::file::{Scenario, settable};
 use anyhow::Result;
 use netsplit::client::ClientOptions;
 
+/// Returns the names and the current values of parameters.
+pub fn values_of(fields: &[Field<'_>]) -> Vec<(String, toml::Value)> {
+    fields.iter().filter_map(|field| Some((field.name.to_string(), field.value.get()?))).collect()
+}
+
 impl Scenario {
     /// Reads the section `parameters` into `fields`.
     pub fn read_parameters(&self, mut fields: Vec<Field<'_>>) -> Result<()> {
@@ -19,7 +24,7 @@ impl Scenario {
         for entry in entries {
             let name = entry.name();
             let Some(field) = fields.iter_mut().find(|it| it.name == name || it.alias == Some(name)) else {
-                return Err(self.unknown_parameter(entry, fields));
+                return Err(self.unknown_parameter(entry, &fields));
             };
             if field.name != name && self.has_parameter(field.name) {
                 let problem = format!("{name} is an earlier name of {}; set only one", field.name);
@@ -49,16 +54,16 @@ impl Scenario {
         Ok(())
     }
 
-    fn unknown_parameter(&self, entry: &Entry, fields: Vec<Field<'_>>) -> anyhow::Error {
+    fn unknown_parameter(&self, entry: &Entry, fields: &[Field<'_>]) -> anyhow::Error {
         let name = entry.name();
         let span = entry.key.span.clone();
+        let names = Vec::from_iter(fields.iter().map(|field| field.name.to_string()));
         if !self.text.is_set(span.start) {
-            let names = Vec::from_iter(fields.iter().map(|field| field.name));
             return self.error(span, unknown("key", name, &names));
         }
 
         // A flag can also mean a key of the scenario, or a variable.
-        let mut keys = settable::keys(&Vec::from_iter(fields.into_iter().map(Field::describe)));
+        let mut keys = settable::keys(names, &values_of(fields));
         keys.extend(self.variable_names().map(String::from));
         self.error(span, unknown_for("key", name, settable::meant(name, &keys), &keys))
     }

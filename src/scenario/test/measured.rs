@@ -84,7 +84,17 @@ impl Measured {
     /// Panics if the runs have no such measure.
     #[track_caller]
     pub fn value(&self, measure: Measure) -> f64 {
-        self.pooled(&measure)
+        if let Some(value) = self.runs.value(&measure) {
+            return value.value();
+        }
+        let why = match measure {
+            Measure::Count(_) => format!("the counts are {:?}", self.counts),
+            Measure::Gauge(_) => {
+                format!("the gauges are {:?}", Vec::from_iter(self.runs.gauges().map(|it| it.0)))
+            }
+            _ => format!("they have {} operations, and none that it describes", self.runs.operations()),
+        };
+        panic!("the runs have no `{measure}`: {why}")
     }
 
     /// Returns a latency or a downtime: `duration(Measure::P99)`.
@@ -97,21 +107,6 @@ impl Measured {
             matches!(measure.quantity(), "latency" | "downtime"),
             "`{measure}` is no duration; use `value`"
         );
-        Duration::from_secs_f64(self.pooled(&measure))
-    }
-
-    #[track_caller]
-    fn pooled(&self, measure: &Measure) -> f64 {
-        if let Some(value) = self.runs.value(measure) {
-            return value.value();
-        }
-        let why = match measure {
-            Measure::Count(_) => format!("the counts are {:?}", self.counts),
-            Measure::Gauge(_) => {
-                format!("the gauges are {:?}", Vec::from_iter(self.runs.gauges().map(|it| it.0)))
-            }
-            _ => format!("they have {} operations, and none that it describes", self.runs.operations()),
-        };
-        panic!("the runs have no `{measure}`: {why}")
+        Duration::from_secs_f64(self.value(measure))
     }
 }

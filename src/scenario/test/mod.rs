@@ -7,12 +7,12 @@ mod subject;
 
 #[cfg(feature = "plot")]
 pub use measured::Measured;
-pub use subject::{Named, Subject};
+pub use subject::Subject;
 
 use crate::file::overrides::{ADD_FAULT, Setting};
 use crate::file::time_scale::describe_factors;
 use crate::model::Model;
-use crate::models::{Models, Registry};
+use crate::models::Registry;
 use crate::runner::Runner;
 use anyhow::Result;
 use netsplit::check::{Answer, Played, Property, Script, Sweep};
@@ -23,6 +23,7 @@ use serde::Serialize;
 use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
+use subject::Named;
 
 /// A model with its defaults and checks, to be changed as the command's flags do. Created by `scenario` in the prelude of the models.
 ///
@@ -43,9 +44,8 @@ pub struct Scenario {
 }
 
 impl Scenario {
-    #[doc(hidden)]
     #[track_caller]
-    pub fn new(subject: Named) -> Scenario {
+    fn new(subject: Named) -> Scenario {
         Scenario {
             subject,
             settings: Vec::new(),
@@ -63,7 +63,7 @@ impl Scenario {
     /// Begins a test of a model with the text of a scenario file, as `netsplit shrink` prints it.
     #[track_caller]
     pub fn of_toml(model: impl Model, text: &str) -> Scenario {
-        let mut subject = model.named(Models::default);
+        let mut subject = Named::model(Arc::new(model));
         subject.text = Some(text.to_string());
         Scenario::new(subject)
     }
@@ -167,20 +167,12 @@ impl Scenario {
         self
     }
 
-    /// Returns a runner without the properties that the test has added.
-    #[doc(hidden)]
-    #[track_caller]
-    pub fn runner(&self) -> Runner {
-        or_panic(self.try_runner(Vec::new()))
-    }
-
     #[track_caller]
     fn take_runner(&mut self) -> Runner {
-        let properties = std::mem::take(&mut self.properties);
-        or_panic(self.try_runner(properties))
+        or_panic(self.try_runner())
     }
 
-    fn try_runner(&self, properties: Vec<Property<'static>>) -> Result<Runner> {
+    fn try_runner(&mut self) -> Result<Runner> {
         let scenario = self.subject.read(&self.settings, self.case.is_some())?;
         // A test that was printed from a failure has a case and no files, and must run even if a table is refused today.
         if self.case.is_none() || !scenario.inputs.is_empty() {
@@ -189,7 +181,8 @@ impl Scenario {
         for warning in scenario.tables.iter().flat_map(|table| table.warnings()) {
             eprintln!("warning: {warning}");
         }
-        let model = self.subject.models().of(&scenario)?;
+        let model = self.subject.models.of(&scenario)?;
+        let properties = std::mem::take(&mut self.properties);
         Runner::of_test(&model, &Arc::new(scenario), properties, self.expected.as_deref())
     }
 
@@ -223,6 +216,16 @@ impl Scenario {
             sweep = sweep.expect_violation(check);
         }
         sweep
+    }
+}
+
+/// Ends a test without a run, for netsplit's own tests of single runs.
+impl From<Scenario> for Runner {
+    #[track_caller]
+    fn from(mut test: Scenario) -> Runner {
+        let runner = test.take_runner();
+        test.must_run.disarm();
+        runner
     }
 }
 

@@ -16,15 +16,15 @@ use std::sync::Arc;
 pub trait Subject {
     /// Only a name calls `built_in`, so other tests do not compile all models.
     #[doc(hidden)]
-    fn named(self, built_in: impl FnOnce() -> Models) -> Named;
+    #[track_caller]
+    fn into_test(self, built_in: impl FnOnce() -> Models) -> super::Scenario;
 }
 
 /// A name, with the models among which it is looked up.
-#[doc(hidden)]
 #[derive(Debug)]
-pub struct Named {
+pub(super) struct Named {
     name: String,
-    models: Models,
+    pub(super) models: Models,
     /// Whether a file or a built-in scenario of this name comes before a model.
     may_be_file: bool,
     /// The text of the scenario, if the test has it.
@@ -32,35 +32,36 @@ pub struct Named {
 }
 
 impl<M: Model> Subject for M {
-    fn named(self, _: impl FnOnce() -> Models) -> Named {
-        Named::model(Arc::new(self))
+    fn into_test(self, _: impl FnOnce() -> Models) -> super::Scenario {
+        super::Scenario::new(Named::model(Arc::new(self)))
     }
 }
 
 impl Subject for Protocol {
-    fn named(self, _: impl FnOnce() -> Models) -> Named {
-        Named::model(Arc::new(self))
+    fn into_test(self, _: impl FnOnce() -> Models) -> super::Scenario {
+        super::Scenario::new(Named::model(Arc::new(self)))
     }
 }
 
 impl Subject for &str {
-    fn named(self, built_in: impl FnOnce() -> Models) -> Named {
-        Named { name: self.to_string(), models: built_in(), may_be_file: true, text: None }
+    fn into_test(self, built_in: impl FnOnce() -> Models) -> super::Scenario {
+        super::Scenario::new(Named {
+            name: self.to_string(),
+            models: built_in(),
+            may_be_file: true,
+            text: None,
+        })
     }
 }
 
 impl Named {
-    fn model(model: Arc<dyn AnyModel>) -> Named {
+    pub(super) fn model(model: Arc<dyn AnyModel>) -> Named {
         Named {
             name: model.name().to_string(),
             models: Models::default().with_any(model),
             may_be_file: false,
             text: None,
         }
-    }
-
-    pub(super) fn models(&self) -> &Models {
-        &self.models
     }
 
     /// Reads the scenario. A text that comes with a case was printed from a failure, and keeps its timers.

@@ -3,7 +3,7 @@
 use crate::support::{empty_directory, netsplit};
 use netsplit::internal::experiment::Trial;
 use netsplit_models::prelude::{Measure, scenario};
-use netsplit_scenario::internal::runner::Observe;
+use netsplit_scenario::internal::runner::{Observe, Runner};
 use netsplit_tests::sample;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -18,7 +18,7 @@ const MEASURES: [(&str, Measure, f64); 5] = [
 fn assert_same(name: &str) {
     let directory = empty_directory(&format!("same-in-rust-{}", name.replace('/', "-")));
     let test = scenario(name).seeds(0..2);
-    let finished = test.runner().run(&Trial::of(1), &Observe::STORY).unwrap();
+    let finished = Runner::from(scenario(name)).run(&Trial::of(1), &Observe::STORY).unwrap();
     let measured = catch_unwind(AssertUnwindSafe(|| test.measure()));
 
     let run = netsplit(&directory, &["run", name, "--seed", "1", "--json", "--no-shrink"]).json();

@@ -4,9 +4,9 @@ use crate::support::{Output, TEMPORARY, empty_directory, netsplit, netsplit_line
 use netsplit_models::prelude::*;
 use netsplit_scenario::internal::file::shipped;
 use netsplit_scenario::internal::following::with_following_times;
+use netsplit_scenario::internal::runner::Runner;
 use serde_json::Value as Json;
 use std::fs;
-use std::mem::ManuallyDrop;
 use std::path::Path;
 
 const EARLY: &str = "timers fire before their answers come";
@@ -125,7 +125,7 @@ fn rust_and_the_command_agree() {
     let expected = json("2pc --delay 100ms")["metrics"]["latency"]["mean_ms"].as_f64().expect("a latency");
     assert!((measured.value(Measure::Mean) * 1e3 - expected).abs() < 0.001);
 
-    let runner = ManuallyDrop::new(scenario("cap")).runner();
+    let runner = Runner::from(scenario("cap"));
     assert_eq!(runner.scenario.name, json("cap --duration 1s --set no_faults=true")["scenario"]);
 }
 

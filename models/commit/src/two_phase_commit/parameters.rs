@@ -10,7 +10,7 @@ use netsplit::check::Property;
 use netsplit::client::{Arrivals, ClientOptions};
 use netsplit::prelude::*;
 use netsplit::simulation::Handle;
-use netsplit_scenario::model::{Ended, Model, Setup, Source, Timer, Tolerance};
+use netsplit_scenario::model::{Ended, GivenKeys, Model, Setup, Timer, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -159,9 +159,9 @@ impl Model for TwoPhaseCommit {
     const ABOUT: &'static str = "two-phase commit with logs, timeouts, recovery and cooperative termination";
     const BLOCKING: Option<&'static str> = Some(super::TIME_IN_DOUBT);
 
-    fn resolve(&self, parameters: &mut Parameters, source: &Source<'_>) -> Result<(), String> {
+    fn resolve(&self, parameters: &mut Parameters, given: &GivenKeys<'_>) -> Result<(), String> {
         let table = parameters.client.take().unwrap_or_default();
-        let client = source.merge_client(table, parameters.client_defaults(), &CLIENT_SYNONYMS)?;
+        let client = given.merge_client(table, parameters.client_defaults(), &CLIENT_SYNONYMS)?;
         parameters.client = Some(client);
         Ok(())
     }

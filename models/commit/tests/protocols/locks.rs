@@ -2,8 +2,7 @@
 
 use netsplit::internal::experiment::Trial;
 use netsplit_models_commit::prelude::*;
-use netsplit_scenario::internal::runner::Observe;
-use std::mem::ManuallyDrop;
+use netsplit_scenario::internal::runner::{Observe, Runner};
 
 /// Each model, with the message delays of a transaction from its client and back.
 const MODELS: [(&str, f64); 3] =
@@ -71,7 +70,7 @@ fn a_wait_that_the_protocol_would_cut_short_is_refused() {
 fn a_livelock_is_not_reported_as_transactions_that_never_end() {
     let test = one_key("paxos-commit", 3, "0s").set("duration", "1s").set("network.delay", "5ms");
     let test = test.set("storage.sync_latency", "1ms");
-    let finished = ManuallyDrop::new(test).runner().run(&Trial::of(1), &Observe::METRICS).unwrap();
+    let finished = Runner::from(test).run(&Trial::of(1), &Observe::METRICS).unwrap();
     assert!(finished.violation_of("transactions commit").is_some());
     assert!(finished.violation_of("every transaction ends").is_none());
 }

@@ -3,8 +3,7 @@
 use netsplit::internal::experiment::Trial;
 use netsplit::observe::metrics::Metrics;
 use netsplit_models_commit::prelude::*;
-use netsplit_scenario::internal::runner::Observe;
-use std::mem::ManuallyDrop;
+use netsplit_scenario::internal::runner::{Observe, Runner};
 
 const VARIANTS: [&str; 3] = ["presumed_nothing", "presumed_abort", "presumed_commit"];
 
@@ -21,7 +20,7 @@ fn one_transaction(variant: &str, participants: u64) -> Scenario {
 
 /// Returns the first run in which so many participants refuse.
 fn with_refusals(test: Scenario, refusals: u64) -> Metrics {
-    let runner = ManuallyDrop::new(test.set("refusal_percent", 20 * refusals)).runner();
+    let runner = Runner::from(test.set("refusal_percent", 20 * refusals));
     let mut runs = (0..100).map(|seed| runner.run(&Trial::of(seed), &Observe::METRICS).unwrap().metrics);
     runs.find(|run| run.sent_by_kind().get("Refused").unwrap_or(&0) == &refusals).unwrap()
 }

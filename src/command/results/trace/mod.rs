@@ -101,7 +101,9 @@ impl TraceOptions {
         let output = match Format::ENDINGS.iter().find(|(known, _)| *known == extension) {
             Some((_, format)) => Output::Tool(file, *format),
             None if self.is_figure() => Output::Figure { file, extension, options: self.clone() },
-            None => Output::Lines(Lines::new(file, runner.model.hides_ids().then(|| runner.names.clone()))),
+            None => {
+                Output::Lines(Lines::new(file, runner.model.runs_programs().then(|| runner.names.clone())))
+            }
         };
         Ok(Some(TraceFile { path, output }))
     }

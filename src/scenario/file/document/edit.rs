@@ -16,8 +16,10 @@ impl Document {
             self.remove_at(path, place);
         }
 
-        let is_table = |depth: &usize| self.get(&path[..*depth]).and_then(Node::as_table).is_some();
-        let (table, key) = path.split_at((0..path.len()).rfind(is_table).expect("the root is a table"));
+        // The part of the path below the innermost table that exists becomes a dotted key.
+        let depth =
+            (0..path.len()).rfind(|depth| self.get(&path[..*depth]).and_then(Node::as_table).is_some());
+        let (table, key) = path.split_at(depth.expect("the root is a table"));
         let entry = self.parse_entry(key, value, place)?;
         self.attribute_braces(path, place);
         self.node_mut(table).insert(entry);
@@ -26,7 +28,7 @@ impl Document {
 
     /// Adds sections such as `[[faults]]` at the end. Those that exist get the further keys.
     pub fn append(&mut self, sections: &str, place: &str) -> Result<()> {
-        let start = self.origins.add(sections, Some(place));
+        let start = self.places.add(sections, Some(place));
         let added = Node::parse(sections, start).map_err(|error| anyhow!("{}", error.message()))?;
         self.root.merge(added, "")
     }
@@ -54,7 +56,7 @@ impl Document {
         let (key, parent) = path.split_last().expect("a path has a key");
         let entry = self.parse_entry(&[key], value, place)?;
         let span = self.node_mut(path).span.clone();
-        self.origins.attribute(&span, place);
+        self.places.attribute(&span, place);
 
         // A list has either only sections, or none.
         let parent = self.node_mut(parent);
@@ -68,7 +70,7 @@ impl Document {
     fn parse_entry(&mut self, key: &[&str], value: &str, place: &str) -> Result<Entry> {
         let key = Vec::from_iter(key.iter().map(|name| Document::key(name))).join(".");
         let line = format!("{key} = {value}");
-        let start = self.origins.add(&line, Some(place));
+        let start = self.places.add(&line, Some(place));
         let root = Node::parse(&line, start).map_err(|error| anyhow!("{place}: {}", error.message()))?;
         Ok(root.as_table().expect("the root is a table")[0].clone())
     }
@@ -77,7 +79,7 @@ impl Document {
     fn attribute_braces(&mut self, path: &[&str], place: &str) {
         let mut around = (1..path.len()).rev().filter_map(|depth| self.root.get(&path[..depth]));
         if let Some(braces) = around.find(|node| node.is_inline()) {
-            self.origins.attribute(&(braces.span.start..braces.span.start), place);
+            self.places.attribute(&(braces.span.start..braces.span.start), place);
         }
     }
 

@@ -12,6 +12,8 @@ pub(crate) struct Error {
     pub(crate) problem: Problem,
     /// The position of the innermost node that has the problem.
     at: Option<usize>,
+    /// The words before the problem, once it is [located](Self::locate): its line or flag, and its key.
+    prefix: String,
 }
 
 #[derive(Debug)]
@@ -30,14 +32,6 @@ pub(crate) enum Problem {
     Other(String),
 }
 
-/// An [`Error`] as the user sees it.
-#[derive(Debug)]
-pub(crate) struct Located {
-    place: String,
-    key: Option<String>,
-    pub(in crate::file) problem: Problem,
-}
-
 impl Error {
     /// Places the error at `node`, unless a node inside has it.
     pub(crate) fn within(mut self, node: &Node) -> Error {
@@ -45,26 +39,31 @@ impl Error {
         self
     }
 
-    /// Adds the place and the key of the error in a document.
-    pub(crate) fn locate(self, document: &Document, file: &str) -> Located {
+    /// Names the place and the key of the error in a document.
+    pub(crate) fn locate(self, document: &Document, file: &str) -> Error {
         let at = self.at.unwrap_or_default();
-        Located { place: document.place(file, at), key: document.key_at(at), problem: self.problem }
+        self.with_prefix(document.place(file, at), document.key_at(at))
+    }
+
+    fn with_prefix(self, place: String, key: Option<String>) -> Error {
+        let prefix = key.map_or(format!("{place}: "), |key| format!("{place}: {key}: "));
+        Error { prefix, ..self }
     }
 }
 
 impl Document {
     /// Deserializes the whole document. Errors name `file`.
-    pub(in crate::file) fn deserialize<T: DeserializeOwned>(&self, file: &str) -> Result<T, Located> {
-        let error = match T::deserialize(self.root()) {
-            Ok(value) => return Ok(value),
-            Err(error) => error,
-        };
-        let flag = self.flag_at(error.at.unwrap_or_default());
-        let mut error = error.locate(self, file);
+    pub(in crate::file) fn deserialize<T: DeserializeOwned>(&self, file: &str) -> Result<T, Error> {
+        T::deserialize(self.root()).map_err(|error| self.explain(error, file))
+    }
+
+    fn explain(&self, mut error: Error, file: &str) -> Error {
+        let at = error.at.unwrap_or_default();
 
         // The key is left out where the problem or the flag names it.
+        let mut key = self.key_at(at);
         let names_key = matches!(error.problem, Problem::UnknownKey { .. } | Problem::MissingKey(_));
-        error.key.take_if(|key| names_key || flag.is_some_and(|flag| flag.key() == key));
+        key.take_if(|key| names_key || self.flag_at(at).is_some_and(|flag| flag.key() == key));
 
         // A key that is appended to a file lands in its last section.
         if let Problem::UnknownKey { name, known } = &error.problem
@@ -74,13 +73,13 @@ impl Document {
             let advice = format!("the scenario's own \"{name}\" goes above the first section");
             error.problem = Problem::Other(format!("{}; {advice}", error.problem));
         }
-        Err(error)
+        error.with_prefix(self.place(file, at), key)
     }
 }
 
 impl From<Problem> for Error {
     fn from(problem: Problem) -> Error {
-        Error { problem, at: None }
+        Error { problem, at: None, prefix: String::new() }
     }
 }
 
@@ -141,22 +140,11 @@ impl fmt::Display for Problem {
 
 impl fmt::Display for Error {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.problem.fmt(f)
-    }
-}
-
-impl fmt::Display for Located {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match &self.key {
-            Some(key) => write!(f, "{}: {key}: {}", self.place, self.problem),
-            None => write!(f, "{}: {}", self.place, self.problem),
-        }
+        write!(f, "{}{}", self.prefix, self.problem)
     }
 }
 
 impl std::error::Error for Error {}
-
-impl std::error::Error for Located {}
 
 /// Serde's description of a list.
 const SEQUENCE: &str = "a sequence";
@@ -213,7 +201,7 @@ mod tests {
     use super::*;
     use std::collections::BTreeMap;
 
-    fn error_of<T: DeserializeOwned>(text: &str) -> Located {
+    fn error_of<T: DeserializeOwned>(text: &str) -> Error {
         Document::parse("f", text).expect("TOML").deserialize::<T>("f").err().expect("an error")
     }
 

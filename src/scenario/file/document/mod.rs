@@ -1,10 +1,13 @@
 //! A scenario as a tree: it is parsed once, changed by settings, and then deserialized or printed.
+//!
+//! `toml_edit` cannot take the place of this tree. It drops all positions before the first edit, its errors have
+//! no kinds, and saved sweeps depend on the printed text.
 
 mod deserialize;
 mod edit;
 pub(crate) mod errors;
 mod node;
-mod origins;
+mod places;
 mod print;
 mod time_scale;
 
@@ -14,7 +17,7 @@ pub(crate) use time_scale::TimeScale;
 use super::setting::Setting;
 use super::syntax;
 use anyhow::{Result, anyhow};
-use origins::Origins;
+use places::Places;
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -23,7 +26,7 @@ use std::sync::Arc;
 pub struct Document {
     file: Arc<File>,
     root: Node,
-    origins: Origins,
+    places: Places,
     /// Whether it differs from its file in more than resolved variables.
     pub is_changed: bool,
     /// Each variable that chooses among sets of settings, with their names. Only the chosen set is applied.
@@ -53,16 +56,16 @@ struct File {
 impl Document {
     /// Parses TOML. Errors name `file`.
     pub(crate) fn parse(file: &str, text: &str) -> Result<Document> {
-        let origins = Origins::of_file(text);
+        let places = Places::of_file(text);
         let root = Node::parse(text, 0).map_err(|error| {
-            let place = origins.place(file, error.span().unwrap_or_default().start);
+            let place = places.place(file, error.span().unwrap_or_default().start);
             anyhow!("{place}: {}", syntax::describe(text, &error))
         })?;
 
         Ok(Document {
             file: Arc::new(File { text: text.to_string(), root: root.clone() }),
             root,
-            origins,
+            places,
             is_changed: false,
             choices: Vec::new(),
             unused_variables: Vec::new(),
@@ -117,17 +120,17 @@ impl Document {
 
     /// Returns `file:line` of a position or the setting that has written it, with the remarks on that line.
     pub fn place(&self, file: &str, at: usize) -> String {
-        self.origins.place(file, at)
+        self.places.place(file, at)
     }
 
     /// Adds a remark to the line of a position.
     pub(super) fn annotate(&mut self, at: usize, remark: String) {
-        self.origins.annotate(at, remark);
+        self.places.annotate(at, remark);
     }
 
     /// Returns whether a setting has written the line of a position.
     pub fn is_set(&self, at: usize) -> bool {
-        self.origins.setting(at).is_some()
+        self.places.setting(at).is_some()
     }
 
     /// Returns whether a setting has written the key at `path`.
@@ -137,7 +140,7 @@ impl Document {
 
     /// Returns the flag that has written the line of a position.
     pub(super) fn flag_at(&self, at: usize) -> Option<&Setting> {
-        let place = self.origins.setting(at)?;
+        let place = self.places.setting(at)?;
         self.flags.iter().map(|(_, flag)| flag).find(|flag| flag.place() == place)
     }
 }

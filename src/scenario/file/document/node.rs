@@ -65,9 +65,15 @@ impl Node {
         Ok(converter.node(Value::Table(entries), Layout::Root, 0..0))
     }
 
-    /// Parses a single value, such as `[1, 2]`.
-    pub(crate) fn parse_value(text: &str) -> Result<Node, Error> {
-        Converter { text, start: 0 }.value(&DeValue::parse(text)?)
+    /// Returns a scalar that is part of no text.
+    pub(crate) fn scalar(value: toml::Value) -> Node {
+        Node {
+            value: Value::Scalar(value),
+            layout: Layout::Inline,
+            span: 0..0,
+            written: None,
+            is_added: true,
+        }
     }
 
     pub(crate) fn as_str(&self) -> Option<&str> {

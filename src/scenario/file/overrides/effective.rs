@@ -3,12 +3,11 @@
 //! The meaning of a text is fixed, because stored files depend on it: a table has the defaults of its type, not those of
 //! the model. So the differing defaults are copied into the tree, and the values that the key replaces are removed.
 
-use crate::file::document::errors::{Located, Problem, shown};
+use crate::file::document::errors::{Error, Problem, shown};
 use crate::file::setting::Defaults;
 use crate::file::{Content, Document, Node, Scenario};
 use anyhow::{Result, anyhow, bail};
 use netsplit::distribution::Distribution;
-use netsplit::simulation::page::Parameter;
 use toml::{Table, Value};
 
 /// The keys that say what an entry of `[[faults]]` does.
@@ -91,11 +90,11 @@ pub(in crate::file) fn leave_out_foreign(
     model: &dyn Defaults,
 ) {
     let Some(own) = own.filter(|own| own.model() != model.model()) else { return };
-    let [theirs, known] = [own, model].map(|model| model.values(None).unwrap_or_default());
+    let known = model.parameter_names();
 
-    for Parameter { name, .. } in theirs {
+    for name in own.parameter_names() {
         let path = ["parameters", &name];
-        if known.iter().all(|other| other.name != name) && text.find(&path).is_some() {
+        if !known.contains(&name) && text.find(&path).is_some() {
             text.remove_at(&path, "--set model");
             text.left_out.push((name, own.model()));
         }
@@ -162,11 +161,8 @@ fn when_empty(text: &Document, path: &[&str], model: Option<&dyn Defaults>) -> R
         (["parameters", inside @ ..], Some(model)) => {
             let no_file = |named: &str| Err(anyhow!("parameters cannot use the file {named}"));
             let scenario = Scenario::parse(String::new(), String::new(), probe, &[], no_file)?;
-
-            let parameters = model.values(Some(&scenario))?.into_iter();
-            let values =
-                Table::from_iter(parameters.filter_map(|it| Some((it.name, it.value.parse().ok()?))));
-            Ok(inside.iter().try_fold(&Value::from(values), child).cloned())
+            let values = Value::from(model.values_in(&scenario)?);
+            Ok(inside.iter().try_fold(&values, child).cloned())
         }
         _ => {
             Document::parse("", &probe)?.deserialize::<Content>("")?;
@@ -177,7 +173,7 @@ fn when_empty(text: &Document, path: &[&str], model: Option<&dyn Defaults>) -> R
 
 /// Returns whether an empty table has failed because one key must choose its form.
 fn needs_one_form(error: &anyhow::Error) -> bool {
-    matches!(error.downcast_ref(), Some(Located { problem: Problem::NotOneForm(_), .. }))
+    matches!(error.downcast_ref(), Some(Error { problem: Problem::NotOneForm(_), .. }))
 }
 
 /// Returns the value of a key, or the first item of a list, which is the only one in a probe.

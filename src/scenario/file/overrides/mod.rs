@@ -9,6 +9,7 @@ pub use super::setting::{ADD_FAULT, Defaults, KnownModels, SHORT_KEYS, Setting, 
 use super::{Content, Document, FaultLine, Node};
 use anyhow::{Context, Result, bail};
 use netsplit::internal::report::shell;
+use toml::de::DeValue;
 
 /// The old and the new names of keys. Both are accepted.
 const RENAMED: [[&str; 2]; 3] =
@@ -188,8 +189,9 @@ fn value_of(setting: &Setting, path: &[&str]) -> Result<String> {
 /// Returns `value` if it is a value of TOML, or else as a string.
 fn literal(value: &str) -> String {
     // It is not a value if a comment or another key follows.
-    let is_whole = Node::parse_value(value).is_ok_and(|parsed| parsed.span == (0..value.len()));
-    if is_whole { value.to_string() } else { quoted(value) }
+    let is_whole = DeValue::parse(value).is_ok_and(|parsed| parsed.span() == (0..value.len()));
+    // The parser leaves the range of numbers unchecked.
+    if is_whole && value.parse::<toml::Value>().is_ok() { value.to_string() } else { quoted(value) }
 }
 
 fn quoted(text: &str) -> String {

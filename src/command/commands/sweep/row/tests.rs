@@ -8,7 +8,7 @@ use netsplit::check::{Promise, Property};
 use netsplit::simulation::page::Parameter;
 use netsplit_scenario::Models;
 use netsplit_scenario::internal::file::Scenario;
-use netsplit_scenario::internal::models::{AnyModel, MakeSimulation, Registry};
+use netsplit_scenario::internal::models::{AnyModel, MakeSimulation, ParameterValues, Registry};
 use netsplit_scenario::parameters::Zero;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -37,6 +37,10 @@ impl AnyModel for Reworded {
             parameter.help = (self.reword)(&parameter.help);
         }
         Ok(parameters)
+    }
+
+    fn values(&self, scenario: Option<&Scenario>) -> Result<ParameterValues> {
+        self.model.values(scenario)
     }
 
     fn zero_of(&self, key: &str) -> Option<Zero> {

@@ -3,7 +3,7 @@
 use super::Row;
 use crate::commands::sweep::row_input::RowInput;
 use netsplit::fault::FaultKind;
-use netsplit::internal::figures::Key;
+use netsplit::internal::figures::{self, Key};
 use netsplit::observe::metrics::Words;
 use netsplit_scenario::Models;
 use netsplit_scenario::internal::file::Content;
@@ -68,7 +68,10 @@ pub(super) fn fit_rows(models: &Models, inputs: &[RowInput]) -> bool {
     if first.is_built_in() {
         return scenarios.any(|scenario| !scenario.is_varied());
     }
-    first.is_written_for_sweeps() || scenarios.all(|scenario| !scenario.is_varied())
+
+    // If a figure needs a varied key, the words were written for several values.
+    let is_for_sweeps = first.plots.listed.iter().any(|(_, plot)| figures::check(plot, &[]).is_err());
+    is_for_sweeps || scenarios.all(|scenario| !scenario.is_varied())
 }
 
 /// Returns the label of zero, if `key` is a parameter for which it stands for infinity.

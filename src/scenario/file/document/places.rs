@@ -5,7 +5,7 @@
 use std::ops::Range;
 
 #[derive(Clone)]
-pub(super) struct Origins {
+pub(super) struct Places {
     lines: Vec<Line>,
     /// The first unused position.
     end: usize,
@@ -20,11 +20,11 @@ struct Line {
     remarks: Vec<String>,
 }
 
-impl Origins {
-    pub(super) fn of_file(text: &str) -> Origins {
-        let mut origins = Origins { lines: Vec::new(), end: 0 };
-        origins.add(text, None);
-        origins
+impl Places {
+    pub(super) fn of_file(text: &str) -> Places {
+        let mut places = Places { lines: Vec::new(), end: 0 };
+        places.add(text, None);
+        places
     }
 
     /// Reserves positions for a text, and returns the first one.
