@@ -8,7 +8,7 @@ use crate::settings::Settings;
 use crate::system::no_terminal::ON_PROGRESS;
 use anyhow::{Context, Result, bail};
 use clap::{CommandFactory, FromArgMatches};
-use netsplit::simulation::page::Parameter;
+use netsplit::internal::viewer::Parameter;
 use netsplit_scenario::Models;
 use netsplit_scenario::internal::file::overrides::Setting;
 use netsplit_scenario::internal::file::{Scenario, shipped};

@@ -31,7 +31,7 @@ pub use netsplit_scenario::{KnownBug, Models, model, parameters, scenarios, test
 /// The items that netsplit's site, its build scripts and its tests need. They can change in any version.
 #[doc(hidden)]
 pub mod internal {
-    pub use crate::commands::exercises::{Listed, contents, exercise, exercise_page};
+    pub use crate::commands::exercises::{Listed, contents, exercise};
     pub use crate::commands::explore::{Looked, look_for};
     #[cfg(not(target_family = "wasm"))]
     pub use crate::results::book::book_chapter;

@@ -4,7 +4,7 @@ use crate::resolve::{Named, resolve};
 use crate::system::terminal::{program_name, quoted, say_aside};
 use clap::Command;
 use clap::error::{ContextKind, ErrorKind};
-use netsplit::simulation::page::Parameter;
+use netsplit::internal::viewer::Parameter;
 use netsplit_scenario::Models;
 use netsplit_scenario::internal::did_you_mean::{closest, unknown_for};
 use netsplit_scenario::internal::file::{Scenario, settable};

@@ -52,7 +52,7 @@ pub mod figures {
     pub use crate::measure::windows::default_window;
     pub use crate::plot::basis::Basis;
     pub use crate::plot::description::{before_note, font_file, read_files_with_clock, unknown_variable};
-    pub use crate::plot::drawing::{needs, spots};
+    pub use crate::plot::drawing::{needs, readings, spots};
     pub use crate::plot::presets::varied_key;
     pub use crate::plot::run::draw_with;
     pub use crate::plot::spacetime::{SpaceTime, Undrawable};
@@ -104,9 +104,10 @@ pub mod viewer {
     #[cfg(feature = "plot")]
     pub use crate::plot::spacetime::screen::{add_sketch, is_short};
     pub use crate::run::case::describe_case;
-    pub use crate::viewer::{Annotations, Simulator, annotations, events, explain, has_station};
+    pub use crate::viewer::{Annotations, annotations, events, explain, has_station};
     pub use crate::viewer::{Anomaly, Caption, Moment, Point, Task, TaskControls};
     pub use crate::viewer::{Excerpts, Explanation, Label, Reading, Stop, Symptom};
+    pub use crate::viewer::{LabPage, Parameter, Simulator};
     #[cfg(feature = "plot")]
     pub use crate::viewer::{base64, packed_run, sweep_page};
 }

@@ -224,7 +224,7 @@ pub mod simulation {
         //!
         #![doc = include_str!("viewer/format.md")]
 
-        pub use crate::viewer::{Format, Page, Parameter, Recording, Run};
+        pub use crate::viewer::{Format, Page, Recording, Run};
     }
 }
 

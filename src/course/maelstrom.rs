@@ -5,7 +5,7 @@ use crate::solution::check_compiled;
 use anyhow::{Context, Result};
 use netsplit::check::{Promise, Property};
 use netsplit::checker::transactions::Isolation;
-use netsplit::simulation::page::Parameter;
+use netsplit::internal::viewer::Parameter;
 use netsplit::simulation::time::span;
 use netsplit::simulation::{Engine, Simulation, World};
 use netsplit_host::internal::Deployment;

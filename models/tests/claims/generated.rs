@@ -2,7 +2,7 @@
 
 use crate::claim::{Claim, each_model, from_environment, run, runner};
 use netsplit::check::When;
-use netsplit::simulation::page::Parameter;
+use netsplit::internal::viewer::Parameter;
 use netsplit::simulation::time::{format_span, parse_span};
 use netsplit_scenario::internal::file::roles_of;
 use proptest::option::weighted;

@@ -3,8 +3,7 @@
 use super::{in_parallel, runner, with_section};
 use netsplit::check::shrink::Case;
 use netsplit::internal::experiment::Trial;
-use netsplit::internal::viewer::Task;
-use netsplit::simulation::page::Parameter;
+use netsplit::internal::viewer::{Parameter, Task};
 use netsplit::simulation::time::{Time, milliseconds};
 use netsplit_command::internal::Portable;
 use netsplit_scenario::internal::page::changed_tasks;

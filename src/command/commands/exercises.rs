@@ -6,8 +6,7 @@ use crate::results::failure::{of_seed, shrink};
 use anyhow::{Context, Result, bail};
 use netsplit::check::shrink::Options as Search;
 use netsplit::internal::driver::Driver;
-use netsplit::internal::viewer::annotations;
-use netsplit::simulation::page::Page;
+use netsplit::internal::viewer::{LabPage, annotations};
 use netsplit_scenario::internal::models::Registry;
 use netsplit_scenario::internal::runner::Runner;
 use netsplit_scenario::{KnownBug, Models};
@@ -112,10 +111,7 @@ const MOST_SEEDS: u64 = 50_000;
 const SHRINK_RUNS: u64 = 1_000;
 
 /// Returns the page of an exercise, which opens with a small failure. One can change its run.
-///
-/// # Errors
-/// If there is no such bug.
-pub fn exercise_page(models: &Models, number: usize) -> Result<Page> {
+pub(crate) fn exercise_page(models: &Models, number: usize) -> Result<LabPage> {
     let runner_with =
         |settings: &[String]| Runner::new(models, exercise(models, number)?.scenario(models, settings)?);
     let runner = runner_with(&[])?;
@@ -126,14 +122,14 @@ pub fn exercise_page(models: &Models, number: usize) -> Result<Page> {
     shrink(&runner, &mut found, search);
     let mut run =
         found.page_run(&runner)?.with_context(|| format!("bug {number}: its failure does not shrink"))?;
-    let mut page = page(&runner, &runner_with)?;
-    let mut whole = page.runs.remove(0);
+    let mut lab = page(&runner, &runner_with)?;
+    let mut whole = lab.page.runs.remove(0);
     let mut tasks = take(&mut annotations(&mut whole.recording).tasks);
     for task in &mut tasks {
         (task.reached, task.now) = (false, "violated checks: 1".to_string());
     }
     annotations(&mut run.recording).tasks = tasks;
-    page.runs.push(run);
-    page.parameters.retain(|parameter| parameter.name != "mistake");
-    Ok(page)
+    lab.page.runs.push(run);
+    lab.parameters.retain(|parameter| parameter.name != "mistake");
+    Ok(lab)
 }

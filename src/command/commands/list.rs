@@ -5,7 +5,7 @@ use crate::results::failure::replay_line;
 use crate::results::lessons::Lesson;
 use crate::system::terminal::{quoted_path, say, say_wrapped};
 use anyhow::{Result, bail};
-use netsplit::simulation::page::Parameter;
+use netsplit::internal::viewer::Parameter;
 use netsplit_scenario::Models;
 use netsplit_scenario::internal::did_you_mean::unknown;
 use netsplit_scenario::internal::failure::file::{FailureFile, SavedViolation, is_failure};

@@ -104,7 +104,7 @@ fn replay_saved(models: &Models, mut saved: Saved, options: &run::Options) -> Re
     }
 
     if let Some(mut directory) = directory {
-        let failure = saved.violated(&finished).map(Failure::of);
+        let failure = saved.violated(&finished).map(Failure::from);
         let runs = saved.runs(saved.case.as_ref().zip(failure.as_ref()), &warn);
         let written = runs.and_then(|runs| {
             if let Some((scenario, _)) = &figures {

@@ -9,7 +9,7 @@ mod recovery;
 
 use anyhow::{Context, Result};
 use netsplit::check::{Promise, Property};
-use netsplit::simulation::page::Parameter;
+use netsplit::internal::viewer::Parameter;
 use netsplit::simulation::{Engine, NodeId, Simulation, World};
 use netsplit_course::executable::{check_platform, reads};
 use netsplit_course::maelstrom::Maelstrom;

@@ -8,8 +8,8 @@ use anyhow::{Context, Result, anyhow, bail};
 use netsplit::check::shrink::{Case, Failure, Origin};
 use netsplit::internal::experiment::Trial;
 use netsplit::internal::judge::Checked;
-use netsplit::internal::viewer::{add_sketch, annotations};
-use netsplit::simulation::page::{Page, Parameter, Run};
+use netsplit::internal::viewer::{LabPage, Parameter, add_sketch, annotations};
+use netsplit::simulation::page::{Page, Run};
 use netsplit::simulation::time::{Duration, Time, format_span};
 use netsplit_scenario::Models;
 use netsplit_scenario::internal::file::overrides::Setting;
@@ -95,7 +95,7 @@ impl Change {
             origin: Origin::default(),
         };
         let judged = finished.checks.iter().find(|check| check.is_judged());
-        let failure = finished.violated().map(Failure::of).or_else(|| judged.map(holds));
+        let failure = finished.violated().map(Failure::from).or_else(|| judged.map(holds));
         let test = failure.and_then(|failure| rust_test::test(runner, case, &failure));
         let trial = if self.case.is_some() { Trial::case(case) } else { Trial::of(case.seed) };
         let tasks = changed_tasks(runner, &finished, &self.settings, &trial)?;
@@ -125,18 +125,19 @@ fn later_end(finished: &Finished, case: &Case) -> Option<Time> {
 }
 
 /// Returns the page of a scenario, on which one can change its run or move its slider.
-pub(crate) fn page(runner: &Runner, runner_with: RunnerWith<'_>) -> Result<Page> {
+pub(crate) fn page(runner: &Runner, runner_with: RunnerWith<'_>) -> Result<LabPage> {
     let scenario = &*runner.scenario;
     let (seed, about) = (scenario.content.seed, scenario.content.model.get_ref().clone());
     if let Some(slider) = Slider::of(scenario, runner_with)? {
-        return Ok(page_of(scenario, about, slider.runs()?));
+        let page = page_of(scenario, about, slider.runs()?);
+        return Ok(LabPage { page, ..LabPage::default() });
     }
 
     let finished = runner.run(&Trial::of(seed), &Observe::PAGE)?;
     let run = whole(runner, &finished, seed, String::new(), &warn)?;
-    let mut page = page_of(scenario, about, vec![run]);
-    page.parameters = controls(&*runner.model, scenario)?;
-    Ok(page)
+    let page = page_of(scenario, about, vec![run]);
+    let parameters = controls(&*runner.model, scenario)?;
+    Ok(LabPage { page, parameters, simulator: None })
 }
 
 /// Returns the keys that readers can change.
@@ -206,7 +207,8 @@ impl Portable {
     /// # Errors
     /// If the scenario is invalid.
     pub fn page(&self, models: &Models) -> Result<Page> {
-        page(&self.runner(models, &[])?, &|settings| self.runner(models, settings))
+        let runner = self.runner(models, &[])?;
+        Ok(page(&runner, &|settings| self.runner(models, settings))?.page)
     }
 
     /// Returns a changed run as JSON. `change` is what the page of a run sends.

@@ -40,7 +40,7 @@ pub(crate) fn watch_seed(
     let first = OnceLock::new();
     let at_once = |violated: Checked| {
         if first.get().is_none() {
-            set_best(&Failure::of(&violated), Some(replay));
+            set_best(&Failure::from(&violated), Some(replay));
             _ = first.set(violated.name);
         }
     };
@@ -57,7 +57,7 @@ pub(crate) fn watch_seed(
     let finished = progress::show(status, run)?;
 
     match finished.violated() {
-        Some(violated) => set_best(&Failure::of(violated), Some(replay)),
+        Some(violated) => set_best(&Failure::from(violated), Some(replay)),
         None => interrupt::set_best(&format!("seed {seed} violates no check"), Some(replay)),
     }
     Ok(finished)

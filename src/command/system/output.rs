@@ -386,7 +386,9 @@ impl Directory {
     /// Adds a figure in all formats.
     pub(crate) fn add_figure(&mut self, figure: &Drawing) -> Result<()> {
         let name = &figure.name;
-        figure.tables.iter().for_each(|table| say_aside(&format!("note: {name}: {table}")));
+        for table in figures::readings(figure) {
+            say_aside(&format!("note: {name}: {table}"));
+        }
         figure.warnings.iter().for_each(|warning| say_aside(&format!("warning: {name}: {warning}")));
         let mut files = Drawing::FORMATS.iter().filter_map(|format| Some((format, figure.file(format)?)));
         files.try_for_each(|(format, content)| self.add(&format!("{name}.{format}"), content))

@@ -22,7 +22,7 @@ use crate::base::node::NodeId;
 use crate::base::sorted::Map;
 use crate::base::time::Time;
 use crate::faults::fault::{DiskFault, Fault, FaultKind, InForce, ThreadFault};
-use crate::faults::nemesis::Origin;
+use crate::faults::nemesis::SampledFault;
 use crate::network::Address;
 use crate::nodes::disk::DiskEvent;
 use crate::nodes::value::AnyValue;
@@ -78,7 +78,7 @@ impl Impact {
     }
 
     /// Returns whether a fault drawn by a nemesis happened, and whether it had an effect.
-    pub(crate) fn of_drawn(&self, Origin { at, kind, fault, .. }: &Origin) -> (bool, bool) {
+    pub(crate) fn of_drawn(&self, SampledFault { at, kind, fault, .. }: &SampledFault) -> (bool, bool) {
         let is_it = |applied: &&Applied| {
             let same = fault.as_ref().is_none_or(|fault| applied.fault == *fault);
             same && applied.fault.kind() == Some(*kind)

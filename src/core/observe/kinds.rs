@@ -18,14 +18,14 @@ pub(crate) struct Handled {
 }
 
 /// The kind of a call's or an async node's timer, and its place in the source.
-type Origin = (&'static str, &'static Location<'static>);
+type TimerOrigin = (&'static str, &'static Location<'static>);
 
 #[derive(Default)]
 pub(crate) struct Kinds {
     pub(crate) all: Vec<Handled>,
     buffer: String,
     /// The index for each origin that was seen. Its name takes long to format.
-    origins: Vec<(Origin, usize)>,
+    origins: Vec<(TimerOrigin, usize)>,
 }
 
 impl Kinds {
@@ -47,7 +47,7 @@ impl Kinds {
     }
 
     /// Timers with an origin have few kinds, so each place counts as one: `Sleep at bank.rs:20`.
-    fn index_of_origin(&mut self, origin @ (kind, place): Origin) -> usize {
+    fn index_of_origin(&mut self, origin @ (kind, place): TimerOrigin) -> usize {
         if let Some((_, index)) = self.origins.iter().find(|(known, _)| *known == origin) {
             return *index;
         }
@@ -76,7 +76,7 @@ impl Kinds {
     }
 }
 
-fn origin_of(value: &dyn Any) -> Option<Origin> {
+fn origin_of(value: &dyn Any) -> Option<TimerOrigin> {
     let of_wakeup = value.downcast_ref().map(Wakeup::origin);
     of_wakeup.or_else(|| value.downcast_ref().map(CallTimer::origin))
 }

@@ -4,7 +4,7 @@ use super::axis::Axis;
 use super::chart::{Chart, Mark, Point, Quantity, Scope, Series};
 use super::colour::{BLACK, GREY, darker};
 use super::description::Plot;
-use super::reference::{Reference, Source};
+use super::reference::{CurveData, Reference};
 use super::reference_table::axes_of;
 use super::values::Unit;
 use crate::base::formula::{Amount, FormulaError, Real};
@@ -43,21 +43,21 @@ pub(super) fn add<'p>(
         }
 
         let points = match source {
-            Source::Formula(formula) => {
+            CurveData::Formula(formula) => {
                 pending.push(Pending { place: chart.series.len(), formula });
                 Vec::new()
             }
-            Source::Points(points) => {
+            CurveData::Points(points) => {
                 points.iter().map(|(x, y)| Point::new(x * units.0, y * units.1)).collect()
             }
-            Source::Table(table) => {
+            CurveData::Table(table) => {
                 let axes = axes_of(chart, [&plot.x_label, &plot.y_label], units);
                 let (points, reading) = table.clone().points(&axes)?;
                 warnings.extend(reading.warnings());
                 tables.push(reading);
                 points
             }
-            Source::File(file) => {
+            CurveData::File(file) => {
                 warnings.push(format!("the curve of {file} is left out: the file is not read here"));
                 continue;
             }
@@ -71,8 +71,8 @@ pub(super) fn add<'p>(
     Ok(pending)
 }
 
-fn depends_on_x(source: &Source, x: &Quantity) -> bool {
-    let Source::Formula(formula) = source else { return true };
+fn depends_on_x(source: &CurveData, x: &Quantity) -> bool {
+    let CurveData::Formula(formula) = source else { return true };
     names_in(formula).any(|name| name == "x" || name == x.key)
 }
 

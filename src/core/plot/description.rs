@@ -2,7 +2,7 @@
 
 use super::drawing::PlotError;
 use super::fonts::is_file;
-use super::reference::{Reference, Source};
+use super::reference::{CurveData, Reference};
 use super::values::{Kind, Names, Parse, Scale, Size, Unit};
 use crate::base::formula::{Amount, FormulaError, evaluate};
 use crate::measure::quantity::Measure;
@@ -169,7 +169,7 @@ pub fn font_file(plot: &mut Plot) -> Option<&mut String> {
 pub fn unknown_variable(plot: &Plot, known: &[&str]) -> Option<String> {
     let lookup = |name: &str| (name == "x" || known.contains(&name)).then_some(Amount::ANY);
     plot.reference.iter().flatten().find_map(|reference| {
-        let Source::Formula(formula) = &reference.source else { return None };
+        let CurveData::Formula(formula) = &reference.source else { return None };
         if let Err(FormulaError::Unknown(name)) = evaluate(formula, &lookup) { Some(name) } else { None }
     })
 }

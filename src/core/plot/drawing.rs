@@ -21,9 +21,7 @@ pub struct Drawing {
     pub why_empty: Option<&'static str>,
     /// Each part of the data or the description that the figure cannot show.
     pub warnings: Vec<String>,
-    /// How the files of its reference curves were read.
-    #[doc(hidden)]
-    pub tables: Vec<Reading>,
+    pub(super) tables: Vec<Reading>,
     pub(super) missing: Option<Missing>,
     pub(super) canvas: Canvas,
     pub(super) spots: Vec<Spot>,
@@ -76,6 +74,11 @@ pub fn needs(drawing: &Drawing) -> Option<&'static str> {
 /// Returns the points of a sweep's figure that can lead to runs, series by series.
 pub fn spots(drawing: &Drawing) -> &[Spot] {
     &drawing.spots
+}
+
+/// Returns how the files of the figure's reference curves were read.
+pub fn readings(drawing: &Drawing) -> &[Reading] {
+    &drawing.tables
 }
 
 /// An error from drawing a figure.

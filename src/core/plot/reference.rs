@@ -13,11 +13,11 @@ const EXTENSIONS: [&str; 12] =
 #[derive(Clone, Debug, PartialEq)]
 pub struct Reference {
     pub(super) label: String,
-    pub(super) source: Source,
+    pub(super) source: CurveData,
 }
 
 #[derive(Clone, Debug, PartialEq)]
-pub(super) enum Source {
+pub(super) enum CurveData {
     Formula(String),
     Points(Vec<(f64, f64)>),
     Table(Box<ReferenceTable>),
@@ -28,12 +28,12 @@ pub(super) enum Source {
 impl Reference {
     /// Creates a curve from a formula of `x` or of varied parameters, such as `100 / (1 - x)`. Drawing fails if it is invalid.
     pub fn formula(label: &str, formula: &str) -> Reference {
-        Reference { label: label.to_string(), source: Source::Formula(formula.to_string()) }
+        Reference { label: label.to_string(), source: CurveData::Formula(formula.to_string()) }
     }
 
     /// Creates a curve through points.
     pub fn points(label: &str, points: impl IntoIterator<Item = (f64, f64)>) -> Reference {
-        Reference { label: label.to_string(), source: Source::Points(points.into_iter().collect()) }
+        Reference { label: label.to_string(), source: CurveData::Points(points.into_iter().collect()) }
     }
 
     /// Reads its file, if it has one.
@@ -42,8 +42,8 @@ impl Reference {
         clock: Clock,
         read: &mut dyn FnMut(&str) -> Result<String, String>,
     ) -> Result<(), String> {
-        let Source::File(file) = &self.source else { return Ok(()) };
-        self.source = Source::Table(Box::new(ReferenceTable::parse(file, &read(file)?, clock)?));
+        let CurveData::File(file) = &self.source else { return Ok(()) };
+        self.source = CurveData::Table(Box::new(ReferenceTable::parse(file, &read(file)?, clock)?));
         Ok(())
     }
 }
@@ -55,7 +55,7 @@ impl Parse for Reference {
         let (label, source) = text.rsplit_once(": ").or(text.rsplit_once(':')).unwrap_or((&text, &text));
         let (label, source) = (label.trim(), source.trim());
         match EXTENSIONS.iter().any(|end| source.to_lowercase().ends_with(end)) {
-            true => Ok(Reference { label: label.to_string(), source: Source::File(source.to_string()) }),
+            true => Ok(Reference { label: label.to_string(), source: CurveData::File(source.to_string()) }),
             false => match evaluate(source, &|_| Some(Amount::ANY)) {
                 Ok(_) => Ok(Reference::formula(label, source)),
                 Err(error) => Err(error.to_string()),

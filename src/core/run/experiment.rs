@@ -218,10 +218,9 @@ impl Run {
     }
 }
 
-impl Failure {
+impl From<&Checked> for Failure {
     /// Returns a violated check as the failure to shrink or to print.
-    #[doc(hidden)]
-    pub fn of(check: &Checked) -> Failure {
+    fn from(check: &Checked) -> Failure {
         let Breach { origin, how, at, drawing, .. } = *check.breach.clone().unwrap_or_default();
         let how = if drawing.is_empty() { how } else { format!("{how}\n{drawing}") };
         Failure { property: check.name.clone(), how, time: at, origin }

@@ -159,11 +159,11 @@ mod tests {
 
     /// A process that sends ever more work to the first node.
     #[derive(Clone, Debug, Hash)]
-    struct Source {
+    struct Flooder {
         size: usize,
     }
 
-    impl Process for Source {
+    impl Process for Flooder {
         type Message = Work;
         type Timer = &'static str;
         fn on_start(&mut self, ctx: &mut Context<Self>) {
@@ -182,7 +182,7 @@ mod tests {
         sim.set_delay(delay);
         let sink = sim.add_mailbox("sink");
         sim.set_processing_time(sink, processing);
-        sim.add("source", Source { size });
+        sim.add("source", Flooder { size });
         sim.run_for(seconds(1));
     }
 

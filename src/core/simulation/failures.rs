@@ -5,7 +5,7 @@ use crate::base::random::Random;
 use crate::base::time::{Duration, Time};
 use crate::faults::fault::failures::flaw_of_failures;
 use crate::faults::fault::{Failures, FaultPlan};
-use crate::faults::nemesis::Origin;
+use crate::faults::nemesis::SampledFault;
 
 #[derive(Clone, Default)]
 pub(super) struct Failing {
@@ -14,7 +14,7 @@ pub(super) struct Failing {
     /// Failures with their names and durations.
     declared: Vec<(String, Failures, Duration)>,
     /// The faults sampled from `declared`. Their times count from the end of the start-up.
-    origins: Vec<Origin>,
+    origins: Vec<SampledFault>,
 }
 
 impl Engine {
@@ -49,7 +49,7 @@ impl Engine {
             let plan = failures.sample(&Random::new(seed), &key, Time::ZERO, Time::ZERO + *duration);
             self.faults.failing.origins.extend(plan.iter().filter_map(|planned| {
                 let (kind, fault) = (planned.fault.kind()?, Some(planned.fault.clone()));
-                Some(Origin { name: name.clone(), at: planned.at, kind, fault })
+                Some(SampledFault { name: name.clone(), at: planned.at, kind, fault })
             }));
             all.extend(&plan);
         }
@@ -57,13 +57,13 @@ impl Engine {
     }
 
     /// Returns the faults of [`sample_failures`](Self::sample_failures), at their times in the run.
-    pub(crate) fn sampled_failures(&self) -> impl Iterator<Item = Origin> {
+    pub(crate) fn sampled_failures(&self) -> impl Iterator<Item = SampledFault> {
         let start_up = self.world.ready_at().unwrap_or(self.now) - Time::ZERO;
         self.faults
             .failing
             .origins
             .iter()
-            .map(move |origin| Origin { at: origin.at + start_up, ..origin.clone() })
+            .map(move |origin| SampledFault { at: origin.at + start_up, ..origin.clone() })
     }
 
     /// Returns whether independent failures go on, so that the system may have had no time to recover.

@@ -1,6 +1,6 @@
 //! The parts of a table that could give its times another meaning. Most of them get the table refused.
 
-use super::calendar::{self, Origin, SECOND};
+use super::calendar::{self, SECOND, TimeZero};
 use super::cells::{as_suffix, is_date, is_missing, is_text};
 use super::keys::Keys;
 use super::layout::{Table, unknown_unit};
@@ -72,9 +72,9 @@ fn mentions_other_rate(text: &str) -> bool {
 }
 
 /// Checks a table whose times, or starts and ends, are read from `columns`.
-pub(super) fn report(table: &Table, columns: &[usize], origin: Origin, keys: &Keys, reading: &mut Reading) {
+pub(super) fn report(table: &Table, columns: &[usize], origin: TimeZero, keys: &Keys, reading: &mut Reading) {
     let header = &table.header;
-    if origin == Origin::Epoch {
+    if origin == TimeZero::Epoch {
         let mut texts = vec![(header.line, header.cell(columns[0]))];
         texts.extend(table.title_texts());
         texts.retain(|(_, text)| has_zone(text));
@@ -85,7 +85,7 @@ pub(super) fn report(table: &Table, columns: &[usize], origin: Origin, keys: &Ke
     }
 
     if let [_, end] = *columns
-        && origin != Origin::Epoch
+        && origin != TimeZero::Epoch
         && keys.has_durations.is_none()
     {
         report_end(table, end, reading);
@@ -119,7 +119,7 @@ pub(super) fn names_gaps(name: &str) -> bool {
 }
 
 /// Checks a column that is not among those that are `read`.
-fn report_unread(table: &Table, column: usize, read: &[usize], origin: Origin, reading: &mut Reading) {
+fn report_unread(table: &Table, column: usize, read: &[usize], origin: TimeZero, reading: &mut Reading) {
     let name = table.header.cell(column);
     let place = [(table.header.line, name)];
     let ignore = format!("set `ignore = [{name:?}]` if it does not matter");
@@ -135,7 +135,7 @@ fn report_unread(table: &Table, column: usize, read: &[usize], origin: Origin, r
         );
     } else if has_zones(table, column) && lacks_zone(table.rows[0].cell(read[0]), origin) {
         reading.doubt(&place, "has time zones, but only offsets such as +01:00 can be read", &ignore);
-    } else if origin != Origin::Epoch && has_days(table, column) {
+    } else if origin != TimeZero::Epoch && has_days(table, column) {
         reading.doubt(&place, "has days, but only dates such as 2026-12-24 can be read", &ignore);
     } else if read.len() == 1 && !reading.is_curve && has_counts(table, column) {
         reading.doubt(&place, "has counts, but each row is one request", &ignore);
@@ -181,8 +181,8 @@ fn has_zones(table: &Table, column: usize) -> bool {
     has_word(name, &["zone"]) && zones.any(names_zone)
 }
 
-fn lacks_zone(time: &str, origin: Origin) -> bool {
-    origin == Origin::Midnight || is_date(&format!("{time} +01:00"))
+fn lacks_zone(time: &str, origin: TimeZero) -> bool {
+    origin == TimeZero::Midnight || is_date(&format!("{time} +01:00"))
 }
 
 fn has_days(table: &Table, column: usize) -> bool {

@@ -2,7 +2,7 @@
 //!
 //! A trace can have millions of rows, and the crate that reads scenarios is built without optimization.
 
-use super::calendar::{self, DAY, Order, Origin, SECOND};
+use super::calendar::{self, DAY, Order, SECOND, TimeZero};
 use super::cells::{self, Placeholders, is_date, is_missing, normalize, not_a_time};
 use super::doubts;
 use super::keys::Keys;
@@ -23,7 +23,7 @@ const UNIX_TIMES: std::ops::Range<i128> = 1_000_000_000 * SECOND..253_402_300_80
 /// The times of one column, or the starts and ends of intervals.
 #[derive(Debug, Default)]
 pub struct Times {
-    origin: Origin,
+    origin: TimeZero,
     /// Row by row. Only an end can be missing.
     nanoseconds: Vec<Option<i128>>,
     /// Whether the dates can be month/day or day/month. Both give the same differences.
@@ -122,24 +122,24 @@ impl Times {
         }
 
         let previous = self.nanoseconds.last().copied().flatten();
-        if format.is_duration && origin != Origin::Epoch {
+        if format.is_duration && origin != TimeZero::Epoch {
             self.nanoseconds.push(previous.map(|start| start + time));
             return Ok(());
         }
 
         // Intervals can overlap, and need no order.
         let goes_back = previous.is_some_and(|previous| previous - time > DAY / 2);
-        if goes_back && origin == Origin::Midnight && self.labels.len() == 1 {
+        if goes_back && origin == TimeZero::Midnight && self.labels.len() == 1 {
             return Err(
                 "the time goes back by more than 12 hours: times across midnight need their dates".into()
             );
         }
 
         // Python writes the days of a duration only from the first one on.
-        if self.nanoseconds.is_empty() || (self.origin == Origin::Midnight && origin == Origin::Start) {
+        if self.nanoseconds.is_empty() || (self.origin == TimeZero::Midnight && origin == TimeZero::Start) {
             self.origin = origin;
         }
-        if (self.origin == Origin::Epoch) != (origin == Origin::Epoch) {
+        if (self.origin == TimeZero::Epoch) != (origin == TimeZero::Epoch) {
             let is_end = self.nanoseconds.len() % self.labels.len() == 1;
             let advice =
                 if is_end { "; for a column of lengths, set `last_column = \"duration\"`" } else { "" };
@@ -178,7 +178,9 @@ impl Times {
     fn report_gaps(&self, table: &Table, columns: &[usize], reading: &mut Reading) {
         let [column] = *columns else { return };
         let name = table.header.cell(column);
-        if self.origin == Origin::Start && doubts::names_gaps(name) && self.differences().any(|gap| gap <= 0)
+        if self.origin == TimeZero::Start
+            && doubts::names_gaps(name)
+            && self.differences().any(|gap| gap <= 0)
         {
             reading.doubt(
                 &[(table.header.line, name)],
@@ -202,7 +204,7 @@ impl Times {
             return Err((self.line, AMBIGUOUS.to_string()));
         }
         let start = clock.start(self.origin);
-        if self.origin == Origin::Midnight && start > 0 && clock.tables_with_dates > 0 {
+        if self.origin == TimeZero::Midnight && start > 0 && clock.tables_with_dates > 0 {
             let problem = "these times of day need their dates, because another table has dates";
             reading.refusals.push((self.line, problem.to_string()));
         }
@@ -223,12 +225,12 @@ impl Times {
 
     /// Returns whether these are dates or times of day, and not durations.
     pub(crate) fn needs_clock(&self) -> bool {
-        self.origin != Origin::Start
+        self.origin != TimeZero::Start
     }
 
     /// Returns the seconds since the start of the run, which are negative before it. A curve does not set the clock.
     pub(crate) fn on_curve(&self, clock: &Clock) -> Result<Vec<f64>, Flaw> {
-        if self.origin == Origin::Epoch && clock.tables_with_dates == 0 {
+        if self.origin == TimeZero::Epoch && clock.tables_with_dates == 0 {
             let problem = "the curve has dates, but no table of requests or outages gives the run a date: \
                            write the times since its start";
             return Err((self.line, problem.to_string()));
@@ -266,26 +268,26 @@ impl Clock {
         let start = |origin| earliest(requests.as_slice(), origin).or(earliest(outages, origin)).unwrap_or(0);
 
         // `10:00:05` is a time of day, unless the run is long enough to reach it.
-        let mut time_of_day = start(Origin::Midnight);
+        let mut time_of_day = start(TimeZero::Midnight);
         if time_of_day < duration.as_nanos() as i128 {
             time_of_day = 0;
         }
 
         let tables_with_dates =
-            requests.iter().chain(outages).filter(|it| it.origin == Origin::Epoch).count();
-        Clock { date: start(Origin::Epoch), time_of_day, tables_with_dates }
+            requests.iter().chain(outages).filter(|it| it.origin == TimeZero::Epoch).count();
+        Clock { date: start(TimeZero::Epoch), time_of_day, tables_with_dates }
     }
 
-    fn start(&self, origin: Origin) -> i128 {
+    fn start(&self, origin: TimeZero) -> i128 {
         match origin {
-            Origin::Epoch => self.date,
-            Origin::Midnight => self.time_of_day,
-            Origin::Start => 0,
+            TimeZero::Epoch => self.date,
+            TimeZero::Midnight => self.time_of_day,
+            TimeZero::Start => 0,
         }
     }
 }
 
-fn earliest(tables: &[&Times], origin: Origin) -> Option<i128> {
+fn earliest(tables: &[&Times], origin: TimeZero) -> Option<i128> {
     tables.iter().filter(|times| times.origin == origin).flat_map(|times| times.known()).min()
 }
 
@@ -311,12 +313,12 @@ struct Format {
 
 impl Format {
     /// Returns a time in nanoseconds, between its origin and the name of its unit.
-    fn parse(&self, cell: &str, order: Order) -> Result<(Origin, i128, &'static str), String> {
+    fn parse(&self, cell: &str, order: Order) -> Result<(TimeZero, i128, &'static str), String> {
         if let Some(time) = calendar::since_1970(cell, order) {
-            return Ok((Origin::Epoch, time, "dates"));
+            return Ok((TimeZero::Epoch, time, "dates"));
         }
         if let Some(time) = calendar::time_of_day(cell) {
-            return Ok((Origin::Midnight, time, "h:min:s"));
+            return Ok((TimeZero::Midnight, time, "h:min:s"));
         }
 
         let text = without_exponent(normalize(cell, self.decimal_mark)?);
@@ -325,7 +327,7 @@ impl Format {
         if !fits || !whole.bytes().chain(fraction.bytes()).all(|byte| byte.is_ascii_digit()) {
             let expected = if self.is_duration { "a length such as 90s or 0:01:30" } else { EXPECTED };
             let offset = cells::duration(&text).ok_or_else(|| not_a_time(cell, expected))?;
-            return Ok((Origin::Start, offset, "durations"));
+            return Ok((TimeZero::Start, offset, "durations"));
         }
 
         let unit = match (self.unit, whole.len()) {
@@ -340,7 +342,7 @@ impl Format {
         let time = whole.parse::<i128>().unwrap_or_default() * i128::from(unit)
             + calendar::fraction_of(unit.into(), fraction);
         if time < UNIX_TIMES.start {
-            return Ok((Origin::Start, time, symbol(unit)));
+            return Ok((TimeZero::Start, time, symbol(unit)));
         }
         if time >= UNIX_TIMES.end {
             return Err(format!("`{cell}` is too large for a time in {}", symbol(unit)));
@@ -350,7 +352,7 @@ impl Format {
         if cell.split_once(['e', 'E']).is_some_and(|(digits, _)| digits.len() < 10) {
             return Err(format!("`{cell}` has lost most of its digits: export whole numbers"));
         }
-        Ok((Origin::Epoch, time, symbol(unit)))
+        Ok((TimeZero::Epoch, time, symbol(unit)))
     }
 }
 

@@ -18,7 +18,7 @@ impl Sweep<'_> {
     pub fn explain(&self, seed: u64) -> Explanation {
         let effort = Effort { threads: self.threads, goes_on: &|| true };
         let run = self.run_seed(seed, &mut Engine::detach_all);
-        let run = run.unwrap_or_else(|check| panic!("{}: {}", check.name, Failure::of(&check).how));
+        let run = run.unwrap_or_else(|check| panic!("{}: {}", check.name, Failure::from(&check).how));
         let case = Case::new(seed, &run.plan, &[]);
         let explained = match run.violated() {
             None => {
@@ -45,7 +45,7 @@ impl Sweep<'_> {
     /// Panics if one of the scenarios cannot be set up.
     #[track_caller]
     pub fn compare(&self, seed: u64, other: &Sweep<'_>) -> Comparison {
-        let (run, failed) = (self.run_seed(seed, &mut Engine::detach_all), |check| Failure::of(&check).how);
+        let (run, failed) = (self.run_seed(seed, &mut Engine::detach_all), |check| Failure::from(&check).how);
         let run = run.unwrap_or_else(|check| panic!("compare: {}", failed(check)));
         let shrunk = run.violated().and_then(|_| self.shrink(seed));
         let case = shrunk.map_or_else(|| Case::new(seed, &run.plan, &[]), |small| small.shrunk.case);
@@ -60,7 +60,7 @@ impl Sweep<'_> {
     /// Returns the failure if the seed fails without any further fault.
     pub fn single_faults(&self, seed: u64, faults: &[SingleFault]) -> Result<SingleFaults, Failure> {
         let effort = Effort { threads: self.threads, goes_on: &|| true };
-        let run = self.run_seed(seed, &mut Engine::detach_all).map_err(|check| Failure::of(&check))?;
+        let run = self.run_seed(seed, &mut Engine::detach_all).map_err(|check| Failure::from(&check))?;
         self.experiment.single_faults(&Case::new(seed, &run.plan, &[]), faults, Time::MAX, &effort)
     }
 }

@@ -9,6 +9,7 @@ mod cause;
 mod excerpt;
 mod export;
 pub(crate) mod json;
+mod lab;
 mod lesson;
 mod measures;
 mod recording;
@@ -29,6 +30,7 @@ pub use export::Format;
 #[cfg(feature = "plot")]
 pub(crate) use export::sequence;
 use json::Json;
+pub use lab::{LabPage, Parameter, Simulator};
 pub use lesson::{Anomaly, Caption, Moment, Point, Task, TaskControls};
 pub use recording::{Recording, annotations, explain, has_station};
 pub use slider::{Reading, Stop};
@@ -69,34 +71,6 @@ pub struct Page {
     pub runs: Vec<Run>,
     /// The names and addresses of other pages.
     pub links: Vec<(String, String)>,
-    /// The parameters of the scenario, if the page is served by `netsplit lab`. Empty otherwise.
-    #[doc(hidden)]
-    pub parameters: Vec<Parameter>,
-    /// The simulator, if the page runs it in the browser.
-    #[doc(hidden)]
-    pub engine: Option<Simulator>,
-}
-
-/// The simulator as WebAssembly.
-#[derive(Clone, Debug, Default)]
-pub struct Simulator {
-    /// The address of the file, relative to the page.
-    pub url: String,
-    /// The fields that a page sends with each change: they name the scenario.
-    pub fields: Vec<(&'static str, String)>,
-}
-
-/// A parameter that the reader of a page can change.
-#[derive(Clone, Debug, Default)]
-pub struct Parameter {
-    /// The name, as in `--set NAME=VALUE`.
-    pub name: String,
-    /// The value, in the syntax of a scenario.
-    pub value: String,
-    /// A description in one line.
-    pub help: String,
-    /// The values to choose from, in the same syntax. Empty if there are too many.
-    pub choices: Vec<String>,
 }
 
 impl Run {
@@ -177,22 +151,6 @@ fn write_figures(json: &mut Json, figures: &[(String, String)]) {
     json.list(figures, |json, (name, svg)| {
         json.object(&[("name", &|json| json.text(name)), ("svg", &|json| json.text(svg))]);
     });
-}
-
-fn write_parameter(json: &mut Json, parameter: &Parameter) {
-    json.object(&[
-        ("name", &|json| json.text(&parameter.name)),
-        ("value", &|json| json.text(&parameter.value)),
-        ("help", &|json| json.text(&parameter.help)),
-        ("choices", &|json| json.list(&parameter.choices, |json, choice| json.text(choice))),
-    ]);
-}
-
-fn write_engine(json: &mut Json, engine: &Simulator) {
-    json.object(&[
-        ("url", &|json| json.text(&engine.url)),
-        ("fields", &|json| json.texts(engine.fields.clone())),
-    ]);
 }
 
 /// The modules of the page's script. Each imports only those before it.
@@ -322,6 +280,10 @@ impl Page {
 
     /// Returns the page as an HTML document that needs no other file.
     pub fn to_html(&self) -> String {
+        self.to_html_with(&|json| json.plain("null"))
+    }
+
+    fn to_html_with(&self, write_lab: &dyn Fn(&mut Json)) -> String {
         let mut data = Json::default();
         data.object(&[
             ("title", &|json| json.text(&self.title)),
@@ -334,16 +296,7 @@ impl Page {
                     json.object(&[("name", &|json| json.text(name)), ("url", &|json| json.text(url))]);
                 });
             }),
-            ("lab", &|json| match self.parameters.is_empty() {
-                true => json.plain("null"),
-                false => json.object(&[
-                    ("parameters", &|json| json.list(&self.parameters, write_parameter)),
-                    ("engine", &|json| match &self.engine {
-                        None => json.plain("null"),
-                        Some(engine) => write_engine(json, engine),
-                    }),
-                ]),
-            }),
+            ("lab", write_lab),
         ]);
         include_str!("web/index.html")
             .replace("/* style */", &Vec::from_iter(STYLE.lines().map(str::trim_start)).join("\n"))

@@ -106,7 +106,7 @@ impl Counterexample {
         let violated = if is_cancelled { None } else { again.violation_of(check) };
         match violated {
             Some(violated) => {
-                shrunk.failure = Failure::of(violated);
+                shrunk.failure = Failure::from(violated);
                 file.set_shrunk(&shrunk.case, &again.digest, violated);
             }
             // The case is worth more than its digest.

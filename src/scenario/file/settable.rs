@@ -3,7 +3,7 @@
 use super::content::{Content, SECTIONS};
 use super::overrides::path_of;
 use crate::did_you_mean::closest;
-use netsplit::simulation::page::Parameter;
+use netsplit::internal::viewer::Parameter;
 
 /// Words, and the keys that they can mean.
 const SYNONYMS: [(&str, &str); 10] = [

@@ -3,7 +3,7 @@
 use super::Scenario;
 use anyhow::Result;
 use netsplit::distribution::Distribution;
-use netsplit::simulation::page::Parameter;
+use netsplit::internal::viewer::Parameter;
 use std::fmt::Debug;
 use std::sync::Arc;
 

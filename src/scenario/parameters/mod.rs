@@ -6,7 +6,7 @@ use crate::file::Node;
 use crate::file::document::errors::{Error, Problem};
 use netsplit::client::{Arrivals, ClientOptions, KeyValueOptions};
 use netsplit::distribution::{Decimal, Distribution};
-use netsplit::simulation::page::Parameter;
+use netsplit::internal::viewer::Parameter;
 use netsplit::simulation::time::{format_span, span};
 use serde::{Serialize, de::DeserializeOwned};
 use std::fmt;

@@ -1,6 +1,7 @@
 //! Round-trip times, requests, outages and reference curves have one reader, so each variant of a table is tried on all.
 
 use crate::support::{empty_directory, netsplit_line};
+use netsplit::internal::figures::readings;
 use netsplit::observe::metrics::Metrics;
 use netsplit_scenario::internal::file::{Matrix, Scenario};
 use std::fs;
@@ -34,7 +35,8 @@ fn read(directory: &Path, keys: &str, table: impl AsRef<[u8]>) -> Result<Scenari
 fn report(directory: &Path, keys: &str, table: impl AsRef<[u8]>) -> Result<String, String> {
     let mut scenario = read(directory, keys, table)?;
     for figure in scenario.figures(&Metrics::default()) {
-        scenario.tables.extend(figure.map_err(|error| format!("{error:#}"))?.tables);
+        let figure = figure.map_err(|error| format!("{error:#}"))?;
+        scenario.tables.extend_from_slice(readings(&figure));
     }
     let table = scenario.tables.last().expect("a table");
     Ok(format!("{table}\n{}", String::from_iter(table.warnings())))

@@ -48,7 +48,7 @@ pub(super) fn export(lab: &Lab<'_>, mut site: Site, out: &Path, wasm: Option<&Pa
             warn(&format!("{}: readers can watch this run, but not change it: {why}", runner.scenario.file));
             page.parameters.clear();
         } else {
-            page.engine = Some(engine(path, &runner.scenario));
+            page.simulator = Some(engine(path, &runner.scenario));
         }
         directory.add(path, page.to_html())?;
         progress.inc(1);

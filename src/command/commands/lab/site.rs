@@ -8,7 +8,7 @@ use crate::results::slider::Slider;
 use crate::results::text::manual_page;
 use crate::results::{change, url};
 use anyhow::{Context, Result};
-use netsplit::simulation::page::Page;
+use netsplit::internal::viewer::LabPage;
 use netsplit_scenario::Models;
 use netsplit_scenario::internal::file::overrides::Setting;
 use netsplit_scenario::internal::file::{Scenario, inputs};
@@ -144,7 +144,7 @@ impl Lab<'_> {
     }
 
     /// Returns the page of a run, given its runner.
-    pub(super) fn page(&self, run: &Run, runner: &Runner) -> Result<Page> {
+    pub(super) fn page(&self, run: &Run, runner: &Runner) -> Result<LabPage> {
         match run {
             Run::Exercise(number) => exercise_page(self.models, *number),
             _ => change::page(runner, &|settings| self.runner(run, settings)),

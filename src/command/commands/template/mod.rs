@@ -6,7 +6,7 @@ use crate::resolve::{Named, resolve};
 use crate::results::lessons::Lesson;
 use crate::system::terminal::say;
 use anyhow::{Context, Result};
-use netsplit::simulation::page::Parameter;
+use netsplit::internal::viewer::Parameter;
 use netsplit_scenario::Models;
 use netsplit_scenario::internal::file::{TEMPLATE, read_text, shipped};
 use netsplit_scenario::internal::models::{AnyModel, Registry};

@@ -20,12 +20,12 @@ pub struct Drawn {
     /// The faults that can adapt to a run of programs. The timed ones are in the plan, too, until they are taken out.
     pub(super) adaptive_faults: Vec<AdaptiveFault>,
     /// One for each fault.
-    pub origins: Vec<Origin>,
+    pub origins: Vec<SampledFault>,
 }
 
-/// Which part of a nemesis has drawn a fault.
+/// A random fault, with the part of the nemesis that has sampled it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Origin {
+pub struct SampledFault {
     /// One of [`Nemesis::kinds`](super::Nemesis::kinds).
     pub name: String,
     pub(crate) at: Time,
@@ -64,7 +64,12 @@ impl Drawn {
         action.companion.iter().for_each(|companion| companion.add(fault.nodes()[0], at, until, self));
 
         let (name, kind) = (action.to_string(), action.kind.fault());
-        self.origins.push(Origin { name, at, kind, fault: action.target.is_none().then(|| fault.clone()) });
+        self.origins.push(SampledFault {
+            name,
+            at,
+            kind,
+            fault: action.target.is_none().then(|| fault.clone()),
+        });
         match &action.target {
             Some(target) => {
                 let (target, fault, node) = (target.clone(), fault.clone(), fault.nodes()[0]);

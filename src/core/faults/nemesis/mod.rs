@@ -23,7 +23,7 @@ pub(crate) mod table;
 mod tolerance;
 
 pub(crate) use allowed::AllowedFaults;
-pub(crate) use drawn::{Drawn, Origin};
+pub(crate) use drawn::{Drawn, SampledFault};
 pub use kind::Kind;
 pub(crate) use kind::{SLOWEST, magnitude};
 pub(crate) use message_faults::MessageFaults;

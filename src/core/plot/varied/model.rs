@@ -235,7 +235,7 @@ impl Options {
 
         let (built_in, _) = without_checks(end).judge(&mut sim, &Trial::of(seed), Time::ZERO);
         if let Some(panic) = violation_of(&built_in, NO_PANIC) {
-            panic!("under seed {seed}: {}", Failure::of(panic).how);
+            panic!("under seed {seed}: {}", Failure::from(panic).how);
         }
         if sim.world().ready_at().is_none() {
             eprintln!("warning: under seed {seed}, the system never becomes ready");

@@ -51,7 +51,7 @@ pub fn explain_in_steps(
     effort: &Effort<'_>,
     on_step: &dyn Fn(Partial<'_>),
 ) -> Option<Explained> {
-    let failure = Failure::of(violated);
+    let failure = Failure::from(violated);
     let interrupted = || !(effort.goes_on)();
     let shrunk = (shrinking.runs > 0)
         .then(|| experiment.shrink(case, violated, shrinking, &|_| {}, &interrupted))

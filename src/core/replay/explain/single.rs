@@ -66,7 +66,7 @@ impl Explainer<'_> {
         faults: &[SingleFault],
         end: Time,
     ) -> Result<SingleFaults, Failure> {
-        let heard = self.passes(case).map_err(|check| Failure::of(&check))?;
+        let heard = self.passes(case).map_err(|check| Failure::from(&check))?;
         let arrivals: Set<(NodeId, Time)> = heard
             .messages
             .iter()
@@ -86,7 +86,7 @@ impl Explainer<'_> {
         let branches: Vec<Branch> =
             all.iter().map(|(_, message, change)| (message.sent, change.clone())).collect();
         let trial = Trial { stop: Stop::AtFirst, ..Trial::case(case) };
-        let failure = |checks: &[Checked]| first_violated(checks).map(Failure::of);
+        let failure = |checks: &[Checked]| first_violated(checks).map(Failure::from);
         let outcomes = self.branches(case, &trial, &branches, &failure);
         let (mut tried, mut weaknesses) = (BTreeMap::new(), Vec::new());
         for ((fault, message, change), outcome) in all.into_iter().zip(outcomes) {

@@ -37,7 +37,7 @@ impl Finding {
 
         if let Some(shrunk) = &mut self.shrunk {
             shrunk.after.edits = case.edits.len();
-            shrunk.failure = Failure::of(&violated);
+            shrunk.failure = Failure::from(&violated);
             shrunk.case = case;
         } else {
             self.violated = violated;

@@ -137,7 +137,7 @@ impl Finding {
 
     /// Returns the violation in the smallest run.
     pub fn failure(&self) -> Failure {
-        self.shrunk.as_ref().map_or_else(|| Failure::of(&self.violated), |shrunk| shrunk.failure.clone())
+        self.shrunk.as_ref().map_or_else(|| Failure::from(&self.violated), |shrunk| shrunk.failure.clone())
     }
 
     /// Looks for a smaller case, and checks that it repeats, also when it is read from its text.

@@ -199,7 +199,7 @@ fn run_timed(experiment: &Experiment<'_>, trial: &Trial<'_>) -> Result<(Run, Tim
         sim.detach_all();
         observed = Some(sim.observe(Timeline::default()));
     });
-    let (run, tally) = run.map_err(|check| Misfit { name: None, problem: Failure::of(&check).how })?;
+    let (run, tally) = run.map_err(|check| Misfit { name: None, problem: Failure::from(&check).how })?;
     let timeline = run.sim.observer(observed.expect("the run has begun")).clone();
     Ok((run, timeline, tally))
 }

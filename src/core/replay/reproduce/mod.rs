@@ -72,13 +72,13 @@ impl<'r> Reproduction<'r> {
         inspect(&sim);
         let same = violation_of(&checks, &self.violated.name);
         let heard = listener.map(|listener| sim.observer(listener).heard(&sim)).unwrap_or_default();
-        Ran { failure: same.map(Failure::of), heard, events: watchdog.events() }
+        Ran { failure: same.map(Failure::from), heard, events: watchdog.events() }
     }
 
     /// Returns how a case violates the check, with names.
     pub(super) fn named_failure(&self, trial: &Trial<'_>) -> Option<Failure> {
         let run = self.experiment.run(trial, &mut Engine::detach_all).ok()?;
-        violation_of(&run.checks, &self.violated.name).map(Failure::of)
+        violation_of(&run.checks, &self.violated.name).map(Failure::from)
     }
 
     /// Shrinks a case. Returns `None` if the violation does not occur again.
@@ -124,7 +124,7 @@ impl<'r> Reproduction<'r> {
             let mut trial = Trial { interrupted: Some(is_cancelled), ..self.trial(case) };
             trial.limit = trial.limit.min(Time::from_nanoseconds(limit.load(Relaxed)));
             if is_of_history && mode == Mode::Quick {
-                trial.limit = limit_after(Failure::of(violated).time);
+                trial.limit = limit_after(Failure::from(violated).time);
             }
             let ran = memo.reuse(|| self.repeat_and_inspect(&trial, mode, &inspect));
             let ran = ran.only_if(|_| !is_cancelled());

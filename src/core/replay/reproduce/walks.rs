@@ -100,7 +100,7 @@ impl Reproduction<'_> {
 
             let Some((case, violated)) = walked.seen else { continue };
             if best.as_ref().is_none_or(|best| case.items() < best.items())
-                && Failure::of(&violated).is_like(&target)
+                && Failure::from(&violated).is_like(&target)
             {
                 if case.items() <= READABLE {
                     return Some((case, taken));

@@ -8,7 +8,7 @@ use crate::file::setting::Defaults;
 use crate::file::{Content, Document, Node, Scenario};
 use anyhow::{Result, anyhow, bail};
 use netsplit::distribution::Distribution;
-use netsplit::simulation::page::Parameter;
+use netsplit::internal::viewer::Parameter;
 use toml::{Table, Value};
 
 /// The keys that say what an entry of `[[faults]]` does.

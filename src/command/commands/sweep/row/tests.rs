@@ -5,7 +5,7 @@ use crate::{Arguments, Command, Exit};
 use anyhow::Result;
 use clap::Parser;
 use netsplit::check::{Promise, Property};
-use netsplit::simulation::page::Parameter;
+use netsplit::internal::viewer::Parameter;
 use netsplit_scenario::Models;
 use netsplit_scenario::internal::file::Scenario;
 use netsplit_scenario::internal::models::{AnyModel, MakeSimulation, Registry};

@@ -39,7 +39,7 @@ impl Sweep<'_> {
             Trial { stop: check.as_deref().map_or(Stop::AtFirst, Stop::At), ..Trial::case(&reported.case) };
         let (run, mut tally) = match Tally::of_trial(&self.experiment, &trial, &mut Engine::detach_all) {
             Ok(counted) => counted,
-            Err(check) => panic!("netsplit: the case cannot begin: {}", Failure::of(&check).how),
+            Err(check) => panic!("netsplit: the case cannot begin: {}", Failure::from(&check).how),
         };
         // Other eventual checks may never hold without the nodes and operations that a shrunk case leaves out.
         let counts = |it: &&Checked| {

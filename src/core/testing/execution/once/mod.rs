@@ -88,7 +88,7 @@ impl Sweep<'_> {
 
         let replayed = match Replayed::run(&self.experiment, &trial) {
             Ok(replayed) => replayed,
-            Err(check) => panic!("netsplit: the replay cannot begin: {}", Failure::of(&check).how),
+            Err(check) => panic!("netsplit: the replay cannot begin: {}", Failure::from(&check).how),
         };
         let comparison = Comparison::of(&replayed.run.sim.observer(replayed.recording).trace, replay, place);
         match violation(&replayed.run, &trial) {
