@@ -343,7 +343,7 @@ impl Runner {
         let mut tally = Tally::new(&self.experiment);
         tally.faults.extend(self.effects.kinds().into_iter().map(|kind| (kind, (0, 0))));
         if self.only_measures {
-            tally.drop_checks();
+            tally.drop_checks(&mut Vec::new());
         }
         tally
     }
@@ -468,8 +468,7 @@ impl Runner {
         let stale = run.stale();
         let Run { mut sim, plan, mut checks, .. } = run;
         if self.only_measures {
-            tally.drop_checks();
-            checks.retain(|check| tally.checks.iter().any(|kept| kept.name == check.name));
+            tally.drop_checks(&mut checks);
         }
         let end = sim.now();
         let mut recording = recording.map(|recording| sim.observer(recording).clone()).unwrap_or_default();

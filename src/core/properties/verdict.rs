@@ -6,6 +6,20 @@ use crate::base::node::NodeId;
 use crate::base::time::Time;
 use std::fmt;
 
+/// Follows the name of a property in that of the verdict on its panic. Stored failures have such names, so it
+/// cannot change.
+const PANICS: &str = " (which panics)";
+
+/// Returns the name of the check that fails if a property panics.
+pub(crate) fn name_of_panic(property: &str) -> String {
+    format!("{property}{PANICS}")
+}
+
+/// Returns whether a name that a user has stored is a [`name_of_panic`].
+pub(crate) fn is_name_of_panic(stored: &str) -> bool {
+    stored.ends_with(PANICS)
+}
+
 /// The verdict on one property or promise.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Checked {
@@ -18,6 +32,8 @@ pub struct Checked {
     /// Whether the run got far enough for a verdict: a reachable property was reached, and any other was
     /// judged.
     pub reached: bool,
+    /// The property that has panicked, if this is the verdict on its panic.
+    pub(crate) panicked: Option<String>,
 }
 
 /// The subject of a check, which says when it must hold.
@@ -55,12 +71,23 @@ impl Checked {
     /// Returns a verdict.
     pub(crate) fn new(name: &str, when: CheckKind, breach: Option<Breach>) -> Checked {
         let reached = when != CheckKind::State(When::Reachable);
-        Checked { name: name.to_string(), when, breach: breach.map(Box::new), reached }
+        Checked { name: name.to_string(), when, breach: breach.map(Box::new), reached, panicked: None }
     }
 
     /// Returns the verdict that a property or promise is violated.
     pub fn violated(name: &str, when: impl Into<CheckKind>, breach: Breach) -> Checked {
         Checked::new(name, when.into(), Some(breach))
+    }
+
+    /// Returns the verdict that the evaluation of a property has panicked.
+    pub(crate) fn of_panic(property: &str, breach: Breach) -> Checked {
+        let verdict = Checked::violated(&name_of_panic(property), When::Always, breach);
+        Checked { panicked: Some(property.to_string()), ..verdict }
+    }
+
+    /// Returns whether this is the verdict on the check called `name`, or on its panic.
+    pub(crate) fn is_about(&self, name: &str) -> bool {
+        self.name == name || self.panicked.as_deref() == Some(name)
     }
 
     /// Returns whether this is the verdict on a property that must hold `when`.

@@ -120,15 +120,11 @@ pub(crate) const SCRIPT_PASSES: &str = "the script passes";
 pub const BECOMES_READY: &str = "all nodes become ready";
 /// The name of the check that fails if a thread of a program makes no more syscalls.
 pub(crate) const NO_SPIN: &str = "no thread spins forever";
-/// Appended to the name of a property that panics. The result names a check in failure files and kept failures, so it cannot change.
-pub(crate) const PANICS: &str = " (which panics)";
 /// The name of the check that fails if a case does not fit the scenario.
 pub(super) const CASE_FITS: &str = "the case fits the scenario";
 
-/// Returns whether a check has a verdict only in the runs that violate it.
-pub(crate) fn is_built_in(check: &str) -> bool {
-    [NO_PANIC, SCRIPT_PASSES, BECOMES_READY, NO_SPIN].contains(&check) || check.ends_with(PANICS)
-}
+/// The checks that have a verdict only in the runs that violate them, as the panic of a property does.
+pub(crate) const BUILT_IN: [&str; 4] = [NO_PANIC, SCRIPT_PASSES, BECOMES_READY, NO_SPIN];
 
 impl End {
     /// Returns whether a run has a phase in which all faults are repaired.

@@ -11,7 +11,7 @@ use crate::properties::origin::{Origin, ViolationKind};
 use crate::properties::promise::{Ended, Promise};
 use crate::properties::property::{Property, When};
 use crate::run::experiment::{
-    BECOMES_READY, End, Experiment, NO_PANIC, NO_SPIN, OnEvent, PANICS, Reporting, SCRIPT_PASSES, Stop, Trial,
+    BECOMES_READY, End, Experiment, NO_PANIC, NO_SPIN, OnEvent, Reporting, SCRIPT_PASSES, Stop, Trial,
 };
 use crate::simulation::Engine;
 use crate::world::{Lookups, World};
@@ -198,10 +198,12 @@ impl Ending<'_> {
             let panics = |property: &&Property<'_>| caught(|| property.holds(world)).is_err();
             let property = self.experiment.properties.iter().find(panics);
             let is_of_script = self.sim.stage.as_ref().is_some_and(|stage| stage.is_acting);
-            let built_in = if is_of_script { SCRIPT_PASSES } else { NO_PANIC };
-            let name = property.map_or(built_in.to_string(), |property| property.name.clone() + PANICS);
             let breach = Breach::new(Origin::of_panic(&panic), panic.text, now);
-            checks.push(Checked::violated(&name, When::Always, breach));
+            checks.push(match property {
+                Some(property) => Checked::of_panic(&property.name, breach),
+                None if is_of_script => Checked::violated(SCRIPT_PASSES, When::Always, breach),
+                None => Checked::violated(NO_PANIC, When::Always, breach),
+            });
         }
         checks
     }

@@ -18,10 +18,10 @@ pub(crate) use triggers::with_triggers;
 
 use crate::base::time::Time;
 use crate::faults::fault::Fault;
-use crate::properties::judge::{Checked, first_violated};
+use crate::properties::judge::{Checked, first_violated, is_name_of_panic};
 use crate::properties::property::When;
 use crate::run::case::{Case, Failure, FaultInterval};
-use crate::run::experiment::{Experiment, NO_PANIC, NO_SPIN, PANICS, Run, SCRIPT_PASSES, Stop, Trial};
+use crate::run::experiment::{Experiment, NO_PANIC, NO_SPIN, Run, SCRIPT_PASSES, Stop, Trial};
 use crate::sweep::tally::Tally;
 use anchors::{Anchor, Timeline};
 use neighbours::Neighbour;
@@ -139,7 +139,7 @@ impl Kept {
             return Ok(Some(Again { case: self.recorded(), check: check.clone() }));
         }
         let is_panic =
-            [NO_PANIC, SCRIPT_PASSES].contains(&&*self.property) || self.property.ends_with(PANICS);
+            [NO_PANIC, SCRIPT_PASSES].contains(&&*self.property) || is_name_of_panic(&self.property);
         let is_always = match run.checks.iter().find(|check| is_kept(&check.name)) {
             Some(check) => check.must_hold(When::Always),
             None if is_panic => true,

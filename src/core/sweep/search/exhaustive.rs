@@ -13,12 +13,12 @@ use crate::base::sorted::Set;
 use crate::base::time::Time;
 use crate::explorer::{Counterexample, Exploration, Explored, PathEnd, Verdict};
 use crate::faults::fault::{Change, Edit, Fault};
-use crate::properties::judge::{Breach, Checked};
+use crate::properties::judge::{Breach, Checked, name_of_panic};
 use crate::properties::origin::Origin;
 use crate::properties::promise::Promise;
 use crate::properties::property::{Property, When};
 use crate::run::case::{Base, Case};
-use crate::run::experiment::{Experiment, NO_PANIC, PANICS};
+use crate::run::experiment::{Experiment, NO_PANIC};
 use crate::run::pulse::Pulse;
 use crate::simulation::Engine;
 use crate::sweep::timed::{self, Obstacle};
@@ -245,7 +245,7 @@ fn why_unsearchable(sim: &Engine) -> Option<&'static str> {
 fn check_of(path: &Counterexample) -> String {
     match &path.cause {
         PathEnd::Property => path.property.clone(),
-        PathEnd::PropertyPanics(name) => format!("{name}{PANICS}"),
+        PathEnd::PropertyPanics(name) => name_of_panic(name),
         PathEnd::HandlerPanics | PathEnd::Limit(_) => NO_PANIC.to_string(),
     }
 }
@@ -259,7 +259,11 @@ fn unrepeated(path: &Counterexample) -> Seen {
     };
     let how = format!("{reason}, after {} steps of exhaustive search", path.steps.len());
     let breach = Breach::new(Origin::default(), how, Time::ZERO);
-    (Case::default(), Checked::violated(&check_of(path), When::Always, breach))
+    let violated = match &path.cause {
+        PathEnd::PropertyPanics(name) => Checked::of_panic(name, breach),
+        _ => Checked::violated(&check_of(path), When::Always, breach),
+    };
+    (Case::default(), violated)
 }
 
 fn exploration<'e>(

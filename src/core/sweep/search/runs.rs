@@ -6,7 +6,7 @@ use crate::base::sorted::Map;
 use crate::properties::judge::Checked;
 use crate::properties::property::{Property, When};
 use crate::run::case::Case;
-use crate::run::experiment::{Experiment, NO_PANIC, PANICS, Run, Stop, Trial};
+use crate::run::experiment::{Experiment, NO_PANIC, Run, Stop, Trial};
 use crate::simulation::Engine;
 use crate::sweep::seeds::first_failing;
 use std::ops::Range;
@@ -136,17 +136,12 @@ pub(super) fn is_flaky(
     (0..REPEATS).take_while(|_| goes_on()).any(|_| !repeat().is_some_and(is_same)) && goes_on()
 }
 
-/// Returns whether `check` is the verdict on the property called `name`, or on its panic.
-fn is_about(check: &Checked, name: &str) -> bool {
-    check.name == name || check.name == format!("{name}{PANICS}")
-}
-
 /// Returns whether `check` is violated, and must hold at every moment. A run that was cut short says nothing about the others.
 pub(crate) fn is_unsafe(experiment: &Experiment<'_>, check: &Checked) -> bool {
     let mut properties = experiment.properties.iter().filter(|it| it.when != When::EventuallyAfterHeal);
     !check.holds()
         && (check.name == NO_PANIC
-            || check.must_hold(When::Always) && properties.any(|it| is_about(check, &it.name))
+            || check.must_hold(When::Always) && properties.any(|it| check.is_about(&it.name))
             || experiment.promises.iter().any(|it| it.holds_before() && it.name() == check.name))
 }
 
@@ -195,6 +190,6 @@ impl Timeless {
     }
 
     pub(super) fn contains(&self, check: &Checked) -> bool {
-        self.0.iter().any(|name| is_about(check, name))
+        self.0.iter().any(|name| check.is_about(name))
     }
 }

@@ -20,7 +20,7 @@ use crate::faults::nemesis::Nemesis;
 use crate::properties::judge::{CheckKind, Checked};
 use crate::properties::programs::assertions::Assertions;
 use crate::properties::property::When;
-use crate::run::experiment::{Experiment, is_built_in};
+use crate::run::experiment::{BUILT_IN, Experiment};
 use crate::simulation::Caveats;
 use std::collections::BTreeMap;
 
@@ -156,9 +156,11 @@ impl Tally {
         self.absent_types.extend(other.absent_types.iter().copied());
     }
 
-    /// Removes the checks of the scenario from the tally of at most one run. Built-in ones stay, such as that for panics.
-    pub fn drop_checks(&mut self) {
-        self.checks.retain(|check| is_built_in(&check.name));
+    /// Removes the checks of the scenario from the tally of at most one run, and from that run's verdicts.
+    /// Built-in ones stay, such as that for panics.
+    pub fn drop_checks(&mut self, verdicts: &mut Vec<Checked>) {
+        verdicts.retain(|verdict| verdict.panicked.is_some() || BUILT_IN.contains(&&*verdict.name));
+        self.checks.retain(|check| verdicts.iter().any(|verdict| verdict.name == check.name));
         self.planned = 0;
         self.failing = u64::from(!self.checks.is_empty());
         self.assertions = Assertions::default();

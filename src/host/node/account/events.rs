@@ -25,7 +25,7 @@ pub(super) struct Events {
     /// The lines that programs have printed.
     pub(super) lines: Vec<Line>,
     /// The events, test commands and failed assertions of a harness.
-    pub(super) harness: Vec<Line>,
+    pub(super) harness: Vec<(Note, Line)>,
     /// The changes of files that crashes have discarded, each at the restart of its node.
     pub(super) discarded: Vec<Line>,
     /// The lookups and packets that faults have hit inside of hosts.
@@ -149,7 +149,7 @@ impl Observer for Events {
             Some(Note::Suffers(fault, how)) => self.suffered.push((fault.clone(), line(how.clone()))),
             Some(Note::Discarded(loss)) => self.discarded.push(line(loss.clone())),
             Some(note @ (Note::Event(_) | Note::StartsCommand(_) | Note::AssertionFails { .. })) => {
-                self.harness.push(line(note.to_string()));
+                self.harness.push((note.clone(), line(note.to_string())));
             }
             _ => {}
         }

@@ -2,6 +2,7 @@
 
 use super::Account;
 use super::events::Line;
+use crate::notes::Note;
 use netsplit::internal::viewer::Entry;
 use netsplit::process::sorted::{LargeMap, LargeSet};
 use netsplit::simulation::time::Time;
@@ -14,60 +15,120 @@ const SIGNS: [&str; 26] = [
     "truncat", "missing", "invalid", "expire", "timeout", "timed out", "refused", "cannot", "could not",
     "down", "leader", "elect", "promot", "switch", "master", "primary", "recover",
 ];
-/// The most lines without any of them.
+/// Further signs in a line add no weight.
+const MAX_SIGNS: usize = 2;
+/// The most lines without any sign.
 const MAX_PLAIN: usize = 4;
 /// The most characters of a line.
 const LONGEST: usize = 130;
 
 impl Account<'_> {
-    /// Returns at most `room` rows. Lines that differ only in their numbers share a row. The subject's line at `shown` has one
-    /// already.
+    /// Returns at most `room` rows. Lines that differ only in their numbers share a row. The subject's line at
+    /// `shown` has one already.
     pub(super) fn new_lines(&self, room: usize, shown: Option<Time>) -> Vec<Entry> {
-        let printed = self.events.lines.iter().filter(|line| is_output(line)).map(|line| (line, true));
-        let lines = printed.chain(self.events.harness.iter().map(|line| (line, false)));
-        let mut lines: Vec<_> = lines.filter(|(line, _)| line.at <= self.end).collect();
-        lines.sort_by_key(|(line, _)| line.at);
-
-        let (old, new): (Vec<_>, Vec<_>) =
-            lines.into_iter().partition(|(line, _)| line.at < self.first_fault());
-        let known: LargeSet<_> = old.into_iter().map(|(line, _)| (line.node, shape(&line.text))).collect();
-        let mut places = LargeMap::new();
-        let mut groups = Vec::<Group<'_>>::new();
-        for (line, is_printed) in new.into_iter().filter(|(line, _)| !self.how.contains(&line.text)) {
-            let shape = shape(&line.text);
-            if !known.contains(&(line.node, shape.clone())) {
-                let place = *places.entry(shape.clone()).or_insert_with(|| {
-                    let signs = SIGNS.iter().filter(|sign| shape.contains(**sign)).count().min(2);
-                    groups.push(Group { place: groups.len(), first: line, is_printed, count: 0, signs });
-                    groups.len() - 1
-                });
-                groups[place].count += 1;
-            }
-        }
-        let mut chosen: Vec<Group<'_>> = Vec::new();
-        while chosen.len() < room {
-            let has_plain_room = chosen.iter().filter(|it| it.signs == 0).count() < MAX_PLAIN;
-            // Each row of a node counts against its next one, so that neither one node nor one moment fills the account.
-            let weight = |group: &Group<'_>| {
-                let own = chosen.iter().filter(|it| it.first.node == group.first.node);
-                let taken: usize = own.map(|it| if it.first.at == group.first.at { 3 } else { 1 }).sum();
-                let weight = 3 * group.signs + 2 * usize::from(self.subject == Some(group.first.node));
-                (weight as isize - taken as isize, Reverse(group.place))
-            };
-            let allowed = (0..groups.len()).filter(|index| has_plain_room || groups[*index].signs > 0);
-            let Some(best) = allowed.max_by_key(|index| weight(&groups[*index])) else { break };
-            chosen.push(groups.remove(best));
-        }
-
+        let mut chosen = self.choose(self.new_groups(), room);
         chosen.retain(|group| Some((group.first.node, group.first.at)) != self.subject.zip(shown));
         chosen.sort_by_key(|group| group.place);
-        let entry = |Group { first, is_printed, count, .. }| {
-            let times = if count > 1 { format!(" (first of {count})") } else { String::new() };
-            let text = quote(&first.text);
-            let text = if is_printed { format!("prints{times}: {text}") } else { format!("{text}{times}") };
-            self.event(first.at, first.node, text)
-        };
-        chosen.into_iter().map(entry).collect()
+        chosen.iter().map(|group| self.event(group.first.at, group.first.node, group.describe())).collect()
+    }
+
+    /// Groups the lines of a shape that their node had not had before the first fault.
+    fn new_groups(&self) -> Vec<Group<'_>> {
+        let printed = self.events.lines.iter().filter(|line| is_output(line));
+        let printed = printed.map(|line| (line, Shape::new(LineKind::Printed, &line.text)));
+        let noted = self.events.harness.iter().map(|(note, line)| (line, Shape::of_note(note)));
+        let mut lines = Vec::from_iter(printed.chain(noted).filter(|(line, _)| line.at <= self.end));
+        lines.sort_by_key(|(line, _)| line.at);
+
+        let mut known = LargeSet::new();
+        let mut places = LargeMap::new();
+        let mut groups = Vec::<Group<'_>>::new();
+        for (line, shape) in lines {
+            if line.at < self.first_fault() {
+                known.insert((line.node, shape));
+                continue;
+            }
+            // The last row has the violation, which may quote the line. No words need to be on the screen twice.
+            if known.contains(&(line.node, shape.clone())) || self.how.contains(&line.text) {
+                continue;
+            }
+
+            let place = *places.entry(shape.clone()).or_insert(groups.len());
+            if place == groups.len() {
+                groups.push(Group { place, first: line, kind: shape.kind, count: 0, signs: shape.signs() });
+            }
+            groups[place].count += 1;
+        }
+        groups
+    }
+
+    /// Returns the `room` groups with the most weight.
+    fn choose<'l>(&self, mut groups: Vec<Group<'l>>, room: usize) -> Vec<Group<'l>> {
+        let mut chosen = Vec::<Group<'_>>::new();
+        while chosen.len() < room {
+            if chosen.iter().filter(|group| group.signs == 0).count() == MAX_PLAIN {
+                groups.retain(|group| group.signs > 0);
+            }
+
+            let best =
+                groups.iter().enumerate().min_by_key(|(_, group)| Reverse(self.weight(group, &chosen)));
+            let Some((index, _)) = best else { break };
+            chosen.push(groups.remove(index));
+        }
+        chosen
+    }
+
+    fn weight(&self, group: &Group<'_>, chosen: &[Group<'_>]) -> isize {
+        let is_of_subject = self.subject == Some(group.first.node);
+        let weight = 3 * group.signs as isize + 2 * isize::from(is_of_subject);
+
+        // Each row of a node counts against its next one, so that no node or moment fills the account.
+        let own = chosen.iter().filter(|it| it.first.node == group.first.node);
+        let taken: isize = own.map(|it| if it.first.at == group.first.at { 3 } else { 1 }).sum();
+        weight - taken
+    }
+}
+
+/// How a program has reported a line.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum LineKind {
+    Printed,
+    Event,
+    Command,
+    FailedAssertion,
+}
+
+/// The part of a line that stays the same when it is repeated.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+struct Shape {
+    kind: LineKind,
+    /// The program's own words that have no digits, in lower case.
+    words: String,
+}
+
+impl Shape {
+    fn new(kind: LineKind, text: &str) -> Shape {
+        let words = text.split(|c: char| !c.is_alphanumeric());
+        let words = words.filter(|word| word.len() > 1 && !word.contains(|c: char| c.is_ascii_digit()));
+        Shape { kind, words: Vec::from_iter(words).join(" ").to_lowercase() }
+    }
+
+    fn of_note(note: &Note) -> Shape {
+        match note {
+            Note::Event(event) => Shape::new(LineKind::Event, event),
+            Note::StartsCommand(path) => Shape::new(LineKind::Command, path),
+            Note::AssertionFails { message, circumstances, .. } => {
+                Shape::new(LineKind::FailedAssertion, &format!("{message} {circumstances}"))
+            }
+            _ => unreachable!("a harness has no other notes"),
+        }
+    }
+
+    /// Returns the number of [`SIGNS`] that count for it. A failed assertion need not say that it fails.
+    fn signs(&self) -> usize {
+        let has_failed = self.kind == LineKind::FailedAssertion;
+        let signs = SIGNS.iter().filter(|&&sign| self.words.contains(sign) || has_failed && sign == "fail");
+        signs.count().min(MAX_SIGNS)
     }
 }
 
@@ -76,10 +137,21 @@ struct Group<'l> {
     /// Its position among all groups, by their first lines.
     place: usize,
     first: &'l Line,
-    /// False for the notes of a harness.
-    is_printed: bool,
+    kind: LineKind,
     count: usize,
     signs: usize,
+}
+
+impl Group<'_> {
+    fn describe(&self) -> String {
+        let text = quote(&self.first.text);
+        let times = if self.count > 1 { format!(" (first of {})", self.count) } else { String::new() };
+        if self.kind == LineKind::Printed {
+            format!("prints{times}: {text}")
+        } else {
+            format!("{text}{times}")
+        }
+    }
 }
 
 /// Returns whether a line has words, and is not a part of a stack trace.
@@ -107,11 +179,4 @@ pub(super) fn quote(line: &str) -> String {
     // The reason of an error is usually at the end.
     let (head, tail) = (&letters[..LONGEST * 3 / 5], &letters[letters.len() - LONGEST * 2 / 5..]);
     format!("{} ... {}", String::from_iter(head), String::from_iter(tail))
-}
-
-/// Returns the words of a line that have no digits, in lower case.
-fn shape(line: &str) -> String {
-    let words = line.split(|c: char| !c.is_alphanumeric());
-    let words = words.filter(|word| word.len() > 1 && !word.contains(|c: char| c.is_ascii_digit()));
-    words.collect::<Vec<_>>().join(" ").to_lowercase()
 }

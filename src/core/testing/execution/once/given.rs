@@ -3,10 +3,10 @@
 use super::stale;
 use crate::base::names::quoted;
 use crate::base::warning::warn;
-use crate::properties::judge::{Checked, first_violated, violation_of};
+use crate::properties::judge::{Checked, first_violated, is_name_of_panic, violation_of};
 use crate::properties::property::When;
 use crate::run::case::{Case, Failure};
-use crate::run::experiment::{Run, Stop, Trial, is_built_in};
+use crate::run::experiment::{BUILT_IN, Run, Stop, Trial};
 use crate::simulation::Engine;
 use crate::sweep::tally::{Allowed, Extent, Tally};
 use crate::testing::Sweep;
@@ -76,7 +76,11 @@ impl Sweep<'_> {
             return Some(format!("it has `{early}`, but the script now runs until {}", ready.brief()));
         }
 
-        let name = check.filter(|check| !is_built_in(check))?;
+        let name = check?;
+        if BUILT_IN.contains(&name) || is_name_of_panic(name) {
+            return None;
+        }
+
         let Some(check) = run.checks.iter().find(|it| it.name == name) else {
             let known = quoted(run.checks.iter().map(|it| &*it.name));
             return Some(format!("no check is named `{name}`; the checks are {known}"));
