@@ -59,7 +59,7 @@ pub mod figures {
     pub use crate::plot::spot::{Datum, Spot};
     pub use crate::plot::table::{Cell, Column, Table};
     pub use crate::plot::varied::{Example, Key, SweepData, against_key, check, divided_by, is_over_time};
-    pub use crate::plot::varied::{names, sets_load, suitable, suitable_with_load};
+    pub use crate::plot::varied::{names, sets_load, suitable};
     pub use crate::tables::csv::csv_cell;
 }
 

@@ -127,6 +127,12 @@ pub trait Model: Clone + Send + Sync + 'static {
         DEFAULT_LATENCY
     }
 
+    /// Returns whether the model is a queue that confirms a message only after it is processed.
+    #[allow(unused_variables)]
+    fn latency_includes_processing(&self, parameters: &Self::Parameters) -> bool {
+        false
+    }
+
     /// Returns the values that closed forms give for runs without faults. Figures of sweeps draw them as dashed curves.
     #[allow(unused_variables)]
     fn theory(&self, parameters: &Self::Parameters, setup: &Setup) -> Vec<Prediction> {

@@ -120,6 +120,10 @@ pub trait AnyModel: Send + Sync {
     fn latency(&self, _: &Scenario) -> &'static str {
         DEFAULT_LATENCY
     }
+    /// See [`Model::latency_includes_processing`].
+    fn latency_includes_processing(&self, _: &Scenario) -> bool {
+        false
+    }
     /// Returns the environment of a scenario, or else the default one.
     fn setup(&self, scenario: Option<&Scenario>) -> Setup {
         scenario.map(|scenario| scenario.setup.clone()).unwrap_or_default()
@@ -395,6 +399,9 @@ impl<M: Model> AnyModel for M {
         // `simulation` reports invalid parameters.
         let Ok(parameters) = read(self, Some(scenario)) else { return DEFAULT_LATENCY };
         Model::latency(self, &parameters)
+    }
+    fn latency_includes_processing(&self, scenario: &Scenario) -> bool {
+        read(self, Some(scenario)).is_ok_and(|it| Model::latency_includes_processing(self, &it))
     }
     fn setup(&self, scenario: Option<&Scenario>) -> Setup {
         let mut setup = scenario.map(|scenario| scenario.setup.clone()).unwrap_or_default();

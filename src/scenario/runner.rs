@@ -275,7 +275,8 @@ impl Runner {
             .with_overload(content.overload)
             .with_anomaly_gauges(model.anomaly_gauges())
             .with_words(model.words().into_iter().collect())
-            .with_latency_label(model.latency(scenario));
+            .with_latency_label(model.latency(scenario))
+            .with_processing_in_latency(model.latency_includes_processing(scenario));
         if let Some(deadline) = content.deadline {
             metrics = metrics.with_deadline(deadline);
         }

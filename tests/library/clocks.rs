@@ -220,7 +220,8 @@ fn a_jump_touches_a_node_that_reads_its_clock_and_not_its_timers() {
     stage.sim.jump_clock(stage.node, Offset::ahead(seconds(1)));
     stage.read();
     assert_eq!(stage.touched(), [false, true]);
-    assert!(stage.sim.observer(stage.impact).kind_touched(FaultKind::Clock));
+    let applied = stage.sim.observer(stage.impact).applied();
+    assert!(applied.iter().any(|it| it.touched && it.fault.kind() == Some(FaultKind::Clock)));
 }
 
 #[test]

@@ -10,8 +10,6 @@ use netsplit::simulation::Observed;
 enum Step {
     Start(u8),
     End(u8),
-    SharedStart,
-    SharedEnd,
     Lead(bool),
     Write { version: u64, known: Option<u64> },
     Store(u64),
@@ -28,8 +26,6 @@ impl Process for Reporter {
         match step {
             Step::Start(subject) => ctx.start_duration("wait", subject),
             Step::End(subject) => ctx.end_duration("wait", subject),
-            Step::SharedStart => ctx.start_shared_duration("wait", ()),
-            Step::SharedEnd => ctx.end_shared_duration("wait", ()),
             Step::Lead(leads) => ctx.hold_off_duration("wait", (), leads),
             Step::Write { version, known } => {
                 ctx.invoke(version, ());
@@ -89,13 +85,12 @@ fn a_duration_belongs_to_its_node_and_subject_and_a_second_start_changes_nothing
 }
 
 #[test]
-fn a_crash_ends_the_durations_of_its_node_but_no_shared_one() {
+fn a_crash_ends_the_durations_of_its_node() {
     let mut stage = Stage::new();
-    stage.take(&[(A, Step::SharedStart), (A, Step::Start(1))]);
+    stage.take(&[(A, Step::Start(1))]);
     stage.sim.crash(NodeId::new(A));
     stage.sim.run_for(milliseconds(100));
-    stage.take(&[(B, Step::SharedEnd)]);
-    assert_eq!(stage.measured(), (vec![10, 120], 0));
+    assert_eq!(stage.measured(), (vec![10], 0));
 }
 
 #[test]

@@ -302,7 +302,7 @@ fn a_partition_does_not_cut_what_has_arrived_and_waits() {
     sim.pause(node);
     sim.send(client, node, Message::Store(1));
     sim.run();
-    sim.partition_one_way(client, node);
+    sim.apply(&Fault::Partition(Links { from: vec![client.id()], to: vec![node.id()], one_way: true }));
     sim.resume(node);
     sim.run();
     assert_eq!(sim.received(client), [Message::Stored(1)]);
@@ -414,7 +414,6 @@ impl Process for Restless {
 fn run_gives_up_on_processes_that_never_come_to_rest_and_names_them() {
     let mut sim = Simulation::new(1);
     sim.add("clock", Restless);
-    sim.set_step_limit(1_000);
     sim.run();
 }
 

@@ -2,7 +2,8 @@
 
 use netsplit::check::Sweep;
 use netsplit::check::explain::{Explained, Explanation, SingleFault, Suspect};
-use netsplit::check::shrink::Failure;
+use netsplit::check::shrink::{Case, Failure};
+use netsplit::internal::experiment::{End, Experiment};
 use netsplit::nemesis;
 use netsplit::prelude::*;
 use netsplit::simulation::time::Time;
@@ -206,19 +207,23 @@ fn two_versions_are_compared_under_the_same_delays() {
             }
         }
     }
-    let version = |counts: bool| {
-        netsplit::check(move |seed| {
+    let version = |counts: bool| Experiment {
+        scenario: Box::new(move |seed| {
             let mut sim = Simulation::new(seed);
             let to = sim.add("counter", Counter { counts, number: 0 }).id();
             sim.add("teller", Teller { to });
             sim.add("noise", Noise);
-            sim
-        })
-        .duration(seconds(1))
+            sim.into()
+        }),
+        faults: Default::default(),
+        properties: Vec::new(),
+        promises: Vec::new(),
+        end: End::At(Time::ZERO + seconds(1)),
     };
-    let same = version(true).compare(1, &version(true));
+    let case = Case { seed: 1, ..Case::default() };
+    let same = version(true).compare(&case, (&version(true), &case)).expect("both can be set up");
     assert!(same.rows.is_empty() && same.same_before > 100, "{same}");
-    let compared = version(true).compare(1, &version(false));
+    let compared = version(true).compare(&case, (&version(false), &case)).expect("both can be set up");
     let events: Vec<_> = compared.rows[0].one.iter().chain(&compared.rows[0].other).collect();
     let changed: Vec<&str> = events.iter().map(|event| &*event.changed).collect();
     assert_eq!(changed, ["number: 1", "number: 5"], "{compared}");

@@ -1,5 +1,7 @@
 //! The first program of a new user, and what they are likely to try next.
 
+use netsplit::fault::Fault;
+use netsplit::network::links::Links;
 use netsplit::prelude::*;
 
 #[derive(Clone, Debug, Hash, PartialEq)]
@@ -48,7 +50,7 @@ fn a_one_way_partition_lets_the_request_through_and_not_the_answer() {
     let server = sim.add("server", Responder::default());
     let client = sim.add_mailbox("client");
 
-    sim.partition_one_way(server, client);
+    sim.apply(&Fault::Partition(Links { from: vec![server.id()], to: vec![client.id()], one_way: true }));
     sim.send(client, server, Message::Ping);
     sim.run();
     assert_eq!(sim[server].pings, 1);

@@ -1,6 +1,7 @@
 //! Tests of which faults count as having made a difference.
 
-use netsplit::fault::{Fault, FaultKind};
+use netsplit::fault::Fault;
+use netsplit::network::links::Links;
 use netsplit::observe::impact::Impact;
 use netsplit::prelude::*;
 use netsplit::simulation::Observed;
@@ -60,14 +61,20 @@ fn a_partition_touches_something_if_it_cuts_a_message() {
     stage.sim.heal();
     stage.hears(0);
     assert_eq!(stage.touched(), [false]);
-    stage.sim.partition_one_way(stage.node, stage.other);
+    stage.sim.apply(&Fault::Partition(Links {
+        from: vec![stage.node],
+        to: vec![stage.other],
+        one_way: true,
+    }));
     stage.hears(0);
     assert_eq!(stage.touched(), [false, false]);
-    stage.sim.partition_one_way(stage.other, stage.node);
+    stage.sim.apply(&Fault::Partition(Links {
+        from: vec![stage.other],
+        to: vec![stage.node],
+        one_way: true,
+    }));
     stage.hears(0);
     assert_eq!(stage.touched(), [false, false, true]);
-    assert!(stage.sim.observer(stage.impact).kind_touched(FaultKind::Partition));
-    assert!(!stage.sim.observer(stage.impact).kind_touched(FaultKind::Crash));
 }
 
 #[test]

@@ -3,6 +3,7 @@
 use netsplit::check::{Property, Sweep};
 use netsplit::fault::Fault;
 use netsplit::internal::experiment::{End, Experiment, Trial};
+use netsplit::network::links::Links;
 use netsplit::simulation::time::{Duration, Time};
 use netsplit::{nemesis, prelude::*, service::*};
 use netsplit_tests::sample;
@@ -326,7 +327,7 @@ proptest! {
             let mut sim = Simulation::new(seed);
             let nodes = sim.add_group("node", 6, |_, _| Async::new(async |_| {}));
             sim.add_quorum(&nodes[..5], size as usize);
-            cuts.iter().for_each(|(from, to)| sim.partition_one_way(nodes[*from], nodes[*to]));
+            cuts.iter().for_each(|(from, to)| sim.apply(&Fault::Partition(Links { from: vec![nodes[*from].id()], to: vec![nodes[*to].id()], one_way: true })));
             sim
         };
         let sweep = netsplit::check(scenario).seeds(0..1).properties([Property::progress_of("never", |_| 0)]);

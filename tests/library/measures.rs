@@ -89,7 +89,6 @@ fn the_default_deadline_is_a_second_or_the_timeout_of_each_client() {
     let metrics = sim.drain(metrics);
     assert_eq!(metrics.deadlines().to_string(), "within 1 s to 5 s");
     assert_eq!(metrics.measures().availability(), Some(0.5));
-    assert_eq!(metrics.deadline(), None);
     assert_eq!(metrics.overall().availability(), Some(0.5));
     assert_eq!(metrics.with_deadline(None).measures().availability(), Some(1.0));
 }

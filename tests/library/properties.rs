@@ -1,7 +1,7 @@
 //! Properties that say why they are violated, and properties that remember, in sweeps and in exhaustive search.
 
 use netsplit::check::Property;
-use netsplit::explorer::{Order, Verdict};
+use netsplit::explorer::Verdict;
 use netsplit::nemesis;
 use netsplit::prelude::*;
 use netsplit::simulation::Checkpoint;
@@ -73,27 +73,15 @@ fn what_must_happen_eventually_says_why_it_has_not() {
 /// The crash leads back to the first state of the node. Only what the property remembers is different.
 #[test]
 fn in_a_search_what_a_property_remembers_is_part_of_the_state() {
-    for order in [Order::BreadthFirst, Order::DepthFirst, Order::IterativeDeepening] {
-        let search = || {
-            let search = netsplit::explore(counter).order(order);
-            search.always_remembering("the count never falls", 0, never_falls)
-        };
-        search().run().assert_holds();
-        let Verdict::Violated(path) = search().crashes(1).run().verdict else { panic!("a crash forgets") };
-        assert_eq!(path.property, "the count never falls");
-        assert!(path.reason.starts_with("the count was "), "{path}");
-        if order != Order::DepthFirst {
-            let steps = [
-                "timer () of counter fires",
-                "counter crashes and loses 0 unsynced writes",
-                "counter restarts",
-            ];
-            assert_eq!(
-                (&path.steps[..], &*path.reason),
-                (&steps.map(String::from)[..], "the count was 1 and is 0")
-            );
-        }
-    }
+    let search = || netsplit::explore(counter).always_remembering("the count never falls", 0, never_falls);
+    search().run().assert_holds();
+
+    let Verdict::Violated(path) = search().crashes(1).run().verdict else { panic!("a crash forgets") };
+    assert_eq!(path.property, "the count never falls");
+    assert_eq!(path.reason, "the count was 1 and is 0");
+    let steps =
+        ["timer () of counter fires", "counter crashes and loses 0 unsynced writes", "counter restarts"];
+    assert_eq!(path.steps, steps);
 }
 
 #[test]

@@ -140,8 +140,9 @@ fn a_history_of_the_nemesis_alone_is_consistent() {
 fn a_reason_for_a_failure_is_no_answer_in_any_format() {
     let edn = "{:process 0 :type :invoke :f :cas :value [nil 1]}\n{:process 0 :type :fail :f :cas :value :timed-out}";
     assert_eq!(holds(edn, "cas-register"), Some(true));
-    let json = RecordedHistory::parse(edn).expect("a history").to_json_lines();
-    assert_eq!(holds(&json, "cas-register"), Some(true), "{json}");
+    let json = r#"{"process": 0, "type": "invoke", "f": "cas", "value": [null, 1]}
+        {"process": 0, "type": "fail", "f": "cas", "value": "timed-out"}"#;
+    assert_eq!(holds(json, "cas-register"), Some(true));
 }
 
 #[test]

@@ -78,7 +78,8 @@ fn slow_links_touch_something_if_they_delay_a_message() {
     sim.slow_links(a, c, seconds(1));
     delay(&mut sim, c, a);
     assert_eq!(touched(&sim), [false, true]);
-    assert!(sim.observer(impact).kind_touched(FaultKind::SlowLinks));
+    let applied = sim.observer(impact).applied();
+    assert!(applied.iter().any(|it| it.touched && it.fault.kind() == Some(FaultKind::SlowLinks)));
     sim.heal();
     let bands = sim.observer(metrics).bands().iter();
     let bands: Vec<_> = bands.map(|band| (band.label.as_str(), band.from, band.to)).collect();

@@ -5,12 +5,8 @@
 #[path = "../../examples/shrinking_with_proptest.rs"]
 mod example;
 
-use netsplit::check::strategies::{
-    client_options, crashes, fault_plans, key_value_options, key_value_scripts, partitions, pauses, scripts,
-};
-use netsplit::client::{
-    Client, ClientOptions, KeyValueOperation, KeyValueWorkload, Protocol, Reply, RequestId, Script,
-};
+use netsplit::check::strategies::{crashes, fault_plans, partitions, pauses, scripts};
+use netsplit::client::{Client, ClientOptions, KeyValueOperation, Protocol, Reply, RequestId, Script};
 use netsplit::fault::{Fault, FaultPlan, PlannedFault};
 use netsplit::observe::metrics::Metrics;
 use netsplit::prelude::*;
@@ -192,6 +188,14 @@ fn client() -> NodeId {
     NodeId::new(1)
 }
 
+/// Reads and writes of three keys.
+fn operations() -> impl Strategy<Value = KeyValueOperation> {
+    let read = (0..3u64).prop_map(|key| KeyValueOperation::Read { key });
+    let value = any::<u64>().prop_map(|operation| RequestId { client: client(), operation });
+    let write = (0..3u64, value).prop_map(|(key, value)| KeyValueOperation::Write { key, value });
+    prop_oneof![read, write]
+}
+
 /// Runs `script`. Returns the operations that the server received, and how many the client invoked.
 fn play(script: &Script<KeyValueOperation>, options: &ClientOptions) -> (Vec<KeyValueOperation>, usize) {
     let mut sim = Simulation::new(1);
@@ -208,7 +212,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 32, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn a_script_is_played_once_from_beginning_to_end(script in key_value_scripts(client(), 3, 0..20)) {
+    fn a_script_is_played_once_from_beginning_to_end(script in scripts(operations(), 0..20)) {
         let (asked, ok) = play(&script, &ClientOptions::default());
         prop_assert_eq!(ok, script.0.len());
         prop_assert_eq!(asked, script.0);
@@ -216,46 +220,18 @@ proptest! {
 
     #[test]
     fn the_options_may_end_a_script_earlier(
-        script in key_value_scripts(client(), 3, 0..20),
-        options in client_options(),
+        script in scripts(operations(), 0..20),
+        limit in 1..=50u64,
     ) {
+        let options = ClientOptions { operations: limit, ..ClientOptions::default() };
         let (asked, _) = play(&script, &options);
         let end = script.0.len().min(options.operations as usize);
-        prop_assert!(asked.len() >= end, "an attempt may be repeated");
-        let distinct: BTreeSet<_> = asked.iter().filter(|o| matches!(o, KeyValueOperation::Write { .. })).collect();
-        let written = script.0[..end].iter().filter(|o| matches!(o, KeyValueOperation::Write { .. }));
-        prop_assert_eq!(distinct, written.collect::<BTreeSet<_>>());
+        prop_assert_eq!(asked, &script.0[..end]);
     }
-}
-
-#[test]
-fn options_are_valid_however_they_shrink() {
-    all_hold(client_options(), |options| options.validate().is_ok());
-    all_hold(key_value_options(), |options| {
-        let _ = KeyValueWorkload::new(options);
-        options.validate().is_ok()
-    });
 }
 
 #[test]
 fn a_script_shrinks_to_the_operations_that_matter() {
-    let writes = |script: &Script<KeyValueOperation>| {
-        script.0.iter().filter(|operation| matches!(operation, KeyValueOperation::Write { .. })).count()
-    };
-    let reads_a_far_key = |script: &Script<KeyValueOperation>| {
-        script.0.iter().any(|operation| matches!(operation, KeyValueOperation::Read { key } if *key >= 4))
-    };
-    let found = smallest(key_value_scripts(client(), 10, 0..20), |script| {
-        writes(script) >= 2 && reads_a_far_key(script)
-    });
-    assert_eq!((found.0.len(), writes(&found)), (3, 2), "{found:?}");
-    assert!(found.0.contains(&KeyValueOperation::Read { key: 4 }), "{found:?}");
-    // After shrinking, writes still store different values, each named by its operation.
-    for (operation, number) in found.0.iter().zip(1..) {
-        if let KeyValueOperation::Write { key, value } = operation {
-            assert_eq!((*key, *value), (0, RequestId { client: client(), operation: number }));
-        }
-    }
     let numbers = smallest(scripts(0..100u8, 0..20), |script| script.0.iter().any(|&number| number > 50));
     assert_eq!(numbers, Script(vec![51]));
 }

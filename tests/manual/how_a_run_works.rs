@@ -291,8 +291,8 @@ fn the_default_network_is_reliable() {
 
     let events = &sim[b].events;
     assert_eq!(events.len(), 1_000);
-    assert!((1_000..1_100).contains(&events[0].1.as_micros()));
-    assert!((9_900..=10_000).contains(&events[999].1.as_micros()));
+    assert!((1_000..1_100).contains(&events[0].1.since(Time::ZERO).as_micros()));
+    assert!((9_900..=10_000).contains(&events[999].1.since(Time::ZERO).as_micros()));
 }
 
 /// Each message has its own delay, so it can overtake an earlier one. On ordered links (`ordered`, or `keep_order` in Rust), it waits
@@ -554,7 +554,7 @@ fn other_tasks_run_during_a_sync() {
         node.append(&0u8);
         node.sync().await;
         let synced = node.now();
-        (other.await.as_millis(), synced.as_millis())
+        (other.await.since(Time::ZERO).as_millis(), synced.since(Time::ZERO).as_millis())
     });
     assert_eq!(times, (5, 30));
 }

@@ -32,31 +32,6 @@ impl Time {
         self.0 as f64 / 1e9
     }
 
-    /// Returns the whole seconds since the start. This and the next four methods are those of a [`Duration`].
-    pub const fn as_secs(self) -> u64 {
-        self.since(Time::ZERO).as_secs()
-    }
-
-    /// Returns the seconds since the start, with their fraction.
-    pub const fn as_secs_f64(self) -> f64 {
-        self.since(Time::ZERO).as_secs_f64()
-    }
-
-    /// Returns the whole milliseconds since the start.
-    pub const fn as_millis(self) -> u128 {
-        self.since(Time::ZERO).as_millis()
-    }
-
-    /// Returns the whole microseconds since the start.
-    pub const fn as_micros(self) -> u128 {
-        self.since(Time::ZERO).as_micros()
-    }
-
-    /// Returns the nanoseconds since the start.
-    pub const fn as_nanos(self) -> u128 {
-        self.since(Time::ZERO).as_nanos()
-    }
-
     /// Returns the instant `nanoseconds` later.
     ///
     /// # Panics

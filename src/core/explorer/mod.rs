@@ -9,14 +9,13 @@
 //! budgets used, and, if requested, the history of client operations.
 //!
 //! The search drives the same [`World`] as the simulation. `catalogue.rs` runs every handler once for each distinct
-//! input and caches the result, `successors.rs` computes steps from it, and `search.rs`, `depth.rs` and `liveness.rs`
+//! input and caches the result, `successors.rs` computes steps from it, and `search.rs` and `liveness.rs`
 //! are the search algorithms.
 
 mod budgets;
 mod catalogue;
 mod checker;
 mod choices;
-mod depth;
 mod history;
 mod level;
 mod liveness;
@@ -71,20 +70,6 @@ pub enum Messages {
     Ordered,
 }
 
-/// The order in which states are searched.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Order {
-    /// Breadth first, on all cores. Finds a shortest path to a violation.
-    #[default]
-    BreadthFirst,
-    /// Depth first, on one core. Uses less memory and reaches deep states early. The reported depth is that of the
-    /// longest path.
-    DepthFirst,
-    /// Depth first with an increasing limit on the depth, on one core. Uses less memory and finds a shortest path,
-    /// but takes more time.
-    IterativeDeepening,
-}
-
 /// The maximum number of nodes, without clients, in a search with partitions.
 pub const MOST_SPLIT: usize = 16;
 
@@ -131,7 +116,6 @@ pub struct Exploration<'a> {
     max_depth: usize,
     max_memory: usize,
     threads: usize,
-    order: Order,
     properties: Vec<Property<'a>>,
     eventual: Vec<Property<'a>>,
     history_properties: Vec<HistoryProperty<'a>>,
@@ -197,7 +181,6 @@ impl<'a> Exploration<'a> {
             max_depth: usize::MAX,
             max_memory: usize::MAX,
             threads: std::thread::available_parallelism().map_or(1, usize::from),
-            order: Order::default(),
             properties: Vec::new(),
             eventual: Vec::new(),
             history_properties: Vec::new(),
@@ -306,13 +289,6 @@ impl<'a> Exploration<'a> {
         self
     }
 
-    /// Sets the order of the search. The default is [`Order::BreadthFirst`].
-    #[must_use]
-    pub fn order(mut self, order: Order) -> Self {
-        self.order = order;
-        self
-    }
-
     /// Reports progress to `watch` from time to time. The search stops when `watch` returns false.
     #[must_use]
     pub fn watch(mut self, watch: impl Fn(&Progress) -> bool + 'a) -> Self {
@@ -367,9 +343,9 @@ impl<'a> Exploration<'a> {
     /// Enables partial-order reduction: the search skips orders of independent steps that the properties cannot tell
     /// apart. The verdict stays the same, but the path to a violation may not be a shortest one.
     ///
-    /// The search must be breadth-first, and all properties must be added with
-    /// [`always_of_each`](Exploration::always_of_each) or [`always_stable`](Exploration::always_stable). If the search
-    /// keeps histories or has a budget other than `timers(0)`, nothing is skipped.
+    /// All properties must be added with [`always_of_each`](Exploration::always_of_each) or
+    /// [`always_stable`](Exploration::always_stable). If the search keeps histories or has a budget other than
+    /// `timers(0)`, nothing is skipped.
     #[must_use]
     pub fn reduced(mut self) -> Self {
         self.reduces = true;

@@ -16,7 +16,7 @@ use super::successors::{Initial, StateSpace, StepKind, Successor};
 use super::symmetry::Orbits;
 use super::table::{SHARDS, Table};
 use super::worker::{Worker, insert_all, shards_per_thread};
-use super::{Bound, Budgets, Counterexample, Exploration, Explored, Order, Progress, Rules, Trail, Verdict};
+use super::{Bound, Budgets, Counterexample, Exploration, Explored, Progress, Rules, Trail, Verdict};
 use crate::base::caught::Limit;
 use crate::properties::property::When;
 use crate::simulation::SearchStart;
@@ -120,13 +120,7 @@ impl<'s> StateSearch<'s> {
         for state in &mut initial {
             self.workers[0].checker.remember_start(&self.space, state);
         }
-        match self.options.order {
-            Order::BreadthFirst => {
-                std::thread::scope(|scope| self.breadth_first(&initial, &mut ThreadPool::new(scope)))
-            }
-            Order::DepthFirst => self.depth_first(&initial, false),
-            Order::IterativeDeepening => self.depth_first(&initial, true),
-        }
+        std::thread::scope(|scope| self.breadth_first(&initial, &mut ThreadPool::new(scope)))
     }
 
     fn breadth_first<'scope>(mut self, initial: &[Initial], pool: &mut ThreadPool<'scope, '_>) -> Explored
@@ -226,7 +220,7 @@ impl<'s> StateSearch<'s> {
     }
 
     /// Returns the result of a search that has seen every state, after checking the eventual properties.
-    pub(super) fn finish(mut self, depth: usize, initial: &[Initial]) -> Explored {
+    fn finish(mut self, depth: usize, initial: &[Initial]) -> Explored {
         match self.never(initial) {
             Ok(verdict) => self.explored(depth, verdict, None),
             Err(bound) => self.explored(depth, Verdict::Unknown, Some(bound)),
@@ -262,7 +256,7 @@ impl<'s> StateSearch<'s> {
     }
 
     /// Returns the first property that a state violates, and records the reachable properties that hold.
-    pub(super) fn check(&mut self, state: &[u32]) -> Option<Violated> {
+    fn check(&mut self, state: &[u32]) -> Option<Violated> {
         let violated = self.workers[0].checker.check(&self.space, state, &self.reached);
         self.record_reached();
         violated
@@ -440,7 +434,7 @@ impl<'s> StateSearch<'s> {
         batch
     }
 
-    pub(super) fn explored(&self, depth: usize, verdict: Verdict, stopped: Option<Bound>) -> Explored {
+    fn explored(&self, depth: usize, verdict: Verdict, stopped: Option<Bound>) -> Explored {
         let (verdict, stopped) = match verdict {
             Verdict::Violated(path) if path.cause == PathEnd::Limit(Limit::Outcomes) => {
                 (Verdict::Unknown, Some(Bound::States))

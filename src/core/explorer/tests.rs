@@ -1,7 +1,7 @@
 //! Compares the search with the naive one under every budget, and checks bounds, orders and eventual properties.
 
 use super::naive::count;
-use super::{Bound, Exploration, Messages, Order, Verdict, explore};
+use super::{Bound, Exploration, Messages, Verdict, explore};
 use crate::base::test_sizes::sample;
 use crate::prelude::*;
 
@@ -225,31 +225,6 @@ fn a_search_with_many_random_outcomes_does_little_work_beyond_its_bound() {
     let explored = explore(dice).max_states(2_000).run();
     assert_eq!(explored.stopped, Some(Bound::States));
     assert!(explored.generated < 10_000, "{}", explored.generated);
-}
-
-#[test]
-fn every_order_finds_the_same_states_and_only_depth_first_may_miss_a_shortest_path() {
-    for messages in ORDERS {
-        for (name, budget) in BUDGETS {
-            let search = || budget(explore(stage)).messages(messages);
-            let heard = |world: &World| world.each::<Asker>().all(|asker| asker.heard.is_none());
-            let broken = |order| match search().order(order).always("nothing", heard).run().verdict {
-                Verdict::Violated(path) => path.steps.len(),
-                other => panic!("{other:?}"),
-            };
-            let wide = search().run();
-            let deep = search().order(Order::DepthFirst).run();
-            assert_eq!((deep.distinct, deep.verdict), (wide.distinct, wide.verdict), "{messages:?}, {name}");
-            assert_eq!(
-                broken(Order::IterativeDeepening),
-                broken(Order::BreadthFirst),
-                "{messages:?}, {name}"
-            );
-            assert!(broken(Order::DepthFirst) >= broken(Order::BreadthFirst), "{messages:?}, {name}");
-        }
-    }
-    let deepening = digits(2).order(Order::IterativeDeepening).run();
-    assert_eq!((deepening.distinct, deepening.depth, deepening.verdict), (100, 19, Verdict::Holds));
 }
 
 /// Moves between the places 0, 1 and 2. Each possible move is a timer.

@@ -104,12 +104,12 @@ impl OverSeeds {
 
 impl Counts {
     /// Adds a value.
-    pub fn add(&mut self, value: u64) {
+    pub(crate) fn add(&mut self, value: u64) {
         self.add_sorted([(value, 1)].into_iter());
     }
 
     /// Adds the values of `others`.
-    pub fn merge(&mut self, others: &Counts) {
+    pub(crate) fn merge(&mut self, others: &Counts) {
         if others.is_rounded {
             self.round();
         }

@@ -18,6 +18,9 @@ pub(crate) struct Method {
     pub warm_up: Duration,
     /// From where to where latency is measured.
     pub latency: String,
+    /// Whether a queue confirms a message only after it is processed.
+    #[cfg_attr(feature = "data", serde(default, skip_serializing_if = "std::ops::Not::not"))]
+    pub latency_includes_processing: bool,
     /// The selected types of operation.
     pub types: Option<Vec<String>>,
     /// The gauges that are zero if no node sets them.
@@ -38,6 +41,7 @@ pub(crate) struct Pooled {
     /// Those that count an operation as served by its deadline alone. Up to version 0.1.3, faults also decided that.
     #[cfg_attr(feature = "data", serde(default))]
     pub runs_by_deadline: u64,
+    #[cfg_attr(feature = "data", serde(deserialize_with = "crate::stored::method::deserialize"))]
     pub method: Method,
     pub all: Pool,
     pub groups: [Groups; Grouping::ALL.len()],
@@ -83,6 +87,7 @@ impl Pooled {
             method: Method {
                 warm_up: metrics.start() - Time::ZERO,
                 latency: metrics.latency_label().to_string(),
+                latency_includes_processing: metrics.latency_includes_processing,
                 types,
                 anomaly_gauges,
                 shows_overload: metrics.shows_overload,

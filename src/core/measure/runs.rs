@@ -277,16 +277,6 @@ impl Runs {
         [0, 1, 2].map(|place| self.percentiles[place].over_seeds())
     }
 
-    /// Returns the number of operations invoked per second in a run.
-    pub fn load(&self) -> Option<OverSeeds> {
-        self.load.over_seeds()
-    }
-
-    /// Returns the number of operations of a run that succeeded per second.
-    pub fn throughput(&self) -> Option<OverSeeds> {
-        self.throughput.over_seeds()
-    }
-
     /// Returns the fraction of the operations of a run that succeeded within their deadline. Open ones do not count.
     ///
     /// Unlike [`Measure::Availability`], it misses the outages of closed-loop clients.

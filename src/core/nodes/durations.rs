@@ -22,16 +22,6 @@ impl<P: Process> Context<'_, P> {
         self.time(name, subject, Edge::End);
     }
 
-    /// Starts a duration that any node can end, unless it runs already. It outlasts crashes.
-    pub fn start_shared_duration(&mut self, name: &'static str, subject: impl Hash) {
-        self.time(name, subject, Edge::SharedStart);
-    }
-
-    /// Ends a [shared duration](Self::start_shared_duration), if it runs.
-    pub fn end_shared_duration(&mut self, name: &'static str, subject: impl Hash) {
-        self.time(name, subject, Edge::SharedEnd);
-    }
-
     /// Says whether this node holds off a duration, which runs while no node does: `ctx.hold_off_duration("time without a leader", (),
     /// is_leader)`. A node that has crashed or is paused holds off nothing.
     pub fn hold_off_duration(&mut self, name: &'static str, subject: impl Hash, holds: bool) {

@@ -68,13 +68,13 @@ type Start<F> = dyn Fn(&mut Context<Replayed<F>>) -> F + Send + Sync;
 pub struct Replayed<F: Foreign> {
     start: Arc<Start<F>>,
     node: Option<F>,
-    environment: Option<Environment>,
+    at_start: Option<AtStart>,
     handled: Vec<Arc<Handled<F>>>,
 }
 
 /// What a node found when it started.
 #[derive(Clone)]
-struct Environment {
+struct AtStart {
     id: NodeId,
     storage: Arc<Storage>,
     names: Arc<dyn Names>,
@@ -98,7 +98,7 @@ impl<F: Foreign> Replayed<F> {
     /// Creates a process whose node is created by `start`: when it starts, and again when it restarts after a crash.
     /// Storage is empty the first time, and then contains the writes that survived.
     pub fn new(start: impl Fn(&mut Context<Self>) -> F + Send + Sync + 'static) -> Self {
-        Replayed { start: Arc::new(start), node: None, environment: None, handled: Vec::new() }
+        Replayed { start: Arc::new(start), node: None, at_start: None, handled: Vec::new() }
     }
 
     /// Returns the node, or `None` if it has not started yet.
@@ -109,7 +109,7 @@ impl<F: Foreign> Replayed<F> {
     fn handle(&mut self, event: Event<F>, ctx: &mut Context<Self>) {
         let Core { id, environment, storage, effects, count, names, stores } = &mut *ctx.core;
         let (id, names, count) = (*id, *names, *count);
-        self.environment.get_or_insert_with(|| Environment {
+        self.at_start.get_or_insert_with(|| AtStart {
             id,
             storage: storage.clone(),
             names: names.share(),
@@ -193,9 +193,9 @@ impl<F: Foreign> Clone for Replayed<F> {
     /// Panics if the clone differs, because the node is not deterministic.
     fn clone(&self) -> Self {
         let start = self.start.clone();
-        let environment = self.environment.clone();
-        let mut clone = Replayed { start, node: None, environment, handled: self.handled.clone() };
-        let Some(Environment { id, mut storage, names, count }) = self.environment.clone() else {
+        let at_start = self.at_start.clone();
+        let mut clone = Replayed { start, node: None, at_start, handled: self.handled.clone() };
+        let Some(AtStart { id, mut storage, names, count }) = self.at_start.clone() else {
             return clone;
         };
         for handled in &self.handled {

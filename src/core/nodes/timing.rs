@@ -18,8 +18,6 @@ pub struct Timing {
 pub(crate) enum Edge {
     Start,
     End,
-    SharedStart,
-    SharedEnd,
     HoldOff(bool),
 }
 

@@ -91,11 +91,6 @@ impl Impact {
         (took_place, touched)
     }
 
-    /// Returns whether any fault of this kind had an effect.
-    pub fn kind_touched(&self, kind: FaultKind) -> bool {
-        self.applied.iter().any(|applied| applied.touched && applied.fault.kind() == Some(kind))
-    }
-
     #[inline(never)]
     fn follow(&mut self, record: Record<'_>) {
         match record.what {

@@ -189,7 +189,7 @@ impl<'a> Property<'a> {
 
     /// Creates a property that remembers a value from one evaluation to the next. Only properties that must always hold
     /// are evaluated after every event.
-    pub fn remembering<T: Value, A: Answer>(
+    pub(crate) fn remembering<T: Value, A: Answer>(
         when: When,
         name: &str,
         start: T,
@@ -200,7 +200,7 @@ impl<'a> Property<'a> {
         Property::of_condition(when, name, Memory(Some(Arc::new(start))), holds)
     }
 
-    /// Like [`remembering`](Self::remembering), where a violation has its origin beside its reason.
+    /// Like [`always_remembering`](Self::always_remembering), where a violation has its origin beside its reason.
     pub fn blaming<T: Value>(
         when: When,
         name: &str,

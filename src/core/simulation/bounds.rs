@@ -17,26 +17,18 @@ pub(super) struct Bounds {
     most_bytes: u64,
     /// Both bounds are checked when more events than this are pending.
     check_above: usize,
-    /// See [`Engine::set_step_limit`].
-    pub(super) step_limit: u64,
     /// The number of events at the current instant.
     pub(super) events_now: u64,
 }
 
 impl Default for Bounds {
     fn default() -> Self {
-        Bounds {
-            most_events: 5_000_000,
-            most_bytes: 1 << 30,
-            check_above: 10_000,
-            step_limit: STEP_LIMIT,
-            events_now: 0,
-        }
+        Bounds { most_events: 5_000_000, most_bytes: 1 << 30, check_above: 10_000, events_now: 0 }
     }
 }
 
 /// The number of events after which [`Engine::run`] gives up.
-const STEP_LIMIT: u64 = 10_000_000;
+pub(super) const STEP_LIMIT: u64 = 10_000_000;
 
 /// The number of events that may happen at one instant, plus some for each node.
 pub(super) const MOST_NOW: u64 = 1_000_000;

@@ -1,7 +1,7 @@
 //! [`Engine`]: everything in a simulation that does not depend on the type of its messages.
 
 use super::backlog::Backlogs;
-use super::bounds::Bounds;
+use super::bounds::{Bounds, STEP_LIMIT};
 use super::checking::Checking;
 use super::edits::Edits;
 use super::environment::External;
@@ -279,15 +279,14 @@ impl Engine {
     /// never come to rest: use [`run_for`](Self::run_for) or [`run_until`](Self::run_until) with them.
     #[track_caller]
     pub fn run(&mut self) {
-        for _ in 0..self.bounds.step_limit {
+        for _ in 0..STEP_LIMIT {
             if !self.step() {
                 return;
             }
         }
         panic!(
-            "run() handled {} events, up to {}, and more are pending: {}. Use run_for or run_until for \
-             processes that always set another timer.",
-            self.bounds.step_limit,
+            "run() handled {STEP_LIMIT} events, up to {}, and more are pending: {}. Use run_for or \
+             run_until for processes that always set another timer.",
             self.now,
             self.describe_pending()
         );
@@ -316,7 +315,7 @@ impl Engine {
     /// Panics if nothing is pending and there is no value, or after ten million events.
     #[track_caller]
     pub fn run_until_some<T>(&mut self, find: impl Fn(&World) -> Option<T>) -> T {
-        for _ in 0..self.bounds.step_limit {
+        for _ in 0..STEP_LIMIT {
             if let Some(found) = find(&self.world) {
                 return found;
             }
@@ -329,17 +328,11 @@ impl Engine {
             }
         }
         panic!(
-            "run_until: the condition does not hold after {} events, at {}; pending: {}{}",
-            self.bounds.step_limit,
+            "run_until: the condition does not hold after {STEP_LIMIT} events, at {}; pending: {}{}",
             self.now,
             self.describe_pending(),
             self.world.waiting_tasks().map(|list| format!("\n{list}")).unwrap_or_default()
         );
-    }
-
-    /// Sets the number of events after which [`run`](Self::run) and [`run_until`](Self::run_until) panic.
-    pub fn set_step_limit(&mut self, limit: u64) {
-        self.bounds.step_limit = limit;
     }
 
     /// Returns the number of pending events: messages in flight, timers, and scheduled faults.

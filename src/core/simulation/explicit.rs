@@ -24,7 +24,7 @@ impl Engine {
     /// # Panics
     /// Panics if there is no such node.
     #[track_caller]
-    pub fn leave_out(&mut self, node: impl Into<NodeId>) {
+    pub(crate) fn leave_out(&mut self, node: impl Into<NodeId>) {
         let node = node.into();
         self.schedule(Duration::ZERO, Fault::Crash(node));
         self.faults.left_out.push(node);

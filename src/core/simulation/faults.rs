@@ -66,15 +66,6 @@ impl Engine {
         self.apply(&Fault::Partition(Links::between(a.ids(), b.ids())));
     }
 
-    /// Cuts the links from `from` to `to`, in this direction only, until [`heal`](Self::heal).
-    ///
-    /// # Panics
-    /// Panics if there is no such node.
-    #[track_caller]
-    pub fn partition_one_way(&mut self, from: impl Nodes, to: impl Nodes) {
-        self.apply(&Fault::Partition(Links { from: from.ids(), to: to.ids(), one_way: true }));
-    }
-
     /// Cuts all links between `nodes` and all other nodes that exist now, until [`heal`](Self::heal).
     ///
     /// # Panics

@@ -4,3 +4,5 @@
 pub(crate) mod bands;
 pub(crate) mod faults;
 pub(crate) mod kept;
+#[cfg(all(feature = "plot", feature = "data"))]
+pub(crate) mod method;

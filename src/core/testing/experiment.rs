@@ -4,16 +4,12 @@ use crate::base::time::Time;
 #[cfg(feature = "explorer")]
 use crate::explorer::Counterexample;
 use crate::properties::judge::Checked;
-use crate::replay::explain::explanation::explain_in_steps;
-use crate::replay::explain::{
-    Causes, Comparison, Decided, Effort, Explained, Explainer, SingleFault, SingleFaults,
-};
+use crate::replay::explain::{Comparison, Effort, Explainer, SingleFault, SingleFaults};
 use crate::replay::programs::memo::Memo;
 use crate::replay::reproduce::Reproduction;
 use crate::replay::shrink::{Options, Progress, Shrinking, Shrunk};
 use crate::run::case::{Case, Failure};
-use crate::run::experiment::{Experiment, Trial};
-use crate::run::twice::Difference;
+use crate::run::experiment::Experiment;
 #[cfg(feature = "explorer")]
 use crate::sweep::search::exhaustive;
 use crate::sweep::search::perturbation::Spread;
@@ -58,14 +54,6 @@ impl Experiment<'_> {
         exhaustive::timed_run(self, path, &|| true)
     }
 
-    /// Runs a trial twice, up to a violation, and returns the first difference.
-    ///
-    /// # Errors
-    /// Returns a failed check if the scenario cannot be set up.
-    pub(crate) fn run_twice(&self, trial: &Trial<'_>) -> Result<Option<Difference>, Checked> {
-        Difference::find(self, trial)
-    }
-
     /// Shrinks a case that violates `violated`. Returns `None` if the violation does not occur again.
     pub fn shrink(
         &self,
@@ -78,28 +66,6 @@ impl Experiment<'_> {
         let progress = &|so_far, _: &Case| progress(so_far);
         let shrinking = Shrinking { progress, is_stopped: interrupted, ..Shrinking::new(options) };
         Reproduction::new(self, violated).shrink(case, &shrinking, &Memo::default())
-    }
-
-    /// Explains a case that violates `violated`. Returns `None` if it does not. `shrinking` limits the search for a smaller
-    /// case, whose causes are easier to see; without runs, the case is explained as it is.
-    pub(crate) fn explain(
-        &self,
-        case: &Case,
-        violated: &Checked,
-        shrinking: Options,
-        effort: &Effort<'_>,
-    ) -> Option<Explained> {
-        explain_in_steps(self, case, violated, shrinking, effort, &|_| {})
-    }
-
-    /// Returns the faults, messages and random choices without which a case does not violate `violated`, or `None` if it holds anyway.
-    pub(crate) fn causes(&self, case: &Case, violated: &Checked, effort: &Effort<'_>) -> Option<Causes> {
-        Explainer { experiment: self, effort: *effort }.causes(case, violated)
-    }
-
-    /// Returns when the violation of a case was decided, or `None` if the case does not have it.
-    pub(crate) fn decided(&self, case: &Case, violated: &Checked, effort: &Effort<'_>) -> Option<Decided> {
-        Explainer { experiment: self, effort: *effort }.decided(case, violated)
     }
 
     /// Returns the single faults of messages before `end` that a case does not survive.

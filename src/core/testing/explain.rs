@@ -3,7 +3,8 @@
 use super::Sweep;
 use crate::base::names::Names;
 use crate::base::time::Time;
-use crate::replay::explain::{Comparison, Effort, Explanation, SingleFault, SingleFaults};
+use crate::replay::explain::explanation::explain_in_steps;
+use crate::replay::explain::{Effort, Explanation, SingleFault, SingleFaults};
 use crate::run::case::{Case, Failure};
 use crate::simulation::Engine;
 use std::fmt;
@@ -26,7 +27,8 @@ impl Sweep<'_> {
                 faults.ok().map(Explanation::Passes)
             }
             Some(violated) => {
-                let explained = self.experiment.explain(&case, violated, self.shrinking(), &effort);
+                let explained =
+                    explain_in_steps(&self.experiment, &case, violated, self.shrinking(), &effort, &|_| {});
                 explained.map(|explained| Explanation::Fails(Box::new(explained)))
             }
         };
@@ -36,21 +38,6 @@ impl Sweep<'_> {
     /// Returns the text of a value, such as an explanation, with the names of the nodes of `seed` in place of their ids.
     pub fn with_names(&self, seed: u64, value: impl fmt::Display) -> String {
         Names::of((self.experiment.scenario)(seed).world()).show(value)
-    }
-
-    /// Runs a seed with the same faults and delays on another version of the system, and returns the difference. If the
-    /// seed fails, compares its smallest failing case. The scenario of `other` must have the same nodes.
-    ///
-    /// # Panics
-    /// Panics if one of the scenarios cannot be set up.
-    #[track_caller]
-    pub fn compare(&self, seed: u64, other: &Sweep<'_>) -> Comparison {
-        let (run, failed) = (self.run_seed(seed, &mut Engine::detach_all), |check| Failure::from(&check).how);
-        let run = run.unwrap_or_else(|check| panic!("compare: {}", failed(check)));
-        let shrunk = run.violated().and_then(|_| self.shrink(seed));
-        let case = shrunk.map_or_else(|| Case::new(seed, &run.plan, &[]), |small| small.shrunk.case);
-        let difference = self.experiment.compare(&case, (&other.experiment, &case));
-        difference.unwrap_or_else(|check| panic!("compare: {}", failed(check)))
     }
 
     /// Runs a seed that passes once more for each message and each of `faults`, and returns those that the system does not

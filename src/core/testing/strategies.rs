@@ -35,18 +35,15 @@
 //! Do not shrink seeds, since small ones are no simpler: use `any::<u64>().no_shrink()`.
 
 use super::execution::replay;
-use crate::base::distribution::{Decimal, constant, exponential};
 use crate::base::node::{NodeId, Nodes};
-use crate::base::time::{Time, microseconds, milliseconds, nanoseconds_of};
+use crate::base::time::{Time, microseconds, nanoseconds_of};
 use crate::faults::fault::{Fault, FaultPlan};
 use crate::network::links::Links;
-use crate::nodes::client::{
-    Arrivals, Backoff, ClientOptions, KeyValueOperation, KeyValueOptions, Keys, RequestId, Script,
-};
+use crate::nodes::client::Script;
 use crate::nodes::process::Value;
 use proptest::bool::weighted;
 use proptest::collection::{SizeRange, vec};
-use proptest::prelude::{BoxedStrategy, Strategy, any, prop_oneof};
+use proptest::prelude::{BoxedStrategy, Strategy, any};
 use proptest::sample::select;
 use std::time::Duration;
 
@@ -56,14 +53,6 @@ use std::time::Duration;
 /// Panics if there are no nodes, when a value is generated.
 pub fn crashes(nodes: impl Nodes) -> BoxedStrategy<(Fault, Fault)> {
     select(nodes.ids()).prop_map(|node| (Fault::Crash(node), Fault::Restart(node))).boxed()
-}
-
-/// The process of one of `nodes` is killed, and the node restarts.
-///
-/// # Panics
-/// Panics if there are no nodes, when a value is generated.
-pub fn kills(nodes: impl Nodes) -> BoxedStrategy<(Fault, Fault)> {
-    select(nodes.ids()).prop_map(|node| (Fault::Kill(node), Fault::Restart(node))).boxed()
 }
 
 /// One of `nodes` pauses and resumes.
@@ -130,66 +119,10 @@ pub fn fault_plans(
     })
 }
 
-/// Client options with any kind of arrivals, up to fifty operations, and up to four attempts for each, all
-/// within a few seconds. They shrink to a single operation, tried once, in a closed loop.
-pub fn client_options() -> impl Strategy<Value = ClientOptions> {
-    let span = |longest: u64| (1..=longest).prop_map(milliseconds);
-    let spans =
-        move |longest| prop_oneof![span(longest).prop_map(constant), span(longest).prop_map(exponential)];
-    let bursty = |(interval, on, off)| Arrivals::Bursty { interval, on, off };
-    let arrivals = prop_oneof![
-        spans(100).prop_map(Arrivals::Closed),
-        spans(100).prop_map(Arrivals::Open),
-        (spans(10), spans(100), spans(100)).prop_map(bursty),
-    ];
-    let backoff = (0..=100u64, 1..=4u32).prop_map(|(initial, doublings)| Backoff {
-        initial: milliseconds(initial),
-        maximum: milliseconds(initial) * doublings,
-        ..Backoff::default()
-    });
-    (arrivals, span(1000), 1..=4u32, backoff, 1..=50u64)
-        .prop_map(|(arrivals, timeout, attempts, backoff, operations)| ClientOptions {
-            arrivals,
-            timeout,
-            attempts,
-            backoff,
-            operations,
-        })
-        .prop_map(replay::generated)
-}
-
-/// A mix of reads and writes over at most ten keys. It shrinks to writes of one key.
-pub fn key_value_options() -> impl Strategy<Value = KeyValueOptions> {
-    let exponent = (0..=2_000_000u32).prop_map(Decimal::from_millionths);
-    let zipf = (1..=10u64, exponent).prop_map(|(count, exponent)| Keys::Zipf { count, exponent });
-    let keys = prop_oneof![(1..=10u64).prop_map(Keys::Uniform), zipf];
-    let read_share = (0..=1_000_000u32).prop_map(Decimal::from_millionths);
-    (read_share, keys).prop_map(|(read_share, keys)| replay::generated(KeyValueOptions { read_share, keys }))
-}
-
 /// A script of `count` operations. It shrinks to fewer and simpler ones.
 pub fn scripts<T: Value>(
     operations: impl Strategy<Value = T>,
     count: impl Into<SizeRange>,
 ) -> impl Strategy<Value = Script<T>> {
     vec(operations, count).prop_map(Script).prop_map(replay::generated)
-}
-
-/// A script of `count` reads and writes of `keys` keys by `client`. Every write stores a different value. It
-/// shrinks to fewer operations, to writes, and to the first key.
-///
-/// # Panics
-/// Panics if there are no keys, when a value is generated.
-pub fn key_value_scripts(
-    client: impl Into<NodeId>,
-    keys: u64,
-    count: impl Into<SizeRange>,
-) -> impl Strategy<Value = Script<KeyValueOperation>> {
-    let client = client.into();
-    let operation = move |(operation, (reads, key))| match reads {
-        true => KeyValueOperation::Read { key },
-        false => KeyValueOperation::Write { key, value: RequestId { client, operation } },
-    };
-    let choices = vec((any::<bool>(), 0..keys), count);
-    choices.prop_map(move |choices| replay::generated(Script((1..).zip(choices).map(operation).collect())))
 }

@@ -191,16 +191,6 @@ impl Harness {
         Ok(())
     }
 
-    /// Returns the first failure of an assertion. Call it after each event, since it also watches the faults of `world`.
-    pub fn failed_assertion(&self, world: &World) -> Option<String> {
-        self.first_failure(&Selection::Assertions, world).map(|(_, reason)| reason)
-    }
-
-    /// Like [`Harness::failed_assertion`], for test commands.
-    pub fn failed_command(&self, world: &World) -> Option<String> {
-        self.first_failure(&Selection::Commands, world).map(|(_, reason)| reason)
-    }
-
     /// Like [`Harness::failed_assertion`], for the assertion with this message, or the test command with this path. A sweep misses
     /// a name that no run knows.
     pub fn failure_of(&self, name: &str, world: &World) -> Option<String> {

@@ -97,6 +97,15 @@ fn a_second_key_gives_a_line_for_each_value_and_is_named_once() {
 }
 
 #[test]
+fn the_latency_of_a_queue_is_the_time_to_confirmation_unless_that_waits_for_the_processing() {
+    for (confirm, is_named) in [("accepted", true), ("processed", false)] {
+        let arguments = format!("queue --duration 1s --set confirm={confirm} --plot name=p50,x=time,y=p50");
+        let (_, out) = sweep(confirm, &arguments);
+        assert_eq!(read(&out, "p50.svg").contains("time to confirmation"), is_named, "{confirm}");
+    }
+}
+
+#[test]
 #[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_queue_leads_with_the_time_to_processing_and_can_be_meant_to_overflow() {
     let arguments = "queue --vary arrivals.exponential=200ms,15ms";

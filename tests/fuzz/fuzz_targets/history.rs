@@ -1,4 +1,4 @@
-//! Recorded histories: parsing, printing, and checking with a small budget.
+//! Recorded histories: parsing, and checking with a small budget.
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
@@ -8,9 +8,6 @@ use netsplit::checker::history::RecordedHistory;
 
 fuzz_target!(|text: &str| {
     let Ok(file) = RecordedHistory::parse(text) else { return };
-    let printed = file.to_edn();
-    let again = RecordedHistory::parse(&printed).expect("a printed history can be read");
-    assert_eq!(again.to_edn(), printed);
     let consistency = Consistency::ALL[text.len() % Consistency::ALL.len()];
     for &specification in SPECIFICATIONS {
         let (initial, fail) = (None, Fail::DidNotTakePlace);

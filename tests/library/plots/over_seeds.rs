@@ -11,6 +11,10 @@ use netsplit::process::Outcome;
 use netsplit::simulation::NodeId;
 use netsplit::simulation::time::Duration;
 
+fn suitable_for(sweep: &SweepData) -> Vec<&'static str> {
+    figures::suitable(sweep, sweep.keys.iter().any(|key| figures::sets_load(&key.name)))
+}
+
 /// Returns runs of ten seconds that invoke `load` operations per second. Either all operations succeed and some reads
 /// are stale, or operations fail during the crash. The crash is at the same time in all runs, the partition is not.
 pub fn runs(values: &[&str], load: u64, stale: bool, seeds: impl Iterator<Item = u64>) -> Runs {
@@ -62,7 +66,7 @@ fn a_line_for_each_setting_has_its_name_and_the_faults_of_all_runs() {
     let sweep = SweepData { title: "Two stores", keys: &keys, settings: settings.iter().collect() };
     let suitable =
         ["latency-cdf", "latency-over-time", "availability", "throughput", "availability-against-staleness"];
-    assert_eq!(figures::suitable(&sweep), suitable);
+    assert_eq!(suitable_for(&sweep), suitable);
     for name in suitable {
         let figure = sweep.draw(&preset(name)).expect(name);
         assert_well_formed(&figure.svg());
@@ -95,7 +99,7 @@ fn the_order_of_runs_changes_no_figure() {
     let figures = |seeds: Vec<u64>| {
         let runs = runs(&[], 20, true, seeds.into_iter());
         let sweep = SweepData { title: "Title", keys: &[], settings: vec![&runs] };
-        let names = figures::suitable(&sweep);
+        let names = suitable_for(&sweep);
         names.into_iter().map(|name| sweep.draw(&preset(name)).expect(name)).collect::<Vec<_>>()
     };
     assert_eq!(figures(vec![1, 2, 3, 4, 5, 6, 7]), figures(vec![7, 3, 1, 5, 2, 6, 4]));
@@ -167,7 +171,7 @@ fn forty_settings_of_long_names_still_have_a_readable_key() {
     assert_nothing_overlaps(&figure.svg());
     let written = Vec::from_iter(texts(&figure.svg()).into_iter().map(|(text, _)| text));
     assert!(names.iter().all(|name| written.contains(name)), "{written:?}");
-    assert_eq!(figures::suitable(&sweep), ["availability-against-staleness"]);
+    assert_eq!(suitable_for(&sweep), ["availability-against-staleness"]);
 }
 
 #[test]
@@ -243,7 +247,7 @@ fn latency_against_load_is_suitable_if_the_key_sets_the_load() {
         let keys = [key(name, &["1", "3"])];
         let settings = [runs(&["1"], 20, true, 0..2), runs(&["3"], 40, true, 0..2)];
         let sweep = SweepData { title: "Title", keys: &keys, settings: settings.iter().collect() };
-        figures::suitable(&sweep).contains(&"latency-against-load")
+        suitable_for(&sweep).contains(&"latency-against-load")
     };
     assert_eq!(["back_off", "clients", "client.arrivals.open"].map(suits), [false, true, true]);
 }
@@ -339,7 +343,7 @@ fn gauges_have_a_line_for_each_setting() {
     }
     let keys = [key("clients", &["1", "2", "3"])];
     let sweep = SweepData { title: "Title", keys: &keys, settings: settings.iter().collect() };
-    assert!(figures::suitable(&sweep).contains(&"gauges-over-time"));
+    assert!(suitable_for(&sweep).contains(&"gauges-over-time"));
 }
 
 #[test]

@@ -52,7 +52,7 @@ fn an_operation_stands_for_its_calls() {
 
     let [operation] = sim.observer(history).operations() else { panic!("one operation") };
     assert_eq!((&operation.operation, operation.response), (&AddSome(2), Some(2)));
-    assert_eq!(operation.responded.and_then(|it| it.time).map(|it| it.as_millis()), Some(40));
+    assert_eq!(operation.responded.and_then(|it| it.time).map(|it| it.as_nanoseconds()), Some(40_000_000));
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! Transactions on a store with old versions: both levels of isolation keep their promise, and write skew tells them apart.
 
+use netsplit::check::Promise;
 use netsplit::checker::transactions;
 use netsplit::client::ClientOptions;
 use netsplit::distribution::uniform;
@@ -32,7 +33,7 @@ fn check(isolation: Isolation, level: transactions::Isolation, seeds: std::ops::
         .seeds(seeds)
         .search_states(0)
         .faults(faults.until(seconds(2)))
-        .isolated(level)
+        .promises([Promise::isolated(level)])
         .run();
 }
 

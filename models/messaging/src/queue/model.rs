@@ -126,6 +126,10 @@ impl Model for Queue {
         }
     }
 
+    fn latency_includes_processing(&self, parameters: &Self::Parameters) -> bool {
+        parameters.confirm == Confirm::Processed
+    }
+
     fn outcome(&self, run: &Ended<'_>) -> Vec<String> {
         super::outcome::describe(run)
     }

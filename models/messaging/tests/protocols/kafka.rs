@@ -4,7 +4,9 @@ mod connections;
 
 use netsplit::client::Arrivals;
 use netsplit::distribution::constant;
+use netsplit::fault::Fault;
 use netsplit::nemesis;
+use netsplit::network::links::Links;
 use netsplit::observe::metrics::Metrics;
 use netsplit::prelude::*;
 use netsplit::process::sorted::Map;
@@ -277,7 +279,7 @@ fn a_record_that_is_sent_again_is_in_the_log_once_if_the_producer_is_idempotent(
         // No answer arrives for longer than the request may take.
         let producer = cluster.sim.world().role("producer").next().expect("there is one");
         let leader = cluster.leader();
-        cluster.sim.partition_one_way(leader, producer);
+        cluster.sim.apply(&Fault::Partition(Links { from: vec![leader], to: vec![producer], one_way: true }));
         cluster.run_for(milliseconds(400)).expect("nothing is lost");
         cluster.sim.heal();
         cluster.run_for(seconds(1)).expect("nothing is lost");

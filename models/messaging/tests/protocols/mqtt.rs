@@ -1,6 +1,8 @@
 //! MQTT: what each quality of service costs and promises, retained messages, and last wills.
 
+use netsplit::fault::Fault;
 use netsplit::nemesis::{crashes, flapping, partitions, pauses, slow_links};
+use netsplit::network::links::Links;
 use netsplit::observe::metrics::Metrics;
 use netsplit::prelude::*;
 use netsplit::simulation::time::Duration;
@@ -86,8 +88,13 @@ fn outage(parameters: Parameters, fault: fn(&mut Simulation<Frame>)) -> (u64, u6
 #[test]
 fn a_break_loses_readings_or_repeats_them_or_neither() {
     let cut = |sim: &mut Simulation<Frame>| sim.isolate(NodeId::new(SUBSCRIBER));
-    let cut_acknowledgements =
-        |sim: &mut Simulation<Frame>| sim.partition_one_way(NodeId::new(SUBSCRIBER), NodeId::new(SERVER));
+    let cut_acknowledgements = |sim: &mut Simulation<Frame>| {
+        sim.apply(&Fault::Partition(Links {
+            from: vec![NodeId::new(SUBSCRIBER)],
+            to: vec![NodeId::new(SERVER)],
+            one_way: true,
+        }))
+    };
     for qos in [0, 1] {
         assert_eq!(outage(Parameters { qos, ..Parameters::default() }, cut), (0, 0), "QoS {qos}");
     }

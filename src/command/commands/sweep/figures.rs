@@ -83,7 +83,7 @@ pub(crate) fn draw(plan: &Plan, rows: &mut [Row]) -> Figures {
     if plan.only_measures && rows.iter().all(is_undisturbed) {
         chosen.truncate(1);
     }
-    let mut suitable = figures::suitable_with_load(&sweep, varies_load(rows));
+    let mut suitable = figures::suitable(&sweep, varies_load(rows));
     if scenario.plots.listed.is_empty() && !plan.only_measures {
         chosen.extend(
             suitable.drain(..).map(|name| (name.to_string(), scenario.plots.style.clone().preset(name))),

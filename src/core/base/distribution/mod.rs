@@ -14,7 +14,7 @@ mod zipf;
 
 pub use decimal::Decimal;
 pub use parts::{Measured, Mixture};
-pub use zipf::Zipf;
+pub(crate) use zipf::Zipf;
 
 use crate::base::random::scale;
 use crate::base::time::{LONGEST, format_span, nanoseconds_of};

@@ -13,7 +13,7 @@ const LARGEST: u64 = 1_000_000;
 
 /// A Zipf distribution over keys from 0. Key 0 is the most frequent.
 #[derive(Clone, Debug)]
-pub struct Zipf {
+pub(crate) struct Zipf {
     exponent: Decimal,
     /// The largest random number that maps to each key.
     ends: Arc<[u64]>,
@@ -27,7 +27,7 @@ impl Zipf {
     /// # Panics
     /// Panics if `count` is not from 1 to 1,000,000.
     #[track_caller]
-    pub fn new(count: u64, exponent: Decimal) -> Self {
+    pub(crate) fn new(count: u64, exponent: Decimal) -> Self {
         assert!((1..=LARGEST).contains(&count), "Zipf over {count} keys: expected 1 to {LARGEST}");
         let share = |rank: u64| {
             let power = u128::from(logarithm(rank)) * u128::from(exponent.millionths()) / 1_000_000;
@@ -47,17 +47,12 @@ impl Zipf {
     }
 
     /// Returns the number of keys.
-    pub fn count(&self) -> u64 {
+    pub(crate) fn count(&self) -> u64 {
         self.ends.len() as u64
     }
 
-    /// Returns the exponent.
-    pub fn exponent(&self) -> Decimal {
-        self.exponent
-    }
-
     /// Returns the key for `number`, a uniform 64-bit random number.
-    pub fn sample(&self, number: u64) -> u64 {
+    pub(crate) fn sample(&self, number: u64) -> u64 {
         self.ends.partition_point(|&end| end < number) as u64
     }
 }

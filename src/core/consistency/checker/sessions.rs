@@ -209,7 +209,7 @@ pub(super) fn violated(
 /// Returns the `access` and `value` functions of [`check`] and [`converges`](super::convergence::converges) for the store of the
 /// [client](crate::nodes::client).
 #[allow(clippy::type_complexity, reason = "two functions")]
-pub fn of_store() -> (
+pub(crate) fn of_store() -> (
     fn(&KeyValueOperation) -> (u64, Access<Option<RequestId>>),
     fn(&KeyValueResponse) -> Option<Option<RequestId>>,
 ) {
@@ -254,7 +254,7 @@ pub(crate) fn is_exercised(history: &HistoryOf<Store>, guarantee: Guarantee) -> 
 ///
 /// # Errors
 /// Returns an error if a value is written twice.
-pub fn check_store(
+pub(crate) fn check_store(
     history: &History<KeyValueOperation, KeyValueResponse>,
     guarantee: Guarantee,
 ) -> Result<Verdict, String> {

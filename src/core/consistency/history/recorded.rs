@@ -21,7 +21,7 @@
 pub use super::event::{HistoryError, Kind, Recorded};
 
 use super::notation::Reader;
-use super::{ClientId, Datum, keys, maps, order, text_log};
+use super::{ClientId, keys, maps, order, text_log};
 use crate::base::sort::ranks;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -170,59 +170,12 @@ impl RecordedHistory {
     pub fn events(&self) -> &[Recorded] {
         &self.events
     }
-
-    /// Formats the history as EDN, one event per line.
-    pub fn to_edn(&self) -> String {
-        self.lines(|event, fields| {
-            let f = Datum::named(&event.f);
-            let head = format!("{{:process {}, :type :{}, :f {f}", event.process, event.kind.name());
-            let fields = fields.map(|(name, value)| format!(", :{name} {value}"));
-            head + &fields.collect::<String>() + "}"
-        })
-    }
-
-    /// Formats the history as JSON, one event per line.
-    pub fn to_json_lines(&self) -> String {
-        self.lines(|event, fields| {
-            let head = [
-                ("process", Datum::from(event.process)),
-                ("type", Datum::from(event.kind.name())),
-                ("f", Datum::from(&*event.f)),
-            ];
-            Datum::Map(
-                head.into_iter().chain(fields).map(|(name, value)| (Datum::from(name), value)).collect(),
-            )
-            .json()
-        })
-    }
-
-    /// Formats each event, given its fields after the name of the operation.
-    fn lines(
-        &self,
-        line: impl Fn(&Recorded, &mut dyn Iterator<Item = (&'static str, Datum)>) -> String,
-    ) -> String {
-        if self.events.is_empty() {
-            return "[]\n".to_string();
-        }
-        // Without an index, events would be sorted by their times.
-        let has_index = !self.events.is_sorted_by_key(|event| event.time);
-        let format = |(index, event): (usize, &Recorded)| {
-            let fields = [
-                ("key", event.key.clone().filter(|key| *key != Datum::Nil)),
-                ("value", Some(event.value.clone())),
-                ("time", event.time.map(|time| Datum::from(time.as_nanoseconds()))),
-                ("index", has_index.then(|| Datum::from(index as u64))),
-                ("final?", self.is_final(index).then_some(Datum::Bool(true))),
-            ];
-            line(event, &mut fields.into_iter().filter_map(|(name, value)| Some((name, value?)))) + "\n"
-        };
-        self.events.iter().enumerate().map(format).collect()
-    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::consistency::history::Datum;
 
     const EDN: &str = "({:process 0, :type :invoke, :f :cas, :value [1 2], :time 5}\n ; a remark\n\
         {:process :nemesis :type :info :f :start :value nil}\n\
@@ -233,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_written_is_read_back_in_every_format() {
+    fn edn_and_json_give_the_same_events() {
         let history = RecordedHistory::parse(EDN).expect("a history");
         assert_eq!(history.events().len(), 2);
         assert_eq!(history.events()[1].line, 4);
@@ -241,21 +194,11 @@ mod tests {
             let events = history.events().iter().cloned();
             events.map(|event| Recorded { line: 0, ..event }).collect::<Vec<_>>()
         };
-        for text in [history.to_edn(), history.to_json_lines()] {
-            let again = RecordedHistory::parse(&text).expect("a history");
-            assert_eq!(without_lines(&again), without_lines(&history), "{text}");
-        }
-        let array = format!("[{}]", history.to_json_lines().trim().replace('\n', ",\n"));
-        assert_eq!(without_lines(&RecordedHistory::parse(&array).unwrap()), without_lines(&history));
-    }
-
-    #[test]
-    fn a_name_that_is_no_keyword_is_written_as_a_string() {
-        let log = "INFO jepsen.util - 3 :invoke :read,all nil\nINFO jepsen.util - 3 :ok :read,all 5";
-        let history = RecordedHistory::parse(log).expect("a history");
-        for text in [history.to_edn(), history.to_json_lines()] {
-            let again = RecordedHistory::parse(&text).expect(&text);
-            assert_eq!(again.events()[0].f, "read,all");
+        let invoke = r#"{"process": 0, "type": "invoke", "f": "cas", "value": [1, 2], "time": 5}"#;
+        let ok = r#"{"process": 0, "type": "ok", "f": "cas", "value": [1, 2], "key": "a \"b\""}"#;
+        for text in [format!("{invoke}\n{ok}"), format!("[{invoke},\n{ok}]")] {
+            let json = RecordedHistory::parse(&text).expect("a history");
+            assert_eq!(without_lines(&json), without_lines(&history), "{text}");
         }
     }
 
@@ -318,12 +261,11 @@ mod tests {
     }
 
     #[test]
-    fn a_history_without_events_can_be_printed_and_read_again() {
+    fn a_history_may_have_no_events_of_clients() {
         let history =
             RecordedHistory::parse("[{:process :nemesis :type :info :f :stop}]").expect("a history");
         assert_eq!(history, RecordedHistory::default());
-        assert_eq!(RecordedHistory::parse(&history.to_edn()), Ok(history.clone()));
-        assert_eq!(RecordedHistory::parse(&history.to_json_lines()), Ok(history));
+        assert_eq!(RecordedHistory::parse("[]"), Ok(history));
     }
 
     #[test]

@@ -158,7 +158,7 @@ impl<'a> Draws<'a> {
     }
 
     /// Returns a key drawn by Zipf's law.
-    pub fn key(&mut self, zipf: &Zipf) -> u64 {
+    pub(crate) fn key(&mut self, zipf: &Zipf) -> u64 {
         match self.number() {
             Some(number) => zipf.sample(number),
             None => u64::from(self.environment.choose(zipf.count() as u32)),

@@ -338,18 +338,6 @@ impl<S: Value> Node<S> {
         observe(&|| Other::Timing(Timing::new(name, &subject, Edge::End)));
     }
 
-    /// Starts a duration that any node can end, unless it runs already. It outlasts crashes.
-    #[track_caller]
-    pub fn start_shared_duration(self, name: &'static str, subject: impl Hash) {
-        observe(&|| Other::Timing(Timing::new(name, &subject, Edge::SharedStart)));
-    }
-
-    /// Ends a [shared duration](Self::start_shared_duration), if it runs.
-    #[track_caller]
-    pub fn end_shared_duration(self, name: &'static str, subject: impl Hash) {
-        observe(&|| Other::Timing(Timing::new(name, &subject, Edge::SharedEnd)));
-    }
-
     /// See [`Context::show_queue_capacity`](crate::process::Context::show_queue_capacity).
     #[track_caller]
     pub fn show_queue_capacity(self, capacity: u64) {

@@ -154,7 +154,7 @@ impl<J: Copy + Ord> Station<J> {
     }
 
     /// Returns the largest number of jobs that a server takes at once.
-    pub fn batch_size(&self) -> usize {
+    pub(crate) fn batch_size(&self) -> usize {
         self.batch_size
     }
 

@@ -68,11 +68,6 @@ impl Metrics {
         self
     }
 
-    /// Returns the deadline that was [set](Self::with_deadline). See also [`deadlines`](Self::deadlines).
-    pub fn deadline(&self) -> Option<Duration> {
-        Deadlines::only(self.deadline?).limit()
-    }
-
     /// Returns the deadlines that measures use, whether they were set or are the default.
     pub fn deadlines(&self) -> Deadlines {
         let deadline = |details: &Details| Deadlines::only(self.deadline_of(details));

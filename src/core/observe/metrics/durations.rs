@@ -32,7 +32,7 @@ pub(crate) fn settled_lapses(lapses: &[Lapse], now: Time) -> &[Lapse] {
 struct Series {
     /// In the order of their start.
     lapses: Vec<Lapse>,
-    /// The indices of those that run, by their node unless they are shared, and by their subject.
+    /// The indices of those that run, by their node unless nodes hold them off, and by their subject.
     running: Index<(Option<NodeId>, u64), usize>,
     /// The nodes that hold off each subject.
     holders: Map<u64, Set<NodeId>>,
@@ -82,8 +82,6 @@ impl Durations {
         match edge {
             Edge::Start => series.start((Some(node), subject), node, time),
             Edge::End => series.end((Some(node), subject), time),
-            Edge::SharedStart => series.start((None, subject), node, time),
-            Edge::SharedEnd => series.end((None, subject), time),
             Edge::HoldOff(holds) => {
                 let holders = series.holders.entry(subject).or_default();
                 _ = if holds { holders.insert(node) } else { holders.remove(&node) };

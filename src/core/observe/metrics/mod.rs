@@ -85,11 +85,9 @@ impl Operation {
     }
 }
 
-/// The number of operations by outcome, in a whole run or in one window.
+/// The number of operations by outcome.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Outcomes {
-    /// The start of the window.
-    pub from: Time,
     /// Operations that succeeded in time.
     pub ok: u64,
     /// Operations that succeeded after their [deadline](Metrics::with_deadline), or are open and past it.
@@ -135,6 +133,8 @@ pub struct Metrics {
     planned: Option<Range<Time>>,
     has_server_calls: bool,
     latency_label: Option<&'static str>,
+    #[cfg_attr(not(feature = "plot"), allow(dead_code))]
+    pub(crate) latency_includes_processing: bool,
     /// The time of the last record.
     last: Time,
     /// When a recorded operation last ended or was processed, also in the drain.
@@ -197,6 +197,12 @@ impl Metrics {
     #[must_use]
     pub fn with_latency_label(self, label: &'static str) -> Self {
         Metrics { latency_label: Some(label), ..self }
+    }
+
+    /// Says whether a queue confirms a message only after it is processed. Figures then do not contrast the two.
+    #[must_use]
+    pub fn with_processing_in_latency(self, latency_includes_processing: bool) -> Self {
+        Metrics { latency_includes_processing, ..self }
     }
 
     /// Names the gauges that count what goes wrong, or the length of a queue. They exist even if no node sets them.
@@ -337,24 +343,6 @@ impl Metrics {
         self.last = self.last.max(end);
     }
 
-    /// Returns the outcomes of operations by the window in which they were invoked. Windows without operations
-    /// are left out.
-    ///
-    /// # Panics
-    /// Panics if `window` is zero.
-    pub fn outcomes(&self, window: Duration) -> Vec<Outcomes> {
-        assert!(!window.is_zero(), "the window must not be zero");
-        let width = nanoseconds_of(window);
-        let index = |operation: &Operation| operation.invoked.as_nanoseconds() / width;
-        let windows = self.operations.chunk_by(|a, b| index(a) == index(b));
-        let mut detailed = self.detailed();
-        let outcomes = |operations: &[Operation]| Outcomes {
-            from: Time::from_nanoseconds(index(&operations[0]) * width),
-            ..self.outcomes_of(detailed.by_ref().take(operations.len()))
-        };
-        windows.map(outcomes).collect()
-    }
-
     /// Returns the names of nodes.
     pub(crate) fn names(&self, nodes: &[NodeId]) -> String {
         nodes.iter().map(|node| self.names[node].as_str()).collect::<Vec<_>>().join(" ")
@@ -454,32 +442,6 @@ impl Metrics {
             false if everybody => format!("{} | the rest", self.names(side)),
             false => format!("{} | {}", self.names(side), self.names(other)),
         }
-    }
-
-    /// Returns the number of successful operations per second, by the window in which they completed.
-    ///
-    /// There are no gaps from the start to the end of the run, unless no operation was invoked. The last window counts
-    /// as a whole, even if the run ended in it.
-    ///
-    /// # Panics
-    /// Panics if `window` is zero.
-    pub fn throughput(&self, window: Duration) -> Vec<(Time, f64)> {
-        assert!(!window.is_zero(), "the window must not be zero");
-        let width = nanoseconds_of(window);
-        if self.operations.is_empty() {
-            return Vec::new();
-        }
-        let mut windows = vec![0u64; (self.last.as_nanoseconds() / width) as usize + 1];
-        for operation in &self.operations {
-            if let Some((time, Outcome::Ok)) = operation.responded
-                && time <= self.last
-            {
-                windows[(time.as_nanoseconds() / width) as usize] += 1;
-            }
-        }
-        let rate =
-            |(index, count)| (Time::from_nanoseconds(index * width), count as f64 / window.as_secs_f64());
-        (0..).zip(windows).map(rate).collect()
     }
 
     /// Observes a record without copying it: reading a whole record that was just written field by field stalls the CPU.
@@ -661,22 +623,6 @@ mod tests {
         (26, None),
         (43, None),
     ];
-
-    #[test]
-    fn unknown_outcomes_stand_apart_and_a_window_without_operations_is_left_out() {
-        let metrics = metrics(&OPERATIONS, 49);
-        assert_eq!(
-            metrics.outcomes(milliseconds(10)),
-            [
-                Outcomes { from: at(0), ok: 2, unknown: 1, ..Outcomes::default() },
-                Outcomes { from: at(20), failed: 1, open: 1, ..Outcomes::default() },
-                Outcomes { from: at(40), open: 1, ..Outcomes::default() },
-            ]
-        );
-        let throughput = metrics.throughput(milliseconds(10));
-        let rates = [(at(0), 100.0), (at(10), 0.0), (at(20), 100.0), (at(30), 0.0), (at(40), 0.0)];
-        assert_eq!(throughput, rates);
-    }
 
     /// The operation open since 26 ms is late at the end of the run.
     #[test]

@@ -54,7 +54,7 @@ impl Metrics {
     }
 
     /// Returns the limits for figures.
-    pub fn limits(&self) -> &[Limit] {
+    pub(crate) fn limits(&self) -> &[Limit] {
         &self.limits
     }
 

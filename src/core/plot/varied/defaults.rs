@@ -56,12 +56,7 @@ pub fn against_key(keys: &[Key], listed: &[&Plot]) -> Vec<Plot> {
 }
 
 /// Returns the names of the presets that are useful for `sweep`.
-pub fn suitable(sweep: &SweepData) -> Vec<&'static str> {
-    suitable_with_load(sweep, sweep.keys.iter().any(|key| sets_load(&key.name)))
-}
-
-/// Like [`suitable`], for a caller that also knows what its variables set.
-pub fn suitable_with_load(sweep: &SweepData, varies_load: bool) -> Vec<&'static str> {
+pub fn suitable(sweep: &SweepData, varies_load: bool) -> Vec<&'static str> {
     let is_few = sweep.settings.len() <= COLOURS;
     let has_rate = sweep.settings.iter().all(|runs| !runs.pooled.has_single_operations);
     let has_stale_reads = || {

@@ -19,7 +19,7 @@ mod warning;
 mod words;
 
 pub use data::{Key, SweepData};
-pub use defaults::{against_key, sets_load, suitable, suitable_with_load};
+pub use defaults::{against_key, sets_load, suitable};
 pub use example::Example;
 pub use warning::Warning;
 
@@ -141,15 +141,14 @@ impl SweepData<'_> {
 
     /// Returns the words for the durations of a figure, unless these are "latency".
     fn noun(&self, it: &Complete) -> Option<String> {
-        let is_early = |runs: &&Runs| runs.latency_label().is_some_and(|label| !label.contains(STAGES[1]));
         match it.plot.of.as_deref() {
             Some(LATENCY) => None,
             Some(stage) if STAGES.contains(&stage) => Some(format!("time to {stage}")),
             Some(name) => Some(name.to_string()),
             None if it.grouping == Some(Grouping::Stage) => (!self.is_queue()).then(|| "time".to_string()),
-            // A confirmation can wait for the processing.
-            None => (self.is_queue() && self.settings.iter().all(is_early))
-                .then(|| format!("time to {}", STAGES[0])),
+            None if self.settings.iter().any(|runs| runs.pooled.method.latency_includes_processing) => None,
+            None if self.is_queue() => Some(format!("time to {}", STAGES[0])),
+            None => None,
         }
     }
 

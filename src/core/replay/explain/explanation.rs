@@ -1,6 +1,6 @@
 //! The whole explanation of a run, as `netsplit explain` prints it.
 
-use super::{Causes, Comparison, Decided, Effort, SingleFaults};
+use super::{Causes, Comparison, Decided, Effort, Explainer, SingleFaults};
 use crate::base::names::Names;
 use crate::properties::judge::Checked;
 use crate::replay::finding::headline;
@@ -43,6 +43,9 @@ pub struct Partial<'p> {
 }
 
 /// Explains a case that violates `violated`, and calls `on_step` after each step with the results so far.
+/// Returns `None` if the case has no such violation.
+///
+/// `shrinking` limits the search for a smaller case, whose causes are easier to see.
 pub fn explain_in_steps(
     experiment: &Experiment<'_>,
     case: &Case,
@@ -60,13 +63,14 @@ pub fn explain_in_steps(
     on_step(partial);
 
     let small = shrunk.as_ref().map_or(case, |shrunk| &shrunk.case);
-    let causes = experiment.causes(small, violated, effort)?;
+    let explainer = Explainer { experiment, effort: *effort };
+    let causes = explainer.causes(small, violated)?;
     // After an early end, a suspect that was not tried would count as no cause.
     on_step(Partial { causes: (!interrupted()).then_some(&causes), ..partial });
 
     let without = causes.causes.first().map(|cause| &cause.passing);
     let difference = without.and_then(|passing| experiment.compare(small, (experiment, passing)).ok());
-    let decided = experiment.decided(case, violated, effort)?;
+    let decided = explainer.decided(case, violated)?;
     Some(Explained { failure, shrunk, causes, difference, decided })
 }
 

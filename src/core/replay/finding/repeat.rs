@@ -76,7 +76,7 @@ impl Finding {
     pub fn set_unrepeatable(&mut self, experiment: &Experiment<'_>, repeats: u32, violating: u32) {
         // Two runs may agree by chance.
         let attempts = if self.programs.are_costly { 1 } else { super::REPEATS };
-        let difference = (0..attempts).find_map(|_| experiment.run_twice(&self.trial()).ok()?);
+        let difference = (0..attempts).find_map(|_| Difference::find(experiment, &self.trial()).ok()?);
         self.nondeterminism = Some(Nondeterminism { repeats, violating, difference });
     }
 }

@@ -43,7 +43,7 @@ pub struct Case {
     pub faults: Vec<FaultInterval>,
     /// Messages that are dropped, delayed or duplicated.
     pub edits: Vec<Edit>,
-    /// Nodes that are [left out](Engine::leave_out).
+    /// Nodes that are left out.
     pub absent: Set<NodeId>,
     /// The only operations that these clients invoke, with their times.
     pub operations: Map<NodeId, Vec<(u64, Time)>>,

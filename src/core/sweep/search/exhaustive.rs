@@ -395,6 +395,6 @@ pub(crate) fn timed_run(
         violated = violated_by(experiment, case, &name, goes_on);
         violated.is_some()
     };
-    let case = timed::case_while(path, &experiment.scenario, violates, goes_on)?;
+    let case = timed::case(path, &experiment.scenario, violates, goes_on)?;
     Ok((case, violated.expect("the last run violates the check")))
 }

@@ -75,20 +75,8 @@ impl fmt::Display for Obstacle {
 impl std::error::Error for Obstacle {}
 
 /// Returns a case that takes the steps of `path` in the simulation made by `scenario`, and for which `violates`
-/// returns true.
-///
-/// # Errors
-/// Returns the last obstacle if there is no such case.
-pub fn case(
-    path: &Counterexample,
-    scenario: impl Fn(u64) -> Engine,
-    violates: impl FnMut(&Case) -> bool,
-) -> Result<Case, Obstacle> {
-    case_while(path, scenario, violates, &|| true)
-}
-
-/// Like [`case`], but gives up when `goes_on` returns false.
-pub(super) fn case_while(
+/// returns true. Returns the last obstacle if there is none, or when `goes_on` returns false.
+pub(super) fn case(
     path: &Counterexample,
     scenario: impl Fn(u64) -> Engine,
     mut violates: impl FnMut(&Case) -> bool,

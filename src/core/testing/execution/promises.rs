@@ -1,8 +1,6 @@
 //! Promises about the consistency of histories, as methods of [`Sweep`].
 
-use crate::consistency::checker::convergence::Convergence;
 use crate::consistency::checker::sessions::Guarantee;
-use crate::consistency::checker::transactions::Isolation;
 use crate::consistency::checker::{MapCalls, Specification};
 use crate::nodes::process::Value;
 use crate::properties::promise::Promise;
@@ -68,20 +66,6 @@ impl<'a> Sweep<'a> {
     #[must_use]
     pub fn keeps(self, guarantee: Guarantee) -> Self {
         self.promises([Promise::keeps(guarantee)])
-    }
-
-    /// Promises that transactions keep a level of [isolation](crate::checker::transactions). (Feature `checker`.)
-    #[must_use]
-    pub fn isolated(self, isolation: Isolation) -> Self {
-        self.promises([Promise::isolated(isolation)])
-    }
-
-    /// Promises that the reads of a key-value store converge; see [`Promise::converges`]. (Feature `checker`.)
-    ///
-    /// This checks the history of the clients. For a condition on the state of the nodes, use [`converges_to`](Self::converges_to).
-    #[must_use]
-    pub fn converges(self, convergence: Convergence) -> Self {
-        self.promises([Promise::converges(convergence)])
     }
 
     /// Adds promises, which are judged at the end of each run. (Feature `checker`.)

@@ -73,7 +73,7 @@ impl Sweep<'_> {
     }
 
     pub(super) fn describe_nondeterminism(&self, seed: u64) -> String {
-        let difference = self.experiment.run_twice(&Trial::of(seed)).ok().flatten();
+        let difference = twice::Difference::find(&self.experiment, &Trial::of(seed)).ok().flatten();
         let programs = (self.experiment.scenario)(seed).programs();
         let detail = twice::describe(difference.as_ref(), programs);
         format!("the scenario is not a function of its seed: two runs of seed {seed} differ\n{detail}")

@@ -1,5 +1,7 @@
 //! Compiles the programs, and runs a case natively or as nodes.
 
+use netsplit::fault::Fault;
+use netsplit::network::links::Links;
 use netsplit::prelude::*;
 use netsplit::simulation::Handle;
 use netsplit_host::{Host, Packet};
@@ -123,7 +125,11 @@ impl Case<'_> {
                 for line in new {
                     match line.text.as_str() {
                         "network: cut" => sim.partition(nodes[0], nodes[1]),
-                        "network: mute" => sim.partition_one_way(nodes[0], nodes[1]),
+                        "network: mute" => sim.apply(&Fault::Partition(Links {
+                            from: vec![nodes[0].id()],
+                            to: vec![nodes[1].id()],
+                            one_way: true,
+                        })),
                         "network: heal" => sim.heal(),
                         _ => {}
                     }

@@ -1,6 +1,8 @@
 //! The parts of TCP's timing and of socket options that cannot be compared with Linux.
 
 use super::*;
+use netsplit::fault::Fault;
+use netsplit::network::links::Links;
 use netsplit::service::{Async, Node};
 use netsplit_host::{TcpListener, TcpStream};
 
@@ -80,7 +82,7 @@ time.sleep(100)";
     let (server, client) = (sim.add("server", python(receives)), sim.add("client", python(sends)));
 
     sim.run_for(milliseconds(25));
-    sim.partition_one_way(server, client);
+    sim.apply(&Fault::Partition(Links { from: vec![server.id()], to: vec![client.id()], one_way: true }));
     sim.run_for(seconds(1));
     sim.heal();
     sim.kill(client);
