@@ -32,7 +32,6 @@ use super::presets::{Complete, PRESETS, complete};
 use super::values::{Kind, Names};
 use crate::measure::grouping::{Grouping, LATENCY, STAGES};
 use crate::measure::quantity::Measure;
-use crate::measure::runs::Runs;
 use crate::tables::csv::csv_cell;
 
 /// Checks that the figure can show a sweep over `keys`, and returns the name of its files.
