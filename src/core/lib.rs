@@ -67,7 +67,6 @@
 //! | `files` | recorded histories of other systems, [checked by name](checker::files::CheckedFile) (includes `checker`) |
 //! | `plot` | [`plot`]: figures as SVG, PNG and PDF |
 //! | `data` | serde's traits for faults, plans and links |
-//! | `graph` | [`Topology::from_graph`](network::topology::Topology::from_graph): topologies from a graph of cables |
 //! | `proptest` | [`check::strategies`]: fault plans and workloads as proptest strategies |
 //! | `tracing` | events of `tracing` and `log` in reports and the trace viewer |
 //!
@@ -224,7 +223,7 @@ pub mod simulation {
         //!
         #![doc = include_str!("viewer/format.md")]
 
-        pub use crate::viewer::{Format, Page, Parameter, Recording, Run};
+        pub use crate::viewer::{Format, Page, Recording, Run};
     }
 }
 

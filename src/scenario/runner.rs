@@ -270,7 +270,8 @@ impl Runner {
             .with_overload(content.overload)
             .with_anomaly_gauges(model.anomaly_gauges())
             .with_words(model.words().into_iter().collect())
-            .with_latency_label(model.latency(scenario));
+            .with_latency_label(model.latency(scenario))
+            .with_processing_in_latency(model.latency_includes_processing(scenario));
         if let Some(deadline) = content.deadline {
             metrics = metrics.with_deadline(deadline);
         }
@@ -338,7 +339,7 @@ impl Runner {
         let mut tally = Tally::new(&self.experiment);
         tally.faults.extend(self.effects.kinds().into_iter().map(|kind| (kind, (0, 0))));
         if self.only_measures {
-            tally.drop_checks();
+            tally.drop_checks(&mut Vec::new());
         }
         tally
     }
@@ -463,8 +464,7 @@ impl Runner {
         let stale = run.stale();
         let Run { mut sim, plan, mut checks, .. } = run;
         if self.only_measures {
-            tally.drop_checks();
-            checks.retain(|check| tally.checks.iter().any(|kept| kept.name == check.name));
+            tally.drop_checks(&mut checks);
         }
         let end = sim.now();
         let mut recording = recording.map(|recording| sim.observer(recording).clone()).unwrap_or_default();

@@ -24,12 +24,12 @@ pub struct Drawn {
     /// The faults that can adapt to a run of programs. The timed ones are also in the plan at first.
     pub(super) adaptive_faults: Vec<AdaptiveFault>,
     /// One for each fault.
-    pub origins: Vec<Origin>,
+    pub origins: Vec<SampledFault>,
 }
 
-/// Which part of a nemesis has drawn a fault.
+/// A random fault, with the part of the nemesis that has sampled it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Origin {
+pub struct SampledFault {
     /// One of [`Nemesis::kinds`](super::Nemesis::kinds).
     pub name: String,
     pub(crate) at: Time,
@@ -97,14 +97,14 @@ impl Drawn {
             companion.add(fault.nodes()[0], at, until, self);
         }
 
-        let origin = Origin { name: action.to_string(), at, kind: action.kind.fault(), fault: None };
+        let origin = SampledFault { name: action.to_string(), at, kind: action.kind.fault(), fault: None };
         if let Some(target) = action.target.clone() {
             self.origins.push(origin);
             self.aimed.push(AimedFault { at, until, target, fault: fault.clone(), node: fault.nodes()[0] });
             return;
         }
 
-        self.origins.push(Origin { fault: Some(fault.clone()), ..origin });
+        self.origins.push(SampledFault { fault: Some(fault.clone()), ..origin });
         self.plan.add(at, fault.clone());
         if !action.stays
             && let Some(repair) = fault.repair()

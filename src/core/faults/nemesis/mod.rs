@@ -24,7 +24,7 @@ pub(crate) mod table;
 mod tolerance;
 
 pub(crate) use allowed::AllowedFaults;
-pub(crate) use drawn::{AimedFault, Drawn, Origin};
+pub(crate) use drawn::{AimedFault, Drawn, SampledFault};
 pub use kind::Kind;
 pub(crate) use kind::{SLOWEST, magnitude};
 pub(crate) use message_faults::MessageFaults;

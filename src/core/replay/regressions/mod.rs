@@ -18,10 +18,10 @@ pub(crate) use triggers::with_triggers;
 
 use crate::base::time::Time;
 use crate::faults::fault::Fault;
-use crate::properties::judge::{Checked, first_violated};
+use crate::properties::judge::{Checked, first_violated, is_name_of_panic};
 use crate::properties::property::When;
 use crate::run::case::{Case, Failure, FaultInterval};
-use crate::run::experiment::{Experiment, NO_PANIC, NO_SPIN, PANICS, Run, SCRIPT_PASSES, Stop, Trial};
+use crate::run::experiment::{Experiment, NO_PANIC, NO_SPIN, Run, SCRIPT_PASSES, Stop, Trial};
 use crate::sweep::tally::Tally;
 use anchors::{Anchor, Timeline};
 use neighbours::Neighbour;
@@ -140,7 +140,7 @@ impl Kept {
             return Ok(Some(Again { case: self.recorded(), check: check.clone() }));
         }
         let is_panic =
-            [NO_PANIC, SCRIPT_PASSES].contains(&&*self.property) || self.property.ends_with(PANICS);
+            [NO_PANIC, SCRIPT_PASSES].contains(&&*self.property) || is_name_of_panic(&self.property);
         let is_always = match run.checks.iter().find(|check| is_kept(&check.name)) {
             Some(check) => check.must_hold(When::Always),
             None if is_panic => true,
@@ -204,7 +204,7 @@ fn run_timed(experiment: &Experiment<'_>, trial: &Trial<'_>) -> Result<(Run, Tim
         sim.detach_all();
         observed = Some(sim.observe(Timeline::default()));
     });
-    let (run, tally) = run.map_err(|check| Misfit { name: None, problem: Failure::of(&check).how })?;
+    let (run, tally) = run.map_err(|check| Misfit { name: None, problem: Failure::from(&check).how })?;
     let timeline = run.sim.observer(observed.expect("the run has begun")).clone();
     Ok((run, timeline, tally))
 }

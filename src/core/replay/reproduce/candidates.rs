@@ -72,7 +72,7 @@ impl<'c> Candidates<'c> {
         let is_cancelled = self.shrinking.is_cancelled;
         let mut trial = Trial { interrupted: Some(is_cancelled), ..self.reproduction.trial(case) };
         trial.limit = if self.is_of_history && mode == Mode::Quick {
-            limit_after(Failure::of(self.reproduction.violated).time)
+            limit_after(Failure::from(self.reproduction.violated).time)
         } else {
             trial.limit.min(Time::from_nanoseconds(self.limit.load(Relaxed)))
         };

@@ -74,13 +74,13 @@ impl<'r> Reproduction<'r> {
         inspect(&sim);
         let same = violation_of(&checks, &self.violated.name);
         let heard = listener.map(|listener| sim.observer(listener).heard(&sim)).unwrap_or_default();
-        Ran { failure: same.map(Failure::of), heard, events: watchdog.events() }
+        Ran { failure: same.map(Failure::from), heard, events: watchdog.events() }
     }
 
     /// Returns how a case violates the check, with names.
     pub(super) fn named_failure(&self, trial: &Trial<'_>) -> Option<Failure> {
         let run = self.experiment.run(trial, &mut Engine::detach_all).ok()?;
-        violation_of(&run.checks, &self.violated.name).map(Failure::of)
+        violation_of(&run.checks, &self.violated.name).map(Failure::from)
     }
 
     /// Shrinks a case. Returns `None` if the violation does not occur again.
