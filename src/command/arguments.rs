@@ -11,7 +11,7 @@ use anyhow::{Context, Result, bail, ensure};
 use netsplit::check::shrink::Options as Search;
 use netsplit::internal::Budgets;
 use netsplit_scenario::Models;
-use netsplit_scenario::internal::failure::file::Saved;
+use netsplit_scenario::internal::failure::Saved;
 use netsplit_scenario::internal::file::overrides::{SHORT_KEYS, Setting};
 use netsplit_scenario::internal::file::{Scenario, read_text};
 use netsplit_scenario::internal::models::Registry;
@@ -43,8 +43,20 @@ pub(crate) struct ScenarioArguments {
 impl ScenarioArguments {
     /// Reads the scenario with `--set` and the values of `--vary`.
     pub(crate) fn read(&self, models: &Models, varied: &[(String, String)]) -> Result<Scenario> {
-        let varied = varied.iter().map(|(key, value)| Setting::new("--vary", &format!("{key}={value}")));
-        let settings: Vec<Setting> = Setting::all(&self.set.0).into_iter().chain(varied).collect();
+        self.read_with(models, varied, &[])
+    }
+
+    /// Like [`read`](Self::read), with further settings.
+    pub(crate) fn read_with(
+        &self,
+        models: &Models,
+        varied: &[(String, String)],
+        further: &[Setting],
+    ) -> Result<Scenario> {
+        let mut settings = Setting::all(&self.set.0);
+        settings.extend(varied.iter().map(|(key, value)| Setting::new("--vary", &format!("{key}={value}"))));
+        settings.extend_from_slice(further);
+
         let read = |settings: &[Setting]| match &self.stored {
             Some(stored) => self.rules.apply(models, settings, &|it| stored.scenario(models, it, &warn_once)),
             None => resolve::read(models, &self.scenario, settings, self.rules, &self.consent, self.is_saved),
@@ -122,7 +134,7 @@ impl ScenarioArguments {
         self.run_line_with(&program(), seed, varied)
     }
 
-    /// Like [`Input::run_line`], with another first word.
+    /// Like [`run_line`](Self::run_line), with another first word.
     pub(crate) fn run_line_with(&self, program: &str, seed: u64, varied: &[(String, String)]) -> String {
         command_line(program, "run", &self.scenario, &format!("--seed {seed}{}", self.flags(varied)))
     }

@@ -31,14 +31,12 @@ pub use netsplit_scenario::{KnownBug, Models, model, parameters, scenarios, test
 /// The items that netsplit's site, its build scripts and its tests need. They can change in any version.
 #[doc(hidden)]
 pub mod internal {
-    pub use crate::commands::exercises::{Listed, contents, exercise, exercise_page};
     pub use crate::commands::explore::{Looked, look_for};
     #[cfg(not(target_family = "wasm"))]
     pub use crate::results::book::book_chapter;
     pub use crate::results::change::Portable;
-    pub use crate::results::document::document;
     #[cfg(not(target_family = "wasm"))]
-    pub use crate::results::text::{Course, manual_pages};
+    pub use crate::results::text::manual_pages;
 
     /// The command for the playground.
     #[cfg(target_os = "wasi")]
@@ -239,7 +237,7 @@ impl From<Status> for Exit {
 /// would ask.
 pub fn check_failure(models: &Models, text: &str) -> Result<()> {
     let models = &with_programs(models);
-    netsplit_scenario::internal::failure::file::check(models, text, &|file, needed| {
+    netsplit_scenario::internal::failure::check(models, text, &|file, needed| {
         consent::refuse(models, file, needed)
     })
 }

@@ -4,7 +4,7 @@ use crate::consent::Consent;
 use crate::results::failure::replay_line;
 use crate::results::lessons::Lesson;
 use crate::scenario_file::scenario_of;
-use crate::system::terminal::{is_new, say_aside, warn_once};
+use crate::system::terminal::{note_once, warn_once};
 use anyhow::{Result, anyhow};
 use netsplit_scenario::Models;
 use netsplit_scenario::internal::did_you_mean::{closest, unknown_for};
@@ -14,8 +14,10 @@ use netsplit_scenario::internal::file::{Scenario, Source, shipped};
 use netsplit_scenario::internal::following::with_following_times;
 use netsplit_scenario::internal::models::Registry;
 use netsplit_scenario::internal::short_forms::{of_model, with_short_keys, with_short_keys_as_written};
-use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
+
+/// The setting under which no time follows another.
+pub(crate) const FIXED_TIMES: &str = "times_follow={}";
 
 /// The meaning of a name.
 pub(crate) enum Named {
@@ -27,11 +29,9 @@ pub(crate) enum Named {
 }
 
 /// How settings change a scenario.
-#[derive(Clone, Copy, PartialEq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
+#[derive(Clone, Copy, PartialEq)]
 pub(crate) enum Rules {
-    /// Timers are fixed, and a key of a table resets its other keys. Only saved sweeps have these.
-    #[serde(rename = "released")]
+    /// Timers are fixed, and a key of a table resets its other keys, as in a file.
     AsWritten,
     FixedTimers,
     FollowingTimers,
@@ -93,7 +93,7 @@ fn unknown_name(models: &Models, name: &str) -> anyhow::Error {
 
 /// Reads the scenario that a name stands for, and says which one that is unless it has this name.
 ///
-/// Releases accepted some tables that are refused today. For a failure file or a saved sweep, those only get warnings.
+/// A failure file or a saved sweep must open, so its doubtful tables only get warnings.
 pub(crate) fn read(
     models: &Models,
     name: &Path,
@@ -123,14 +123,15 @@ pub(crate) fn read(
             let saved = consent.open(models, &file)?;
             let meaning = format!("its scenario; `{}` runs the failure itself", replay_line(&typed));
             (
-                with_short_keys(models, settings, &|settings| saved.scenario(models, settings, &warn_once))?,
+                with_short_keys(models, settings, &|settings| saved.scenario(settings, &warn_once))?,
                 Some(meaning),
             )
         }
     };
 
-    let note = meaning.map(|meaning| format!("note: {typed} stands for {meaning}"));
-    note.iter().filter(|note| is_new(note)).for_each(|note| say_aside(note));
+    if let Some(meaning) = meaning {
+        note_once(&format!("{typed} stands for {meaning}"));
+    }
 
     if !is_saved {
         scenario.check_tables()?;
@@ -142,9 +143,8 @@ pub(crate) fn read(
 /// Says how the user's files were read. Tables inside a scenario or the command only get their warnings.
 fn report_tables(scenario: &Scenario) {
     for table in &scenario.tables {
-        let note = format!("note: {table}");
-        if !scenario.inputs.is_empty() && Path::new(&table.file).exists() && is_new(&note) {
-            say_aside(&note);
+        if !scenario.inputs.is_empty() && Path::new(&table.file).exists() {
+            note_once(&table.to_string());
         }
         table.warnings().for_each(|warning| warn_once(&warning));
     }

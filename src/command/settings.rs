@@ -1,6 +1,6 @@
 //! The flags that change a scenario. Each is short for a `--set`, and only that form is kept.
 
-use crate::system::terminal::{is_new, quoted, say_aside, warn_once};
+use crate::system::terminal::{note_once, quoted, warn_once};
 use clap::error::ErrorKind;
 use clap::{ArgMatches, Args, Command, Error, FromArgMatches};
 use netsplit_scenario::internal::file::changes::is_same;
@@ -126,10 +126,7 @@ pub(crate) fn warn_of_overridden(Scenario { text, content, .. }: &Scenario) {
 
 /// Says once that a parameter applies only to some of the compared models.
 pub(crate) fn note_foreign_key(key: &str, owners: &str, others: &str) {
-    let note = format!("note: {key} applies to {owners}; it is no parameter of {others}");
-    if is_new(&note) {
-        say_aside(&note);
-    }
+    note_once(&format!("{key} applies to {owners}; it is no parameter of {others}"));
 }
 
 /// Warns of the settings that miss a parameter of the model.

@@ -65,6 +65,7 @@ pub mod figures {
 
 /// Tells [`Metrics`](crate::observe::metrics::Metrics) about a scenario.
 pub mod metrics {
+    pub use crate::observe::metrics::deadline::default_deadline;
     pub use crate::observe::metrics::gauge::gauge_label;
     pub use crate::observe::metrics::measures::set_planned;
     pub use crate::observe::metrics::scheduled::set_scheduled;

@@ -11,11 +11,13 @@ use crate::model::Timer;
 use crate::models::{AnyModel, Models, Registry};
 use crate::short_forms::with_short_keys;
 use anyhow::Result;
-use netsplit::observe::metrics::Metrics;
+use netsplit::internal::metrics::default_deadline;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 const DEADLINE: &str = "deadline";
+/// The timeout of the common client. A model with another one declares it as the leader of the deadline.
+const CLIENT_TIMEOUT: &str = "client.timeout";
 
 /// Reads a scenario with settings that can have short keys, and lets the times that nobody has set follow them.
 pub fn with_following_times(
@@ -55,6 +57,12 @@ pub fn with_following_times(
     Ok(scenario)
 }
 
+/// Returns the deadline of the operations in a scenario, whether it is set or not.
+#[cfg(feature = "plot")]
+pub(crate) fn deadline(model: &dyn AnyModel, scenario: &Scenario) -> Option<Duration> {
+    Timers::of(model, scenario, &[]).ok()?.value_of(DEADLINE)
+}
+
 /// The timers of a model in a scenario.
 struct Timers<'s> {
     model: &'s dyn AnyModel,
@@ -82,12 +90,11 @@ impl Short {
 impl<'s> Timers<'s> {
     fn of(model: &'s dyn AnyModel, scenario: &'s Scenario, settings: &'s [Setting]) -> Result<Timers<'s>> {
         let declared = model.timers(scenario)?;
-        let mut values = toml::Table::new();
-        if !declared.is_empty() {
-            let parameters = model.parameters(Some(scenario))?.into_iter();
-            let parameters = parameters.filter_map(|it| Some((it.name, it.value.parse().ok()?)));
-            values.insert("parameters".to_string(), toml::Table::from_iter(parameters).into());
-        }
+        // The runner reports invalid parameters.
+        let parameters = model.parameters(Some(scenario)).unwrap_or_default().into_iter();
+        let parameters = parameters.filter_map(|it| Some((it.name, it.value.parse().ok()?)));
+        let values =
+            toml::Table::from_iter([("parameters".into(), toml::Table::from_iter(parameters).into())]);
         Ok(Timers { model, scenario, settings, declared, values: values.into() })
     }
 
@@ -96,10 +103,8 @@ impl<'s> Timers<'s> {
             return span_of(value_at(&self.values, &path_of(key, &Content::names()))?);
         }
 
-        // The timeout of an attempt extends the default.
-        let timeout = self.leader_of(key).and_then(|leader| self.value_of(leader)).unwrap_or_default();
-        let default = Metrics::default().deadlines().shortest.max(timeout);
-        Some(self.scenario.content.deadline.unwrap_or(default))
+        let timeout = self.value_of(self.leader_of(key).unwrap_or(CLIENT_TIMEOUT)).unwrap_or_default();
+        Some(self.scenario.content.deadline.unwrap_or(default_deadline(timeout)))
     }
 
     fn leader_of(&self, key: &str) -> Option<&'static str> {
@@ -116,7 +121,8 @@ impl<'s> Timers<'s> {
         }
 
         // A flag can repeat the value of the file, also in a table.
-        self.settings.iter().any(|setting| match path.strip_prefix(&path_of(setting.key(), &names)[..]) {
+        let mut chosen = self.settings.iter().filter(|setting| !setting.is_default());
+        chosen.any(|setting| match path.strip_prefix(&path_of(setting.key(), &names)[..]) {
             Some([]) => true,
             Some(rest) => setting.value().parse().is_ok_and(|value| value_at(&value, rest).is_some()),
             None => false,

@@ -596,7 +596,7 @@ impl AsRef<Tally> for Finished {
 }
 
 impl Finished {
-    /// Adds a violated check if a fault of the file had no effect. Earlier releases saved such runs as failures.
+    /// Adds a violated check if a fault of the file had no effect. A failure file can have such a run.
     pub(crate) fn with_inert_faults(mut self) -> Finished {
         // After a panic the run ends, and later faults cannot have an effect.
         let panicked = self.checks.iter().any(|check| check.name == NO_PANIC);

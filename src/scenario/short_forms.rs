@@ -25,7 +25,6 @@ pub fn with_short_keys(
 }
 
 /// Like [`with_short_keys`], but a key inside a parameter resets the other keys to the defaults of their type, as in a file.
-/// Saved sweeps of earlier releases need this.
 ///
 /// If the settings have [short keys](SHORT_KEYS) that are no parameters or variables, reads the scenario again with the long ones.
 pub fn with_short_keys_as_written(

@@ -1,7 +1,7 @@
 //! `netsplit course`: writes starter code for students.
 
 use crate::Exit;
-use crate::system::terminal::{program, quoted_path, say, say_aside};
+use crate::system::terminal::{note, program, quoted_path, say};
 use anyhow::Result;
 use clap::builder::{PossibleValue, PossibleValuesParser};
 use netsplit_course::exercise::Exercise;
@@ -45,7 +45,7 @@ pub(crate) fn course(options: &Options) -> Result<Exit> {
     let language =
         Language::ALL.into_iter().find(|known| known.name() == language).expect("clap has checked it");
     for kept in starter::write(directory, exercise, language)? {
-        say_aside(&format!("note: {} exists, and is not replaced", kept.display()));
+        note(&format!("{} exists, and is not replaced", kept.display()));
     }
     let (shown, tasks) = (directory.display(), directory.join("README.md"));
     let (name, file) = (exercise.name, language.file());

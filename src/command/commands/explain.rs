@@ -7,7 +7,7 @@ use crate::results::failure::{replay_line, watch_seed};
 use crate::results::gaps;
 use crate::results::lessons::Lesson;
 use crate::system::output::{Directory, say_written};
-use crate::system::terminal::{report, say_aside, say_fitted, say_heading, warn};
+use crate::system::terminal::{note, report, say_fitted, say_heading, warn};
 use crate::system::{interrupt, progress};
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use netsplit::check::explain::{Comparison, Effort, Explanation, SingleFault};
@@ -93,9 +93,7 @@ impl Subject {
         }
         let name = input.scenario.display().to_string();
         if Lesson::find(models, &name).is_some() {
-            say_aside(&format!(
-                "note: this tries single faults in a run; `netsplit guide {name}` explains the subject"
-            ));
+            note(&format!("this tries single faults in a run; `netsplit guide {name}` explains the subject"));
         }
 
         let is_timed = |setting: &String| {
@@ -109,8 +107,8 @@ impl Subject {
         short.set.0.push(format!("duration={SHORT_RUN}"));
         match Subject::run(models, &short, Some(self.case.seed)) {
             Ok(subject) if subject.violated.is_none() && !subject.finished.heard.messages.is_empty() => {
-                say_aside(&format!(
-                    "note: the run passes, and only its first {SHORT_RUN} get faults; --duration sets more"
+                note(&format!(
+                    "the run passes, and only its first {SHORT_RUN} get faults; --duration sets more"
                 ));
                 *input = short;
                 Ok(subject)

@@ -262,8 +262,6 @@ pub struct Looked {
     pub distinct: usize,
     /// The duration of the search.
     pub took: Duration,
-    /// Whether a bound was reached before there was a verdict.
-    pub bounded: bool,
     /// Whether a run of the timed simulation takes the same steps.
     pub in_time: bool,
 }
@@ -288,8 +286,7 @@ pub fn look_for(models: &Models, bug: &KnownBug, flags: &str) -> Result<Looked, 
         Verdict::Violated(path) => Some(path.steps.len()),
         _ => None,
     };
-    let (distinct, bounded) = (explored.distinct, explored.stopped.is_some());
-    Ok(Looked { steps, distinct, took, bounded, in_time: timed.is_some_and(|timed| timed.is_ok()) })
+    Ok(Looked { steps, distinct: explored.distinct, took, in_time: matches!(timed, Some(Ok(_))) })
 }
 
 /// Parses the options without the rest of the command line.

@@ -8,7 +8,7 @@ use crate::results::gaps;
 use crate::results::operations::{Operations, three_digits};
 use crate::system::output::{Directory, say_written};
 use crate::system::terminal::{
-    program, quoted, report, runs_bar, say, say_aside, say_caveats, say_heading, say_under, warn,
+    note, program, quoted, report, say, say_caveats, say_heading, say_under, warn,
 };
 use crate::system::{interrupt, progress};
 use anyhow::{Result, bail, ensure};
@@ -240,10 +240,10 @@ impl TestOptions {
             (self.log_net_recv, "--log-net-recv", "all messages"),
         ];
         for (_, flag, what) in flags.iter().filter(|(is_set, ..)| *is_set) {
-            say_aside(&format!("note: {flag} has no effect; {page} {what}"));
+            note(&format!("{flag} has no effect; {page} {what}"));
         }
         if self.consistency_models.is_some() && !self.workload.starts_with("txn") {
-            say_aside(&format!("note: --consistency-models has no effect on the workload {}", self.workload));
+            note(&format!("--consistency-models has no effect on the workload {}", self.workload));
         }
     }
 
@@ -336,20 +336,18 @@ impl TestOptions {
         // The digest of a single run is printed.
         let observe = if count == 1 { Observe::STORY } else { Observe::METRICS };
 
-        let (bar, mut runs) = (runs_bar(count), BTreeMap::new());
-        let mut keep = |_, event| {
-            if let Event::Ran { seed, run } = event {
-                runs.insert(seed, run);
-                bar.inc(1);
-            }
-        };
         let jobs = [Job::new(&runner.experiment, seeds.clone())];
         let driver = Driver::new(self.jobs.threads(), &interrupt::happened);
-        let status = || format!("finished {} runs", bar.position());
-        let run = || driver.run(&jobs, &|_, trial| runner.run(trial, &observe), &mut keep);
-        let ending = progress::logged(status, run);
-        bar.finish_and_clear();
-        ending.map(|_| runs)
+        let mut runs = BTreeMap::new();
+        progress::counting(count, |tick| {
+            driver.run(&jobs, &|_, trial| runner.run(trial, &observe), &mut |_, event| {
+                if let Event::Ran { seed, run } = event {
+                    runs.insert(seed, run);
+                    tick();
+                }
+            })
+        })?;
+        Ok(runs)
     }
 
     /// Returns the command that runs a seed again.

@@ -1,25 +1,22 @@
 //! `netsplit merge`: adds up the parts of a sweep, and reports them like a sweep on one machine. Of a finished
 //! sweep, it only draws the figures again.
 
-use super::sweep::plan::Plan;
-use super::sweep::row::{Figures, Row};
+use super::sweep::part::{FINISHED, parts_in};
+use super::sweep::results::ReportOptions;
+use super::sweep::state::{Shared, SweepResults};
+use super::sweep::{figures, question, running};
 use crate::Exit;
 use crate::arguments::PlotOptions;
-use crate::commands::sweep::part::{FINISHED, parts_in, scenarios_of};
-use crate::commands::sweep::results::ReportOptions;
-use crate::commands::sweep::state::Shared;
-use crate::commands::sweep::{figures, question, running};
 use crate::consent::Consent;
-use crate::resolve::{Named, resolve};
-use crate::stored::fingerprints::{EARLIER_TIMES, may_have_other_times};
 use crate::stored::header::Header;
+use crate::stored::restore::restore;
 use crate::system::interrupt;
 use crate::system::output::say_written;
-use crate::system::terminal::say_aside;
+use crate::system::terminal::{note, say_aside};
 use anyhow::{Context, Result, ensure};
 use netsplit::internal::driver::Driver;
 use netsplit_scenario::Models;
-use netsplit_scenario::internal::file::{inputs, shipped, why_missing};
+use netsplit_scenario::internal::file::{inputs, why_missing};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
@@ -46,41 +43,57 @@ pub(crate) fn merge(models: &Models, options: &Options) -> Result<Exit> {
         && parts_in(directory)?.is_empty()
         && let Some(finished) = Header::read(&directory.join(FINISHED))?
     {
-        return redraw(models, directory, &finished, options);
+        return redraw(models, directory, finished, options);
     }
+
+    // Parts from other machines may name a file that only those have. Of the rest, the oldest decides the defaults.
+    let parts = read_parts(&paths)?;
+    let sample = parts.values().min_by_key(|(_, it)| (!it.sweep.command.scenario.is_file(), it.format));
+    let (first, mut sample) = sample.context("there is no part among these files and directories")?.clone();
+
+    let report = &options.report;
+    let mut results = restore(models, &first, &mut sample, &options.consent, &report.plots)?;
+    sample.warn_of_engine(&first);
+    results.directory = report.directory(&results.plan, &results.rows)?;
+    for (path, part) in parts.values() {
+        // Only now are the values of the sample known, if its file has none.
+        part.check_same(path, &sample, &first.display().to_string())?;
+        part.add_runs(path, &mut results.rows)?;
+    }
+    figures::check_windows(&results.plan, &results.rows, &report.plots)?;
+
+    let numbers = 1..=sample.part().of;
+    results.missing =
+        ranges(numbers.filter(|it| parts.get(it).is_none_or(|(_, part)| !part.left().is_empty())));
+    search(results, report)
+}
+
+/// Reads the headers of the parts at `paths`, by their numbers. Of two with one number, the longer one counts.
+fn read_parts(paths: &[PathBuf]) -> Result<BTreeMap<u64, (PathBuf, Header)>> {
     let mut parts: BTreeMap<u64, (PathBuf, Header)> = BTreeMap::new();
-    for path in files(&paths)? {
+    for path in files(paths)? {
         inputs::record(&path);
-        let Some(progress) = Header::read(&path)? else { continue };
+        let Some(header) = Header::read(&path)? else { continue };
         if let Some((first, other)) = parts.values().next() {
-            progress.check_same(&path, other, &first.display().to_string())?;
+            header.check_same(&path, other, &first.display().to_string())?;
         }
-        if let Some((other, known)) = parts.get(&progress.part) {
-            let (name, other, part) = (path.display(), other.display(), progress.part);
-            say_aside(&format!("{name}: part {part} again, as in {other}; only one of them counts"));
-            if known.finished >= progress.finished {
+
+        if let Some((other, known)) = parts.get(&header.part) {
+            let again = format!("part {} again, as in {}", header.part, other.display());
+            say_aside(&format!("{}: {again}; only one of them counts", path.display()));
+            if known.finished >= header.finished {
                 continue;
             }
         }
-        parts.insert(progress.part, (path, progress));
+        parts.insert(header.part, (path, header));
     }
-    // Parts from other machines may name a file that only those have.
-    let has_scenario = |(_, part): &&(PathBuf, Header)| part.sweep.command.scenario.is_file();
-    let sample = parts.values().find(has_scenario).or(parts.values().next());
-    let (first, sample) = sample.context("there is no part among these files and directories")?;
-    let (ref plan, mut rows) = restore(models, first, sample, &options.consent, &options.report.plots)?;
-    sample.warn_of_engine(first);
-    let directory = options.report.directory(plan, &rows)?;
-    for (path, part) in parts.values() {
-        part.add_runs(path, &mut rows)?;
-    }
-    figures::check_windows(plan, &rows, &options.report.plots)?;
-    let is_missing = |part: &u64| !parts.get(part).is_some_and(|(_, progress)| progress.is_finished());
-    let finished = rows.iter().map(|row| row.tally.seeds).max().unwrap_or(0);
-    let shared = Shared::new(plan, rows, directory);
-    shared.lock().missing = ranges((1..=sample.part().of).filter(is_missing));
+    Ok(parts)
+}
 
-    let report = &options.report;
+/// Runs the search strategies, which the parts leave out, and reports all results.
+fn search(results: SweepResults, report: &ReportOptions) -> Result<Exit> {
+    let plan = &results.plan;
+    let finished = results.rows.iter().map(|row| row.tally.seeds).max().unwrap_or(0);
     let searched = plan.seeds.start..plan.seeds.start + finished.min(SEARCHED_SEEDS);
     let search_states = if plan.only_measures { 0 } else { report.search_states };
     if finished > SEARCHED_SEEDS && search_states > 0 {
@@ -89,15 +102,14 @@ pub(crate) fn merge(models: &Models, options: &Options) -> Result<Exit> {
         ));
     }
     if plan.only_measures && report.out.is_none() {
-        say_aside("note: add --out DIR to draw the figures");
+        note("add --out DIR to draw the figures");
     }
+
+    let driver = Driver { turns: Driver::NO_TURNS, search_states, ..report.driver() };
+    let shared = Shared::new(results);
     let page = OnceLock::new();
     let work = || {
-        running::run(
-            &shared,
-            &Driver { turns: Driver::NO_TURNS, search_states, ..report.driver() },
-            &searched,
-        )?;
+        running::run(&shared, &driver, &searched)?;
         report.prepare(&shared, &page);
         Ok(())
     };
@@ -105,126 +117,38 @@ pub(crate) fn merge(models: &Models, options: &Options) -> Result<Exit> {
 }
 
 /// Draws the figures of the finished sweep in `directory` without any run, by default into the same directory.
-fn redraw(models: &Models, directory: &Path, finished: &Header, options: &Options) -> Result<Exit> {
+fn redraw(models: &Models, directory: &Path, mut finished: Header, options: &Options) -> Result<Exit> {
     let Options { report: options, consent, .. } = options;
+    let shown = directory.display();
+    ensure!(!options.json, "{shown}: this sweep is finished; its JSON is in summary.json");
+    ensure!(options.junit.is_none(), "{shown}: this sweep is finished; give --junit to `netsplit sweep`");
+
     let path = directory.join(FINISHED);
-    ensure!(!options.json, "{}: this sweep is finished; its JSON is in summary.json", directory.display());
-    ensure!(
-        options.junit.is_none(),
-        "{}: this sweep is finished; give --junit to `netsplit sweep`",
-        directory.display()
-    );
     inputs::record(&path);
     let plots = PlotOptions { earlier: finished.plots.clone(), ..options.plots.clone() };
-    let (ref plan, mut rows) = restore(models, &path, finished, consent, &plots)?;
-    finished.add_runs(&path, &mut rows)?;
-    figures::check_windows(plan, &rows, &plots)?;
+    let SweepResults { plan, rows, .. } = &mut restore(models, &path, &mut finished, consent, &plots)?;
+    finished.add_runs(&path, rows)?;
+    figures::check_windows(plan, rows, &plots)?;
 
     let target = options.out.as_deref().unwrap_or(directory);
-    let mut out = figures::prepare(target, &[], plan, &rows)?;
-    figures::draw(plan, &mut rows).add_to(&mut out)?;
+    let mut out = figures::prepare(target, &[], plan, rows)?;
+    figures::draw(plan, rows).add_to(&mut out)?;
     say_written(&out.finish()?);
 
     if options.verbose {
         let table = directory.join("sweep.csv");
-        say_aside(&format!(
-            "note: --verbose has no effect on a finished sweep; {} has its measures",
-            table.display()
-        ));
+        note(&format!("--verbose has no effect on a finished sweep; {} has its measures", table.display()));
     }
 
     let page = target.join("index.html");
     if page.exists() {
-        say_aside(&format!(
-            "note: {} keeps its figures; to change them, give --plot to `netsplit {}`",
+        note(&format!(
+            "{} keeps its figures; to change them, give --plot to `netsplit {}`",
             page.display(),
             if plan.only_measures { "plot" } else { "sweep" }
         ));
     }
     Ok(Exit::Success)
-}
-
-/// Returns the plan of a saved sweep, and its rows without runs.
-///
-/// It prefers the scenario as it is now, whose titles and figures may have been edited. It refuses a file
-/// that would give other runs, because the commands that repeat a run name that file.
-fn restore(
-    models: &Models,
-    path: &Path,
-    saved: &Header,
-    consent: &Consent,
-    plots: &PlotOptions,
-) -> Result<(Plan, Vec<Row>)> {
-    let mut plan = Plan::of_stored(&saved.sweep.command);
-    plan.input.consent = consent.clone();
-
-    let changed = match plan.rows(models, Figures::Later, plots) {
-        Ok(rows) => {
-            let now = Header::new(&plan, &rows, saved.part())?;
-            if saved.is_changed_by_release(&now) {
-                return as_saved(
-                    models,
-                    path,
-                    saved,
-                    &plan,
-                    plots,
-                    "a default or a built-in scenario has changed",
-                );
-            }
-            match saved.check_identity(path, &now, "the scenario as it is now") {
-                Ok(()) => return Ok((plan, rows)),
-                Err(_) if may_have_other_times(&saved.sweep, &scenarios_of(&rows)) => Ok(rows),
-                Err(error) => Err(error),
-            }
-        }
-        Err(_) if is_scenario_gone(saved, &plan, models) => {
-            return as_saved(models, path, saved, &plan, plots, "its scenario is not here");
-        }
-        Err(error) => Err(error),
-    };
-
-    let mut earlier = plan.clone();
-    earlier.input.set.0.push(EARLIER_TIMES.to_string());
-    if let Ok(rows) = earlier.rows(models, Figures::Later, plots)
-        && compare(path, saved, &earlier, &rows).is_ok()
-    {
-        return Ok((earlier, rows));
-    }
-
-    let rows = changed?;
-    let why = "the scenario has changed, or an earlier version read other times from its tables";
-    say_aside(&format!("warning: {}: {why}; these are the saved results", path.display()));
-    Ok((plan, rows))
-}
-
-/// Fails if the scenario of these rows is not the saved one.
-fn compare(path: &Path, saved: &Header, plan: &Plan, rows: &[Row]) -> Result<()> {
-    let now = Header::new(plan, rows, saved.part())?;
-    saved.check_identity(path, &now, "the scenario as it is now")
-}
-
-/// Returns whether a name on the saved command line no longer stands for a scenario that the file contains.
-fn is_scenario_gone(saved: &Header, plan: &Plan, models: &Models) -> bool {
-    let exists = |name: &PathBuf| match resolve(models, name) {
-        Ok(Named::Scenario(file)) => file.is_file() || shipped::text(&file).is_some(),
-        named => named.is_ok(),
-    };
-    !saved.scenarios.is_empty() && !plan.scenarios().all(exists)
-}
-
-/// Like [`restore`], with the scenarios and the values that the file contains.
-fn as_saved(
-    models: &Models,
-    path: &Path,
-    saved: &Header,
-    plan: &Plan,
-    plots: &PlotOptions,
-    reason: &str,
-) -> Result<(Plan, Vec<Row>)> {
-    let plan = plan.as_saved(saved);
-    let rows = plan.rows(models, Figures::Later, plots)?;
-    say_aside(&format!("note: {}: {reason}; using the saved one", path.display()));
-    Ok((plan, rows))
 }
 
 /// Returns the files of parts among these files, and in these directories.
@@ -248,17 +172,12 @@ fn files(paths: &[PathBuf]) -> Result<Vec<PathBuf>> {
 
 /// Writes ascending numbers as the array of a batch job: `3,7-9`.
 fn ranges(numbers: impl Iterator<Item = u64>) -> String {
-    let mut ranges: Vec<(u64, u64)> = Vec::new();
-    for number in numbers {
-        match ranges.last_mut() {
-            Some((_, last)) if *last + 1 == number => *last = number,
-            _ => ranges.push((number, number)),
-        }
-    }
-    let range = |(first, last): &(u64, u64)| {
-        if first == last { first.to_string() } else { format!("{first}-{last}") }
-    };
-    ranges.iter().map(range).collect::<Vec<_>>().join(",")
+    let numbers = Vec::from_iter(numbers);
+    let ranges = numbers.chunk_by(|number, next| number + 1 == *next).map(|range| match range {
+        [first, .., last] => format!("{first}-{last}"),
+        _ => range[0].to_string(),
+    });
+    Vec::from_iter(ranges).join(",")
 }
 
 #[cfg(test)]

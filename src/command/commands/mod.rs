@@ -1,7 +1,6 @@
 //! The subcommands, each in the file or directory of its name.
 
 pub(crate) mod course;
-pub(crate) mod exercises;
 pub(crate) mod explain;
 pub(crate) mod explore;
 pub(crate) mod grade;

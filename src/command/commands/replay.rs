@@ -18,7 +18,7 @@ use netsplit::internal::experiment::{Reporting, Stop, Trial};
 use netsplit::internal::finding;
 use netsplit::internal::finding::Finding;
 use netsplit_scenario::Models;
-use netsplit_scenario::internal::failure::file::Saved;
+use netsplit_scenario::internal::failure::Saved;
 use netsplit_scenario::internal::runner::{Finished, Observe};
 use serde_json::json;
 
@@ -60,15 +60,15 @@ pub(crate) fn replay(models: &Models, options: Options) -> Result<Exit> {
         saved.warn_of_origin(&warn);
         return gdb::debug(&saved, node, &debugger, options.logs);
     }
-    replay_saved(models, saved, &options)
+    replay_saved(saved, &options)
 }
 
-fn replay_saved(models: &Models, mut saved: Saved, options: &run::Options) -> Result<Exit> {
+fn replay_saved(mut saved: Saved, options: &run::Options) -> Result<Exit> {
     // The scenario's own figures are made for whole runs, so a replay draws only on request.
     let (directory, figures) = if options.plots.plot.is_empty() {
         (options.out.as_deref().map(Directory::for_page).transpose()?, None)
     } else {
-        let scenario = options.plots.apply(saved.scenario(models, &[], &warn)?)?;
+        let scenario = options.plots.apply(saved.scenario(&[], &warn)?)?;
         let (directory, names) =
             options.directory(&scenario, &["index.html", "operations.csv", "reads.csv"])?;
         (directory, Some((scenario, names)))

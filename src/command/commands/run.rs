@@ -344,7 +344,7 @@ pub(super) fn summary_json(
         "warnings": Vec::from_iter(runs.warnings().iter().map(Warning::name)),
         "checks": finished.checks.iter().map(|check| check_json(finished, check)).collect::<Vec<_>>(),
         "metrics": {
-            "operations": Operations::of(metrics).json(),
+            "operations": Operations::of(metrics),
             "latency": latencies_json(&measures),
             "latency_is_lower_bound": runs.is_lower_bound(),
             "latency_label": metrics.latency_label(),

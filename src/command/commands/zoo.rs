@@ -9,7 +9,7 @@ use crate::Exit;
 use crate::arguments::Jobs;
 use crate::results::failure::{of_seed, shrink};
 use crate::system::output::{Directory, say_written};
-use crate::system::terminal::{report, runs_bar, say};
+use crate::system::terminal::{report, say};
 use crate::system::{interrupt, progress};
 use anyhow::{Context, Result, bail};
 use netsplit::check::shrink::{Options as Search, Shrunk};
@@ -261,13 +261,11 @@ fn say_time(what: &str, mut times: Vec<(Duration, &str)>) {
 fn correct(models: &Models, bugs: &[KnownBug], seeds: u64, walks: u64, threads: usize) -> Result<Exit> {
     let runner = |bug: &KnownBug| Runner::new(models, bug.parse(&[bug.correct.to_string()])?);
     let runners = bugs.iter().map(runner).collect::<Result<Vec<_>>>()?;
-    let count = bugs.len() as u64;
-    let bar = runs_bar(seeds.checked_mul(count).context("--correct: too many runs")?);
+    let runs = seeds.checked_mul(bugs.len() as u64).context("--correct: too many runs")?;
     let jobs: Vec<_> = runners.iter().map(|runner| Job::new(&runner.experiment, 0..seeds)).collect();
-    let driver = Driver { progress: &|_| bar.inc(1), ..Driver::new(threads, &interrupt::happened) };
-    let status = || format!("finished {} runs", bar.position());
-    let outcomes = progress::logged(status, || driver.find(&jobs));
-    bar.finish_and_clear();
+    let outcomes = progress::counting(runs, |tick| {
+        Driver { progress: &|_| tick(), ..Driver::new(threads, &interrupt::happened) }.find(&jobs)
+    });
 
     let mut worst = Status::Passed;
     for ((bug, runner), Outcome { tally, .. }) in bugs.iter().zip(&runners).zip(outcomes) {

@@ -6,10 +6,11 @@ mod signature;
 
 pub(crate) use signature::sign;
 
-use crate::system::terminal::say_aside;
+use crate::system::terminal::{note, warn};
 use anyhow::{Context, Result, bail, ensure};
 use netsplit_scenario::Models;
-use netsplit_scenario::internal::failure::file::{FailureFile, Saved};
+use netsplit_scenario::internal::failure::Saved;
+use netsplit_scenario::internal::failure::file::FailureFile;
 use netsplit_scenario::internal::trust::Resource;
 use std::io::{IsTerminal, stderr, stdin};
 use std::path::Path;
@@ -58,12 +59,12 @@ impl Consent {
 
     fn ask(&self, request: &str) -> Result<()> {
         if self.trust {
-            say_aside(&format!("note: {request}"));
+            note(&request);
             return Ok(());
         }
         ensure!(stdin().is_terminal() && stderr().is_terminal(), "{request}\nTo allow this, add --trust.");
 
-        say_aside(&format!("warning: {request}\nAllow this? [y/N]"));
+        warn(&format!("{request}\nAllow this? [y/N]"));
         let mut answer = String::new();
         stdin().read_line(&mut answer)?;
         ensure!(["y", "yes"].contains(&&*answer.trim().to_lowercase()), "not allowed, so nothing has run");

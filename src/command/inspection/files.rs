@@ -1,6 +1,6 @@
 //! The directory `files` of `--out`, with the files that each node has written.
 
-use crate::system::terminal::say_aside;
+use crate::system::terminal::note;
 use anyhow::{Context, Result};
 use netsplit::internal::mask::{masked, masked_bytes};
 use netsplit::process::fingerprint;
@@ -40,7 +40,7 @@ pub(super) fn replace(directory: &Path, machines: &[(String, Machine)]) -> Resul
     let is_read = inputs::below(directory).is_some();
     if is_unchanged && !is_read {
         fs::remove_dir_all(directory).with_context(cannot)?;
-        say_aside(&format!("note: removed the files of an earlier run in {}", directory.display()));
+        note(&format!("removed the files of an earlier run in {}", directory.display()));
     }
     if machines.is_empty() {
         return Ok(false);
@@ -53,18 +53,15 @@ pub(super) fn replace(directory: &Path, machines: &[(String, Machine)]) -> Resul
             "is not from netsplit, or has changed since"
         };
         let other = PathBuf::from(format!("{path}.new"));
-        say_aside(&format!("note: {path} {why}; the files of the nodes are in {}", other.display()));
+        note(&format!("{path} {why}; the files of the nodes are in {}", other.display()));
         return replace(&other, machines).map(|_| false);
     }
     fs::create_dir(directory).with_context(cannot)?;
     for (name, machine) in machines {
         let left_out = machine.export_files(&directory.join(name)).with_context(cannot)?;
-        left_out
-            .iter()
-            .take(MAX_NAMED)
-            .for_each(|file| say_aside(&format!("note: not kept of {name}: {file}")));
+        left_out.iter().take(MAX_NAMED).for_each(|file| note(&format!("not kept of {name}: {file}")));
         if left_out.len() > MAX_NAMED {
-            say_aside(&format!("note: not kept of {name}: {} more files", left_out.len() - MAX_NAMED));
+            note(&format!("not kept of {name}: {} more files", left_out.len() - MAX_NAMED));
         }
     }
     if fs::remove_dir(directory).is_ok() {

@@ -5,7 +5,7 @@
 
 use super::Inspection;
 use crate::Exit;
-use crate::system::terminal::{say, say_aside};
+use crate::system::terminal::{say, warn};
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use netsplit::internal::experiment::{Stop, Trial};
 use netsplit::simulation::time::{Time, format_span, nanoseconds};
@@ -13,7 +13,7 @@ use netsplit_host::Host;
 use netsplit_host::internal::Deployment;
 use netsplit_host::internal::inspection::Snapshot;
 use netsplit_scenario::internal::did_you_mean::unknown;
-use netsplit_scenario::internal::failure::file::Saved;
+use netsplit_scenario::internal::failure::Saved;
 use std::process::Command;
 use std::time::Duration;
 
@@ -71,7 +71,7 @@ fn snapshots(saved: &Saved, name: &str, at: Option<Duration>, prints_logs: bool)
         bail!("--at {}: the run ends at {}", format_span(at), run.sim.now());
     }
     if at.is_none() && run.checks.iter().all(|check| check.holds()) {
-        say_aside("warning: the failure is not reproduced; this is the end of the run");
+        warn("the failure is not reproduced; this is the end of the run");
     }
     let cannot = || format!("--gdb: cannot take a snapshot of {name}");
     if let Some((time, snapshot)) = dying {

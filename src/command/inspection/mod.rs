@@ -7,7 +7,7 @@ mod log;
 pub(crate) use files::is_exported;
 
 use crate::system::output::Directory;
-use crate::system::terminal::{say, say_aside};
+use crate::system::terminal::{note, say};
 use anyhow::{Result, anyhow};
 use log::Log;
 use netsplit::internal::experiment::{Run, Trial};
@@ -25,7 +25,7 @@ use std::rc::Rc;
 pub(crate) fn say_logs(runner: &Runner, trial: &Trial<'_>) -> Result<()> {
     let (_, Inspection { log, .. }) = Inspection::of(runner, trial, true, None)?;
     if !log.has_output() {
-        say_aside("note: --logs: no node has printed anything; `netsplit run --diagram` shows the messages");
+        note("--logs: no node has printed anything; `netsplit run --diagram` shows the messages");
     }
     say("");
     Ok(())

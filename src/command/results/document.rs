@@ -1,7 +1,7 @@
 //! HTML documents around the pages of runs: lessons, the manual, and the list of scenarios.
 
 /// Returns an HTML document. `body` is HTML, and `title` is text.
-pub fn document(title: &str, body: &str) -> String {
+pub(crate) fn document(title: &str, body: &str) -> String {
     document_in("en", title, body)
 }
 

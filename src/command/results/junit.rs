@@ -37,11 +37,7 @@ pub(crate) fn check(path: &Path) -> Result<()> {
 }
 
 pub(crate) fn write(path: &Path, suites: &[Suite]) -> Result<()> {
-    let mut created = create(path)?;
-    let file = &mut created.0;
-    let written = write_report(&mut file.writer, suites);
-    file.check(written)?;
-    file.finish()
+    create(path)?.0.finish_with(|writer| write_report(writer, suites))
 }
 
 /// Creates the file and its directory. Both disappear unless the file is finished.

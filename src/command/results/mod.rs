@@ -5,6 +5,7 @@ pub(crate) mod assertions;
 pub(crate) mod book;
 pub(crate) mod change;
 pub(crate) mod diagram;
+#[cfg(not(target_family = "wasm"))]
 pub(crate) mod document;
 pub(crate) mod excerpts;
 pub(crate) mod failure;

@@ -42,11 +42,6 @@ impl Operations {
         self.unknown += others.unknown;
         self.open += others.open;
     }
-
-    pub(crate) fn json(self) -> serde_json::Value {
-        let Operations { ok, failed, unknown, open } = self;
-        serde_json::json!({"ok": ok, "failed": failed, "unknown": unknown, "open": open})
-    }
 }
 
 impl std::fmt::Display for Operations {

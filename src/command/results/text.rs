@@ -7,34 +7,32 @@ const HOME: &str =
     "<nav><a href=\"index.html\">netsplit</a> · <a href=\"guide-README.html\">manual</a></nav>\n";
 
 /// The scenarios that lessons can link to.
-pub struct Course<'a> {
+pub(crate) struct Course<'a> {
     /// The list of all, as HTML. The front page ends with it.
-    pub contents: &'a str,
+    pub(crate) contents: &'a str,
     /// Returns the address of the page of a scenario, such as `power_failure` or `zoo/raft_forgets_vote`, if there is one.
-    pub address: &'a dyn Fn(&str) -> Option<String>,
+    pub(crate) address: &'a dyn Fn(&str) -> Option<String>,
 }
 
 impl Course<'_> {
-    /// Returns the page of the lesson `NAME.md`, and the figures and other files that it refers to. The page belongs at
-    /// `NAME.html`, and that of `README.md` at `index.html`.
-    pub fn page(&self, name: &str, markdown: &str) -> (String, Vec<String>) {
-        let mut links = Links::new("reports", self);
-        let mut page = render(name, markdown, &mut links);
+    /// Returns the page of the lesson `NAME.md`. It belongs at `NAME.html`, and that of `README.md` at `index.html`.
+    pub(crate) fn page(&self, name: &str, markdown: &str) -> String {
+        let mut page = render(name, markdown, &mut Links::new("reports", self));
         page.body.insert_str(0, HOME);
         if name == "README" {
             page.body += &format!("<h2>Runs to watch and to change</h2>\n{}", self.contents);
         }
-        (page.document(), links.used)
+        page.document()
     }
 
-    /// Like [`Course::page`], without links to other lessons and to the manual.
+    /// Like [`Course::page`], without links to other lessons and to the manual. Also returns the files that it uses.
     pub(crate) fn page_alone(&self, name: &str, markdown: &str) -> (String, Vec<String>) {
         let mut links = Links { is_alone: true, ..Links::new("reports", self) };
         (render(name, markdown, &mut links).document(), links.used)
     }
 }
 
-/// Returns the pages of the manual, which belong beside those of [`Course::page`]: the name of each file, and its HTML.
+/// Returns the pages of the manual, which belong beside the lessons: the name of each file, and its HTML.
 pub fn manual_pages() -> impl Iterator<Item = (String, String)> {
     manual_files().map(|(file, markdown)| (file, manual_page(markdown)))
 }

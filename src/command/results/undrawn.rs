@@ -1,6 +1,6 @@
 //! Figures without data, which are not written.
 
-use crate::system::terminal::{report_lost, say_aside};
+use crate::system::terminal::{note, report_lost};
 use anyhow::anyhow;
 use netsplit::internal::figures;
 use netsplit::plot::{Drawing, Measure, Runs};
@@ -54,7 +54,7 @@ impl Undrawn {
     pub(crate) fn report(&self) {
         match self.is_asked {
             true => report_lost(&anyhow!("{}", self.text)),
-            false => say_aside(&format!("note: {}", self.text)),
+            false => note(&self.text),
         }
     }
 }

@@ -1,31 +1,38 @@
 //! The fingerprints by which a saved sweep recognizes its scenarios.
 
-use super::header::Identity;
 use netsplit::process::fingerprint;
 use netsplit_scenario::internal::file::Scenario;
+use serde::{Deserialize, Serialize};
 
-/// The setting under which times are as they were up to version 0.1.3, where those of `mm1` did not follow its service time.
-pub(crate) const EARLIER_TIMES: &str = "times_follow={}";
-
-/// Returns the fingerprint of the texts of scenarios.
-pub(crate) fn of_texts(scenarios: &[&Scenario]) -> String {
-    of_all(scenarios, |scenario| scenario.text_with_requests(str::to_string), str::to_string)
+/// The fingerprints of the scenarios of all rows.
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct Fingerprints {
+    #[serde(rename = "scenario_fingerprint")]
+    text: String,
+    /// Without comments and everything else that no run depends on. Version 0.1.0 did not save it.
+    #[serde(rename = "meaning_fingerprint")]
+    pub(crate) meaning: Option<String>,
+    /// The same for the built-in scenarios as they were released, and for tables with their own line ends.
+    #[serde(skip)]
+    earlier_meaning: Option<String>,
 }
 
-/// Returns the fingerprint of all that their runs depend on.
-pub(crate) fn of_meanings(scenarios: &[&Scenario]) -> String {
-    of_all(scenarios, |scenario| scenario.text_with_requests(meaning), with_line_feeds)
-}
+impl Fingerprints {
+    pub(crate) fn of(scenarios: &[&Scenario]) -> Fingerprints {
+        let has_returns = scenarios.iter().flat_map(|it| &it.matrix).any(|it| it.text.contains('\r'));
+        let has_changed = has_returns || scenarios.iter().copied().any(has_new_deadline);
+        Fingerprints {
+            text: of_all(scenarios, |it| it.text_with_requests(str::to_string), str::to_string),
+            meaning: Some(of_all(scenarios, |it| it.text_with_requests(meaning), with_line_feeds)),
+            earlier_meaning: has_changed.then(|| of_all(scenarios, earlier_meaning, str::to_string)),
+        }
+    }
 
-/// Like [`of_meanings`], for the built-in scenarios as they were released, and for tables with their own line ends.
-pub(crate) fn of_earlier_meanings(scenarios: &[&Scenario]) -> String {
-    of_all(scenarios, earlier_meaning, str::to_string)
-}
-
-/// Returns whether a fingerprint has recorded times as releases before engine 9 read them, each file with its own clock.
-pub(crate) fn may_have_other_times(saved: &Identity, scenarios: &[&Scenario]) -> bool {
-    let has_times = |it: &&Scenario| !it.requests.is_empty() || it.count_recorded_failures() != [0; 3];
-    saved.engine < 9 && scenarios.iter().any(has_times)
+    /// Returns whether these saved fingerprints are those of the same scenarios as `other`.
+    pub(super) fn matches(&self, other: &Fingerprints) -> bool {
+        let meanings = [&other.meaning, &other.earlier_meaning];
+        self.text == other.text || self.meaning.is_some() && meanings.contains(&&self.meaning)
+    }
 }
 
 fn of_all(scenarios: &[&Scenario], text: fn(&Scenario) -> String, table: fn(&str) -> String) -> String {

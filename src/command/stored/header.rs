@@ -1,9 +1,14 @@
 //! The first line of a saved sweep. The names of the fields are its keys, so a change needs a new [`FORMAT`].
 
+use super::fingerprints::Fingerprints;
 use crate::resolve::Rules;
-use anyhow::{Result, ensure};
+use anyhow::{Context, Result, anyhow, ensure};
+use netsplit::check::seeds::Part;
 use netsplit_scenario::internal::stored::{StoredScenario, Values};
 use serde::{Deserialize, Serialize};
+use serde_json::Value as Json;
+use std::fs::File;
+use std::io::{BufRead, BufReader, ErrorKind};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
@@ -40,14 +45,8 @@ pub(crate) struct Identity {
     pub(crate) parts: u64,
     #[serde(flatten)]
     pub(crate) command: Command,
-    /// A fingerprint of the scenarios of all rows.
-    pub(crate) scenario_fingerprint: String,
-    /// The same, but without comments and everything else that no run depends on. Version 0.1.0 did not save it.
-    #[serde(default)]
-    pub(crate) meaning_fingerprint: Option<String>,
-    /// The same as earlier releases would have computed it.
-    #[serde(skip)]
-    pub(crate) earlier_fingerprint: Option<String>,
+    #[serde(flatten)]
+    pub(crate) fingerprints: Fingerprints,
 }
 
 /// The arguments that choose the runs.
@@ -55,7 +54,7 @@ pub(crate) struct Identity {
 pub(crate) struct Command {
     pub(crate) scenario: PathBuf,
     pub(crate) set: Vec<String>,
-    #[serde(default = "rules_up_to_engine_9")]
+    #[serde(with = "StoredRules", default = "rules_up_to_engine_9")]
     pub(crate) rules: Rules,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) others: Vec<PathBuf>,
@@ -73,24 +72,55 @@ pub(crate) struct Varied {
     pub(crate) values: Vec<String>,
 }
 
+#[derive(Serialize, Deserialize)]
+#[serde(remote = "Rules", rename_all = "snake_case")]
+enum StoredRules {
+    #[serde(rename = "released")]
+    AsWritten,
+    FixedTimers,
+    FollowingTimers,
+}
+
 fn rules_up_to_engine_9() -> Rules {
     Rules::AsWritten
 }
 
 impl Header {
+    /// Reads the first line of a file. Returns `None` if there is no file.
+    pub(crate) fn read(path: &Path) -> Result<Option<Header>> {
+        let file = match File::open(path) {
+            Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
+            file => file.with_context(|| path.display().to_string())?,
+        };
+        let Some(line) = BufReader::new(file).lines().next() else { return Ok(None) };
+        let line: Json = serde_json::from_str(&line?).map_err(|error| invalid(path, &error))?;
+
+        // A later format may have any other keys.
+        let format = line["format"].as_u64().unwrap_or_default();
+        ensure!(
+            format <= FORMAT,
+            "{}: a later netsplit saved this sweep, in format {format}; upgrade to read it",
+            path.display()
+        );
+        Header::deserialize(line).map(Some).map_err(|error| invalid(path, &error))
+    }
+
+    pub(crate) fn part(&self) -> Part {
+        Part { number: self.part, of: self.sweep.parts }
+    }
+
+    /// Returns the numbers of the runs that are left.
+    pub(crate) fn left(&self) -> Range<u64> {
+        self.runs.start + self.finished..self.runs.end
+    }
+
     /// Returns all values of the row at `index`, if the file has them.
     pub(crate) fn values_of(&self, index: usize) -> Option<Values> {
         Some(self.values.get(index)?.or(self.values.first()?))
     }
 }
 
-/// Refuses the first line of a file that a later release has saved, whatever its other keys are.
-pub(crate) fn check_format(path: &Path, line: &serde_json::Value) -> Result<()> {
-    let format = line["format"].as_u64().unwrap_or_default();
-    ensure!(
-        format <= FORMAT,
-        "{}: a later netsplit saved this sweep, in format {format}; upgrade to read it",
-        path.display()
-    );
-    Ok(())
+/// Returns the error for a line that does not have its format.
+pub(crate) fn invalid(path: &Path, error: &serde_json::Error) -> anyhow::Error {
+    anyhow!("{}: {error}; expected a part, as saved by `netsplit sweep --part`", path.display())
 }

@@ -1,47 +1,83 @@
-//! Converts the rows that earlier releases have saved, and says what they lack.
+//! The line of a row in a saved sweep.
+//!
+//! `tests/command/command_line/format_1` has the type of each of its keys, and a specimen. A test compares them with the
+//! types here, so another name or form of a private field needs `serde(rename)`, or a new format and a conversion.
 
 use super::header::Identity;
-use crate::system::terminal::say_aside;
-use netsplit::internal::figures::RunsOfSweep;
+use crate::commands::sweep::measured::Measured;
+use crate::system::terminal::{is_new, note};
+use netsplit::internal::figures::{Examples, RunsOfSweep};
 use netsplit::internal::tally::Tally;
-use netsplit::plot::Runs;
 use netsplit_scenario::internal::file::Scenario;
+use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 use std::path::Path;
-use std::sync::Once;
+use std::time::Duration;
 
-/// Gives a row of the file at `path` the keys that its release lacked.
-pub(crate) fn convert(path: &Path, row: &mut Json, sweep: &Identity, scenario: &Scenario) {
-    if add_evidence(row, sweep.command.seeds.start) {
-        add_answers(row, scenario);
-
-        static TOLD: Once = Once::new();
-        let why = "which did not count whether checks had anything to check, each client got an answer, \
-                   or all records were readable; sweep again to check that";
-        say_earlier(&TOLD, path, why);
-    }
+#[derive(Serialize)]
+pub(crate) struct Line<'r> {
+    #[serde(flatten)]
+    pub(crate) tally: &'r Tally,
+    #[serde(flatten)]
+    pub(crate) measured: &'r Measured,
+    /// A finished sweep has none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) examples: Option<&'r Examples>,
 }
 
-/// Says which measures of a row no conversion can correct. `tally` and `runs` were read from it.
-pub(crate) fn note_flaws(path: &Path, row: &Json, sweep: &Identity, tally: &Tally, runs: &Runs) {
-    if runs.has_earlier_availability() {
-        static TOLD: Once = Once::new();
-        say_earlier(&TOLD, path, "whose availability can hide outages; sweep again to correct it");
-    } else if sweep.engine < 10 && row["operations"]["ok"] != 0 {
-        static TOLD: Once = Once::new();
-        say_earlier(&TOLD, path, "so the warning start-bias cannot appear; sweep again to check the warm-up");
+/// Reads the parts of a [`Line`] in the file at `path`, whichever release has saved it.
+pub(crate) fn read(
+    path: &Path,
+    mut line: Json,
+    sweep: &Identity,
+    scenario: &Scenario,
+) -> serde_json::Result<(Tally, Measured, Option<Examples>)> {
+    if add_evidence(&mut line, sweep.command.seeds.start) {
+        add_answers(&mut line, scenario);
+        let why = "which did not count whether checks had anything to check, each client got an answer, \
+                   or all records were readable; sweep again to check that";
+        say_earlier(path, why);
+    }
+    for key in ["runs", "selected"] {
+        if let Some(runs) = line.get_mut(key) {
+            add_deadlines(runs);
+        }
+    }
+
+    let tally = Tally::deserialize(&line)?;
+    let measured = Measured::deserialize(&line)?;
+    if measured.runs.has_other_availability() {
+        say_earlier(path, "whose availability can hide outages; sweep again to correct it");
+    } else if sweep.engine < 10 && measured.operations.ok > 0 {
+        say_earlier(path, "so the warning start-bias cannot appear; sweep again to check the warm-up");
     }
 
     // None of the releases in which a crashed node kept its gauges counted `fault_free`.
-    if row.get("fault_free").is_none() && !tally.faults.is_empty() && runs.gauges().next().is_some() {
-        static TOLD: Once = Once::new();
-        say_earlier(&TOLD, path, "in which a crashed node kept its gauges; sweep again to correct them");
+    if line["fault_free"].is_null() && !tally.faults.is_empty() && measured.runs.gauges().next().is_some() {
+        say_earlier(path, "in which a crashed node kept its gauges; sweep again to correct them");
+    }
+
+    // The seeds of another engine may give other runs.
+    if sweep.engine != netsplit::ENGINE {
+        return Ok((tally, measured, None));
+    }
+    Ok((tally, measured, Option::deserialize(&line["examples"])?))
+}
+
+/// Names a flaw that no conversion can correct, once for all files.
+fn say_earlier(path: &Path, why: &str) {
+    if is_new(why) {
+        note(&format!("{} was saved by an earlier version, {why}", path.display()));
     }
 }
 
-/// Says once what follows from a file being of an earlier version.
-fn say_earlier(told: &Once, path: &Path, why: &str) {
-    told.call_once(|| say_aside(&format!("note: {} was saved by an earlier version, {why}", path.display())));
+/// Adds the range of deadlines. Earlier releases had one deadline for all operations, or none.
+fn add_deadlines(runs: &mut Json) {
+    if !runs["deadlines"].is_null() || runs["operations"].as_u64().is_none_or(|count| count == 0) {
+        return;
+    }
+    let deadline = if runs["deadline"].is_null() { json!(Duration::MAX) } else { runs["deadline"].take() };
+    runs["deadlines"] = json!({"shortest": deadline, "longest": deadline});
 }
 
 /// Adds the number of seeds that have exercised each check, and returns whether it was missing.

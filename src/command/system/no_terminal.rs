@@ -1,6 +1,5 @@
 //! Stand-ins for `indicatif` and `ctrlc` in builds for the browser, which have no terminal.
 
-use std::fmt;
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
@@ -12,15 +11,16 @@ pub(crate) struct ProgressBar {
     length: Option<u64>,
 }
 
-pub(crate) struct ProgressDrawTarget;
-pub(crate) struct ProgressStyle;
+pub(crate) fn progress_bar(length: Option<u64>, _template: &str) -> ProgressBar {
+    ProgressBar { position: AtomicU64::new(0), length }
+}
+
+pub(crate) fn runs_bar(runs: u64) -> ProgressBar {
+    progress_bar(Some(runs), "")
+}
 
 #[allow(clippy::unused_self, reason = "as in `indicatif`")]
 impl ProgressBar {
-    pub(crate) fn with_draw_target(length: Option<u64>, _: ProgressDrawTarget) -> Self {
-        ProgressBar { position: AtomicU64::new(0), length }
-    }
-    pub(crate) fn set_style(&self, _: ProgressStyle) {}
     pub(crate) fn set_message(&self, _: String) {}
     pub(crate) fn message(&self) -> String {
         String::new()
@@ -36,18 +36,6 @@ impl ProgressBar {
         self.position.load(Relaxed)
     }
     pub(crate) fn finish_and_clear(&self) {}
-}
-
-impl ProgressDrawTarget {
-    pub(crate) fn stderr() -> Self {
-        ProgressDrawTarget
-    }
-}
-
-impl ProgressStyle {
-    pub(crate) fn with_template(_: &str) -> Result<Self, fmt::Error> {
-        Ok(ProgressStyle)
-    }
 }
 
 pub(crate) mod ctrlc {

@@ -1,6 +1,6 @@
 //! Output files. They appear complete or not at all, and never replace an input.
 
-use super::terminal::{report_lost, say, say_aside};
+use super::terminal::{note, report_lost, say, warn};
 use super::unfinished::Unfinished;
 use super::written::{self, Entry, PAGE, Results, Written, entry, entry_of_file};
 use super::{file_names, in_use, interrupt};
@@ -40,12 +40,14 @@ fn clear_temporary_files(directory: &Path, is_result: impl Fn(&str) -> bool) {
     }
 }
 
+type Writer = BufWriter<File>;
+
 /// A file that is written under a temporary name and renamed when it is finished. Devices and pipes are written directly.
 pub(crate) struct PartialFile {
     path: PathBuf,
     /// `None` for devices and pipes.
     temporary: Option<Unfinished>,
-    pub(crate) writer: BufWriter<File>,
+    pub(crate) writer: Writer,
 }
 
 impl PartialFile {
@@ -82,18 +84,14 @@ impl PartialFile {
         Ok(PartialFile { path, temporary: Some(temporary), writer: BufWriter::new(file) })
     }
 
-    /// Adds the path to a write error.
-    pub(crate) fn check(&self, written: io::Result<()>) -> Result<()> {
-        written.with_context(|| format!("{}: cannot write the file", self.path.display()))
+    /// Writes the rest of the file, and moves it to its path.
+    pub(crate) fn finish_with(&mut self, write: impl FnOnce(&mut Writer) -> io::Result<()>) -> Result<()> {
+        self.complete(write)?.finish()
     }
 
-    pub(crate) fn finish(&mut self) -> Result<()> {
-        self.complete()?.finish()
-    }
-
-    fn complete(&mut self) -> Result<CompleteFile> {
-        let written = self.writer.flush();
-        self.check(written)?;
+    fn complete(&mut self, write: impl FnOnce(&mut Writer) -> io::Result<()>) -> Result<CompleteFile> {
+        let written = write(&mut self.writer).and_then(|()| self.writer.flush());
+        written.with_context(|| format!("{}: cannot write the file", self.path.display()))?;
         Ok(CompleteFile { path: self.path.clone(), temporary: self.temporary.take() })
     }
 }
@@ -333,7 +331,7 @@ impl Directory {
     pub(crate) fn add_large(
         &mut self,
         name: &str,
-        write: impl FnOnce(&mut BufWriter<File>) -> io::Result<()>,
+        write: impl FnOnce(&mut Writer) -> io::Result<()>,
     ) -> Result<()> {
         let file = self.write(name, write)?;
         if let Some(Unfinished(temporary)) = &file.temporary {
@@ -361,16 +359,8 @@ impl Directory {
         Ok(path)
     }
 
-    fn write(
-        &self,
-        name: &str,
-        write: impl FnOnce(&mut BufWriter<File>) -> io::Result<()>,
-    ) -> Result<CompleteFile> {
-        let path = self.path_of(name)?;
-        let mut file = PartialFile::create_beside(&path)?;
-        let written = write(&mut file.writer);
-        file.check(written)?;
-        file.complete()
+    fn write(&self, name: &str, write: impl FnOnce(&mut Writer) -> io::Result<()>) -> Result<CompleteFile> {
+        PartialFile::create_beside(&self.path_of(name)?)?.complete(write)
     }
 
     /// Returns the text of a file in the directory, or `None` if there is none with this name. An input of this command counts as
@@ -386,8 +376,8 @@ impl Directory {
     /// Adds a figure in all formats.
     pub(crate) fn add_figure(&mut self, figure: &Drawing) -> Result<()> {
         let name = &figure.name;
-        figure.tables.iter().for_each(|table| say_aside(&format!("note: {name}: {table}")));
-        figure.warnings.iter().for_each(|warning| say_aside(&format!("warning: {name}: {warning}")));
+        figure.tables.iter().for_each(|table| note(&format!("{name}: {table}")));
+        figure.warnings.iter().for_each(|warning| warn(&format!("{name}: {warning}")));
         let mut files = Drawing::FORMATS.iter().filter_map(|format| Some((format, figure.file(format)?)));
         files.try_for_each(|(format, content)| self.add(&format!("{name}.{format}"), content))
     }
@@ -409,16 +399,14 @@ impl Directory {
     }
 
     /// Sends the results to a new subdirectory, and leaves the earlier ones as they are. Returns a sentence that says so.
-    fn divert(&mut self, subdirectory: &str) -> Result<String> {
+    fn divert(&mut self, written: &mut Written, subdirectory: &str) -> Result<String> {
         let new = written::create_subdirectory(&self.path, subdirectory)?;
         for (name, file) in &mut self.files {
             file.path = new.join(name);
             fs::create_dir_all(file.path.parent().unwrap_or(&new))
                 .with_context(|| new.display().to_string())?;
         }
-        if let Some((written, _)) = &mut self.written {
-            *written = Written::read(&new)?;
-        }
+        *written = Written::read(&new)?;
 
         let earlier = std::mem::replace(&mut self.path, new);
         Ok(format!(
@@ -431,30 +419,26 @@ impl Directory {
     /// Moves all files to their paths and returns these. After a signal, they replace no earlier results.
     pub(crate) fn finish(mut self) -> Result<Vec<String>> {
         // Failures replace nothing, and a command saves them before its work is done.
-        let is_interrupted = self.written.is_some() && interrupt::settle();
-        let has_earlier = self.written.as_ref().is_some_and(|(written, _)| !written.is_empty());
-        if is_interrupted && has_earlier && !self.files.is_empty() {
-            say_aside(&format!("note: interrupted, so {}", self.divert("partial")?));
-        } else if let Some((written, _)) = &self.written
-            && let Err(error) = written.refuse_open()
-        {
+        let Some((mut written, _lock)) = self.written.take() else {
+            return Ok(Vec::from_iter(self.failures));
+        };
+
+        if interrupt::settle() && !written.is_empty() && !self.files.is_empty() {
+            note(&format!("interrupted, so {}", self.divert(&mut written, "partial")?));
+        } else if let Err(error) = written.refuse_open() {
             // It was opened during the runs, whose results must not be lost.
-            report_lost(&anyhow!("{error}. {}", self.divert("new")?));
+            report_lost(&anyhow!("{error}. {}", self.divert(&mut written, "new")?));
         }
 
-        let mut obsolete = Vec::new();
-        if let Some((written, _)) = &mut self.written {
-            // Others may have written files since the start.
-            self.entries.iter().try_for_each(|(_, name)| written.check(name))?;
-            obsolete = written.make_room(&self.entries, self.results)?;
-            written.add(&self.entries);
-        }
-        self.save_list()?;
+        // Others may have written files since the start.
+        self.entries.iter().try_for_each(|(_, name)| written.check(name))?;
+        let obsolete = written.make_room(&self.entries, self.results)?;
+        written.add(&self.entries);
+        self.save_list(&written)?;
+
         self.files.iter().try_for_each(|(_, file)| file.finish())?;
-        if let Some((written, _)) = &mut self.written {
-            written.finish(&self.entries, &obsolete);
-        }
-        self.save_list()?;
+        written.finish(&self.entries, &obsolete);
+        self.save_list(&written)?;
 
         let mut paths = Vec::from_iter(self.failures);
         paths.extend(self.files.iter().map(|(name, _)| self.path.join(name).display().to_string()));
@@ -466,10 +450,8 @@ impl Directory {
         Ok(paths)
     }
 
-    fn save_list(&self) -> Result<()> {
-        let Some((written, _)) = &self.written else { return Ok(()) };
-        let list = self.write(written::NAME, |writer| writer.write_all(written.text().as_bytes()))?;
-        list.finish()
+    fn save_list(&self, written: &Written) -> Result<()> {
+        self.write(written::NAME, |writer| writer.write_all(written.text().as_bytes()))?.finish()
     }
 }
 

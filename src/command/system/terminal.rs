@@ -17,7 +17,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, OnceLock, PoisonError};
 
 #[cfg(target_family = "wasm")]
-use super::no_terminal::{ProgressBar, ProgressDrawTarget, ProgressStyle};
+pub(crate) use super::no_terminal::{progress_bar, runs_bar};
 
 /// Returns `true` only once for each remark. A sweep reads its scenario for each row, and would repeat them.
 pub(crate) fn is_new(remark: &str) -> bool {
@@ -29,6 +29,13 @@ pub(crate) fn is_new(remark: &str) -> bool {
 pub(crate) fn warn_once(problem: &str) {
     if is_new(problem) {
         warn(problem);
+    }
+}
+
+/// Prints a note, unless it was printed before.
+pub(crate) fn note_once(remark: &str) {
+    if is_new(remark) {
+        note(remark);
     }
 }
 
@@ -66,6 +73,11 @@ pub(crate) fn say_aside(line: &str) {
 /// Prints a warning to stderr.
 pub(crate) fn warn(problem: &str) {
     say_aside(&format!("warning: {problem}"));
+}
+
+/// Prints a note to stderr.
+pub(crate) fn note(remark: &str) {
+    say_aside(&format!("note: {remark}"));
 }
 
 /// Prints the first lines of a summary.
@@ -173,6 +185,7 @@ pub(crate) fn say_all_under(heading: &str, lines: Vec<String>) {
 }
 
 /// Returns a progress bar on stderr, which is hidden if stderr is not a terminal.
+#[cfg(not(target_family = "wasm"))]
 pub(crate) fn progress_bar(length: Option<u64>, template: &str) -> ProgressBar {
     let bar = ProgressBar::with_draw_target(length, ProgressDrawTarget::stderr());
     if let Ok(style) = ProgressStyle::with_template(template) {
@@ -182,9 +195,9 @@ pub(crate) fn progress_bar(length: Option<u64>, template: &str) -> ProgressBar {
 }
 
 /// Returns a progress bar for a number of runs.
+#[cfg(not(target_family = "wasm"))]
 pub(crate) fn runs_bar(runs: u64) -> ProgressBar {
     let bar = progress_bar(Some(runs), "{wide_bar} {pos} of {len} runs{pace}{msg}");
-    #[cfg(not(target_family = "wasm"))]
     bar.set_style(bar.style().with_key("pace", write_pace));
     bar
 }

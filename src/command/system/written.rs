@@ -11,11 +11,12 @@
 //! A figure stays in its place until another has its name, because a slide may include it. Once the rest of its results have moved to
 //! the directory `old`, it is listed under a heading of its own.
 //!
-//! Results without a list were written by netsplit 0.1.0, or copied with `cp out/*`. Nothing tells whether they were edited, so
+//! Results can lack a list, as after `cp out/*`. Nothing tells whether they were edited, so
 //! new results do not replace them: they move to the directory `old`.
 
 use super::in_use;
 use super::terminal::say_aside;
+use crate::stored::has_results;
 use anyhow::{Context, Result, bail};
 use netsplit::internal::Fingerprinter;
 use netsplit::plot::Drawing;
@@ -107,14 +108,17 @@ pub(super) fn is_page(name: &str) -> bool {
 }
 
 /// Returns the paths of `NAME`, `NAME-2` and so on in `directory`.
-pub(crate) fn numbered(directory: &Path, name: &str) -> impl Iterator<Item = PathBuf> {
-    let later = (2..).map(move |number| format!("{name}-{number}"));
-    [name.to_string()].into_iter().chain(later).map(|name| directory.join(name))
+pub(crate) fn numbered(directory: &Path, name: String) -> impl Iterator<Item = PathBuf> {
+    (1..).map(move |number| match number {
+        1 => directory.join(&name),
+        _ => directory.join(format!("{name}-{number}")),
+    })
 }
 
 /// Creates the first of the [`numbered`] paths that does not exist.
 pub(crate) fn create_subdirectory(directory: &Path, name: &str) -> Result<PathBuf> {
-    let path = numbered(directory, name).find(|path| !path.exists()).expect("some number is free");
+    let path =
+        numbered(directory, name.to_string()).find(|path| !path.exists()).expect("some number is free");
     fs::create_dir(&path).with_context(|| path.display().to_string())?;
     Ok(path)
 }
@@ -322,21 +326,6 @@ impl Written {
 
 fn has(entries: &BTreeSet<Entry>, name: &str) -> bool {
     entries.iter().any(|(_, listed)| listed == name)
-}
-
-/// A result of each command of netsplit 0.1.0, which wrote no list, and a part of its text.
-const SIGNS: [(&str, &str); 4] = [
-    ("index.html", "<h2>Runs to watch and to change</h2>"),
-    ("index.html", "<title>netsplit</title>"),
-    ("table.md", "| bug | seeds | before | after |"),
-    ("decided.svg", "viewBox=\"0 0 1000 640\""),
-];
-
-fn has_results(directory: &Path) -> bool {
-    let has = |(name, sign): &(&str, &str)| {
-        fs::read_to_string(directory.join(name)).is_ok_and(|text| text.contains(sign))
-    };
-    SIGNS.iter().any(has)
 }
 
 #[cfg(test)]

@@ -91,7 +91,7 @@ impl From<Examples> for Stored {
 
 impl From<Stored> for Examples {
     fn from((runs, period, samples): Stored) -> Examples {
-        // Earlier versions told more subjects apart, so one can occur twice.
+        // A subject can occur twice in a file, which may have facts that are ignored here.
         let mut examples = Examples { runs, period, ..Examples::default() };
         samples.into_iter().for_each(|(subject, all)| examples.keep(subject, all));
         examples

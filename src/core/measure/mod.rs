@@ -4,7 +4,6 @@
 
 pub(crate) mod counts;
 mod durations;
-mod earlier;
 pub(crate) mod examples;
 pub(crate) mod fold;
 pub(crate) mod grouping;
@@ -19,4 +18,5 @@ pub(crate) mod runs;
 mod shift;
 pub(crate) mod theory;
 mod trend;
+mod unpooled;
 pub(crate) mod windows;

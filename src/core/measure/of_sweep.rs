@@ -24,7 +24,7 @@ pub trait RunsOfSweep {
     fn has_windows(&self) -> bool;
 
     /// Returns whether any operations were stored with another definition of availability.
-    fn has_earlier_availability(&self) -> bool;
+    fn has_other_availability(&self) -> bool;
 }
 
 impl RunsOfSweep for Runs {
@@ -53,7 +53,7 @@ impl RunsOfSweep for Runs {
         self.window.is_some()
     }
 
-    fn has_earlier_availability(&self) -> bool {
+    fn has_other_availability(&self) -> bool {
         self.operations > 0 && self.pooled.runs_by_deadline < self.pooled.runs
     }
 }

@@ -26,7 +26,7 @@ pub(crate) struct Method {
     /// Whether the runs are meant to have no steady state.
     #[cfg_attr(feature = "data", serde(default, skip_serializing_if = "std::ops::Not::not"))]
     pub shows_overload: bool,
-    /// `None` if an earlier version saved the runs, which counted all named durations as in time.
+    /// `None` if all named durations count as in time.
     #[cfg_attr(feature = "data", serde(default))]
     pub deadline_of_durations: Option<Duration>,
 }
@@ -35,7 +35,7 @@ pub(crate) struct Method {
 #[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
 pub(crate) struct Pooled {
     pub runs: u64,
-    /// Those that count an operation as served by its deadline alone. Up to version 0.1.3, faults also decided that.
+    /// Those that count an operation as served by its deadline alone. In the others, faults also decide that.
     #[cfg_attr(feature = "data", serde(default))]
     pub runs_by_deadline: u64,
     pub method: Method,

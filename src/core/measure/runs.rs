@@ -1,12 +1,12 @@
 //! The runs of one setting, summarized as sums and value counts, so that memory does not grow with operations or seeds.
 
 use super::counts::{BAND_FROM, Counts, OverSeeds, billionths, rounded};
-use super::durations::Spread;
 use super::levels::{Total, time_windows};
 use super::pool::Pool;
 use super::pooled::Pooled;
 use super::ratio::Ratio;
 use super::theory::Theory;
+use super::unpooled::Spread;
 use crate::base::sort::ColdSort;
 use crate::base::sorted::Map;
 use crate::base::time::{Duration, Time, nanoseconds_of};
@@ -37,7 +37,7 @@ pub struct Runs {
     count: u64,
     #[cfg_attr(feature = "data", serde(default))]
     pub(crate) pooled: Pooled,
-    /// Only [earlier versions](super::earlier) filled this and the next two. For each window of time, it has a value for each run.
+    /// Only [unpooled runs](super::unpooled) fill this and the next two. Each window of time has a value for each run.
     pub(super) windows: [Map<u64, Counts>; 3],
     #[cfg_attr(feature = "data", serde(default))]
     pub(super) more_windows: [Map<u64, Counts>; 6],
@@ -57,9 +57,6 @@ pub struct Runs {
     /// The faults that occurred at the same time in every run.
     #[cfg_attr(feature = "data", serde(default, deserialize_with = "crate::stored::bands::deserialize"))]
     bands: Option<Vec<Band>>,
-    /// The deadline of the runs that were saved without `deadlines`.
-    deadline: Option<Duration>,
-    #[cfg_attr(feature = "data", serde(default))]
     deadlines: Option<Deadlines>,
     #[cfg_attr(feature = "data", serde(skip))]
     pub(crate) victims: Vec<(Time, String)>,
@@ -194,13 +191,11 @@ impl Runs {
         self.merge_window(others);
         self.count += others.count;
         self.longest = self.longest.max(others.longest);
-        if let Some(deadlines) = others.deadlines() {
-            self.add_deadlines(deadlines);
-        }
+        self.deadlines = self.deadlines.into_iter().chain(others.deadlines).reduce(Deadlines::join);
         self.operations += others.operations;
         self.latencies.merge(&others.latencies);
         self.pooled.merge(&others.pooled);
-        self.merge_earlier(others);
+        self.merge_unpooled(others);
         self.load.merge(&others.load);
         self.throughput.merge(&others.throughput);
         self.availability.merge(&others.availability);
@@ -221,7 +216,7 @@ impl Runs {
         }
     }
 
-    /// Saved runs keep their window, which an earlier version may have chosen. Windows of different widths cannot be added.
+    /// Saved runs keep their own window. Windows of different widths cannot be added.
     fn merge_window(&mut self, others: &Runs) {
         if self.window.is_none() || others.count == 0 {
             return;
@@ -233,15 +228,8 @@ impl Runs {
         }
     }
 
-    fn add_deadlines(&mut self, others: Deadlines) {
-        self.deadlines = Some(self.deadlines().unwrap_or(others).join(others));
-    }
-
     /// Returns the deadlines by which availability is measured, or `None` without operations.
     pub fn deadlines(&self) -> Option<Deadlines> {
-        if self.deadlines.is_none() && self.operations > 0 {
-            return Some(Deadlines::only(self.deadline.unwrap_or(Duration::MAX)));
-        }
         self.deadlines
     }
 
@@ -340,7 +328,7 @@ impl Runs {
                 Some(OverSeeds { billionths: total.saturating_mul(1_000_000_000), band: None })
             }
             Measure::SmallerSide | Measure::LargerSide if !self.has_same_partition() => None,
-            _ if self.is_earlier() => self.earlier_value(measure),
+            _ if self.is_unpooled() => self.unpooled_value(measure),
             _ => Some(self.or_open(measure, self.pooled.value(measure, self.has_random_faults())?)),
         }
     }
@@ -359,7 +347,7 @@ impl Runs {
 
     /// Like [`value`](Self::value), with a [named duration](crate::process::Context::start_duration) in the place of the latency.
     pub fn value_of(&self, duration: &str, measure: &Measure) -> Option<OverSeeds> {
-        let pool = self.pooled.durations().get(duration).filter(|_| !self.is_earlier())?;
+        let pool = self.pooled.durations().get(duration).filter(|_| !self.is_unpooled())?;
         pool.value(measure, self.has_random_faults().then_some(self.pooled.faults))
     }
 
@@ -396,7 +384,7 @@ impl Runs {
             let is_duration = grouping == Grouping::Stage && name != LATENCY && !STAGES.contains(&name);
             let has_clients = !is_duration && (grouping, name) != (Grouping::Stage, STAGES[1]);
             let deadlines = if is_duration {
-                method.deadline_of_durations.map(Deadlines::only)
+                Some(Deadlines::only(method.deadline_of_durations.unwrap_or(Duration::MAX)))
             } else {
                 self.deadlines()
             };
@@ -479,8 +467,8 @@ impl Runs {
                 values
                     .extend(Ratio::mean_of(means, self.count).mean().map(|mean| (*index, mean, self.count)));
             }
-        } else if self.is_earlier() {
-            values = self.earlier_windows(measure);
+        } else if self.is_unpooled() {
+            values = self.unpooled_windows(measure);
         } else if let Some((pool, measure)) = self.pooled.source(measure).filter(|_| self.operations > 0) {
             // Within one window, a run meets a random fault or it does not.
             values = pool.by_window(measure, self.has_random_faults().then_some(self.count));

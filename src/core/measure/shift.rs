@@ -48,7 +48,7 @@ impl Pool {
     /// Returns whether a longer run makes a measure worse by more than its band and the tolerance, given that the backlog keeps
     /// growing.
     pub(crate) fn worsens(&self, measure: &Measure, random_faults: Option<u64>) -> bool {
-        // Runs that an earlier version saved have only their backlog to go by.
+        // Runs without the sums of their start have only their backlog to go by.
         if !self.has_start() {
             return true;
         }

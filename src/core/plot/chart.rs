@@ -315,7 +315,7 @@ pub(super) struct Chart {
     pub scopes: Vec<Scope>,
     /// The words for the key in which lines differ, if their names do not say it.
     pub heading: String,
-    /// Earlier names of lines and bars, each with the current one.
+    /// Other spellings of the names of lines and bars, each with the one that is drawn.
     pub aliases: Vec<(String, String)>,
     /// The names that the user has given. The legend keeps them whole.
     pub given_names: Vec<String>,

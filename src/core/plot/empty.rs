@@ -11,7 +11,7 @@ pub(super) enum Missing {
     Durations,
     Successes,
     Outcomes,
-    /// An earlier version has saved the runs, without this measure.
+    /// The runs were saved without this measure.
     SavedMeasure,
 }
 

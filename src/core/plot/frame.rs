@@ -187,7 +187,7 @@ pub(super) fn new_names(chart: &Chart, plot: &Plot) -> Result<Vec<(String, Strin
         let old = pair[..colon].trim();
         let new = pair[colon + 1..].trim();
 
-        let aliases = chart.aliases.iter().filter(|(earlier, _)| earlier == old);
+        let aliases = chart.aliases.iter().filter(|(alias, _)| alias == old);
         let drawn = Set::from_iter(aliases.map(|(_, current)| current.as_str()).chain([old]));
         names.extend(drawn.into_iter().map(|old| (old.to_string(), new.to_string())));
     }

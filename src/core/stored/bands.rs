@@ -6,15 +6,12 @@ use serde::de::{Error, IntoDeserializer};
 use serde::{Deserialize, Deserializer};
 
 #[derive(Deserialize)]
-#[serde(untagged)]
-enum StoredBand {
-    Current(Band),
-    /// Up to engine 10.
-    Labelled {
-        from: Time,
-        to: Option<Time>,
-        label: String,
-    },
+struct StoredBand {
+    from: Time,
+    to: Option<Time>,
+    label: String,
+    kind: Option<BandKind>,
+    target: Option<BandTarget>,
 }
 
 pub(crate) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Vec<Band>>, D::Error> {
@@ -22,11 +19,10 @@ pub(crate) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<
     stored.map(|bands| bands.into_iter().map(convert_band).collect()).transpose()
 }
 
-fn convert_band<E: Error>(stored: StoredBand) -> Result<Band, E> {
-    let (from, to, label) = match stored {
-        StoredBand::Current(band) => return Ok(band),
-        StoredBand::Labelled { from, to, label } => (from, to, label),
-    };
+fn convert_band<E: Error>(StoredBand { from, to, label, kind, target }: StoredBand) -> Result<Band, E> {
+    if let Some((kind, target)) = kind.zip(target) {
+        return Ok(Band { from, to, label, kind, target });
+    }
 
     // The first word of such a label is the serialized name of its kind.
     let (word, details) = label.split_once(' ').unwrap_or((&label, ""));

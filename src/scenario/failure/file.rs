@@ -15,18 +15,14 @@ use crate::file::secrets::{PLACEHOLDER, Secret};
 use crate::file::withheld::Withheld;
 use crate::file::{Matrix, Scenario, read_text, shipped};
 use crate::models::{Models, Registry};
-use crate::page::{of_case, whole};
-use crate::runner::{Finished, Observe, Runner, check_plan, reason};
+use crate::runner::{Finished, Runner, reason};
+use crate::short_forms::with_short_keys;
 use crate::stored::{self, Values};
-use crate::trust::{Boundary, Refusal, Resource};
-use anyhow::{Context, Result, anyhow, bail};
-use netsplit::check::shrink::{Case, Failure};
+use crate::trust::Resource;
+use anyhow::{Result, anyhow, bail, ensure};
+use netsplit::check::shrink::Case;
 use netsplit::fault::FaultPlan;
-use netsplit::internal::experiment::{Faults, Trial};
-use netsplit::internal::judge::{CheckKind, Checked, first_violated};
-use netsplit::internal::{convert_case, convert_plan};
-use netsplit::simulation::page::Run;
-use netsplit::simulation::time::Time;
+use netsplit::internal::judge::Checked;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::cell::RefCell;
@@ -44,21 +40,21 @@ const REASON_WITH_SECRETS: &str = "the reason is not saved, because the scenario
 pub struct FailureFile {
     format: String,
     version: u64,
-    engine: u32,
+    pub(super) engine: u32,
     /// The name of the scenario.
     pub scenario: String,
     /// The text of the scenario.
-    text: String,
+    pub(super) text: String,
     #[serde(default, skip_serializing_if = "Values::is_empty")]
     values: Values,
     matrix: Option<Matrix>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    programs: Option<Executables>,
+    pub(super) programs: Option<Executables>,
     /// The source of each placeholder.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    secrets: Vec<Secret>,
+    pub(super) secrets: Vec<Secret>,
     #[serde(default, skip_serializing_if = "SecretFiles::is_empty")]
-    secret_files: SecretFiles,
+    pub(super) secret_files: SecretFiles,
     /// The directory of the scenario, if it is not where the file names it.
     #[serde(skip)]
     elsewhere: Option<PathBuf>,
@@ -78,9 +74,9 @@ pub struct FailureFile {
 #[serde(deny_unknown_fields)]
 pub struct SavedCase {
     /// The lines of the case.
-    case: Vec<String>,
+    pub(super) case: Vec<String>,
     pub digest: String,
-    violation: SavedViolation,
+    pub(super) violation: SavedViolation,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -94,7 +90,7 @@ pub struct SavedViolation {
 }
 
 impl SavedViolation {
-    fn of(check: &Checked) -> SavedViolation {
+    pub(super) fn of(check: &Checked) -> SavedViolation {
         SavedViolation {
             check: check.name.clone(),
             when: check.when.to_string(),
@@ -108,9 +104,10 @@ impl FailureFile {
     /// Describes a run, without its violations.
     fn new(runner: &Runner, seed: u64, plan: FaultPlan, digest: &str) -> FailureFile {
         let scenario = &runner.scenario;
-        let (text, matrix) = match scenario.has_secret_table() {
-            true => (scenario.text.to_string(), None),
-            false => (scenario.text_with_requests(str::to_string), scenario.matrix.clone()),
+        let (text, matrix) = if scenario.has_secret_table() {
+            (scenario.text.to_string(), None)
+        } else {
+            (scenario.text_with_requests(str::to_string), scenario.matrix.clone())
         };
         FailureFile {
             format: FORMAT.to_string(),
@@ -165,10 +162,8 @@ impl FailureFile {
     }
 
     /// Takes the values of secrets out, and names their files.
-    pub(super) fn without_secrets(
-        mut self,
-        Runner { scenario, withheld, .. }: &Runner,
-    ) -> Result<FailureFile> {
+    pub(super) fn without_secrets(mut self, runner: &Runner) -> Result<FailureFile> {
+        let Runner { scenario, withheld, .. } = runner;
         let mut redaction = Redaction::new(withheld);
         if !withheld.is_empty() {
             self.text = redaction.scenario(&self.text)?;
@@ -193,7 +188,7 @@ impl FailureFile {
     }
 
     /// Puts the values of secrets back.
-    fn restore(&mut self, restoration: &Restoration) -> Result<()> {
+    pub(super) fn restore(&mut self, restoration: &Restoration) -> Result<()> {
         self.text = restoration.scenario(&self.text)?;
         self.change_lines(|line| restoration.line(line));
         self.programs.iter_mut().for_each(|programs| programs.rename(|name| restoration.line(name)));
@@ -237,12 +232,12 @@ impl FailureFile {
         };
         let whole = scenario.text.to_string();
         let redacted = Redaction::new(&Withheld::of(scenario, reads)).scenario(&whole).ok();
-        // Earlier releases have embedded more.
+        // A file can contain values that are withheld today.
         redacted.iter().chain([&whole]).any(|text| programs(text) == programs(&self.text))
     }
 
     /// Returns the files and variables that have its secrets.
-    fn sources(&self, directory: &Path) -> BTreeSet<Resource> {
+    pub(super) fn sources(&self, directory: &Path) -> BTreeSet<Resource> {
         let files = self.secret_files.paths(directory).into_iter().map(Resource::File);
         self.secrets.iter().filter_map(|secret| secret.source(directory)).chain(files).collect()
     }
@@ -264,27 +259,27 @@ impl FailureFile {
     }
 
     /// States in its scenario the values whose defaults have changed since it was saved.
-    fn keep_values(&mut self, models: &Models) -> Result<()> {
-        if self.values.is_empty() {
-            return Ok(());
-        }
-        let (scenario, _) = self.scenario(models, &[])?;
-        let today = Values::of(&*models.of(&scenario)?, &scenario);
-        self.text = self.values.state_changed(&self.text, &today)?;
+    pub(super) fn keep_values(&mut self, models: &Models) -> Result<()> {
+        let scenario = self.scenario(&[])?;
+        let model = models.of(&scenario)?;
+
+        let values = if self.values.is_empty() {
+            Values::in_engine(self.engine, &*model, &|defaults| {
+                with_short_keys(models, defaults, &|settings| self.scenario(settings))
+            })?
+        } else {
+            self.values.clone()
+        };
+        self.text = values.state_changed(&self.text, &Values::of(&*model, &scenario))?;
         Ok(())
     }
 
-    /// Parses the scenario, and lists what its nodes would read.
-    fn scenario(&self, models: &Models, settings: &[Setting]) -> Result<(Scenario, BTreeSet<Resource>)> {
-        self.scenario_in(self.directory(), models, settings)
+    /// Returns its scenario after `settings`.
+    pub(super) fn scenario(&self, settings: &[Setting]) -> Result<Scenario> {
+        self.scenario_in(self.directory(), settings)
     }
 
-    fn scenario_in(
-        &self,
-        directory: &Path,
-        models: &Models,
-        settings: &[Setting],
-    ) -> Result<(Scenario, BTreeSet<Resource>)> {
+    fn scenario_in(&self, directory: &Path, settings: &[Setting]) -> Result<Scenario> {
         let table_files = RefCell::new(Vec::new());
         let table = |named: &str, what: &str| {
             table_files.borrow_mut().push(shipped::table(directory, named));
@@ -305,9 +300,7 @@ impl FailureFile {
         scenario.directory = directory.into();
         scenario.saved_images =
             self.programs.as_ref().map(|programs| programs.images.clone()).unwrap_or_default();
-
-        let reads = models.of(&scenario)?.reads(&scenario)?;
-        Ok((scenario, reads))
+        Ok(scenario)
     }
 
     /// Returns the name to save it under. `read` returns the text of the file that has a name already.
@@ -362,18 +355,23 @@ impl FailureFile {
     /// Lists what [its text](Self::scenario_text) would read as a scenario, in its old directory or in the current one. That is more
     /// than a replay reads. Returns `None` if it runs in neither, as without its programs.
     pub fn reads_as_scenario(&self, models: &Models) -> Option<BTreeSet<Resource>> {
-        let reads_in = |directory: &Path| {
-            let (mut scenario, mut reads) = self.scenario_in(directory, models, &[]).ok()?;
-            let mut names = attachable(&scenario.content.nodes, &scenario.content.files, directory);
-            names.extend(scenario.matrix_name().map(str::to_string));
-            names.extend(scenario.plots.named_files()?);
+        let directories = [self.directory(), Path::new("")];
+        let reads = directories.into_iter().filter_map(|directory| self.reads_in(directory, models));
+        reads.reduce(|all, more| &all | &more)
+    }
 
-            let files = names.iter().flat_map(|name| directory.join(name).canonicalize());
-            reads.extend(files.filter(|file| file.is_file()).map(Resource::File));
-            reads.extend(self.sources(directory));
-            Some(reads)
-        };
-        [self.directory(), Path::new("")].into_iter().filter_map(reads_in).reduce(|all, more| &all | &more)
+    fn reads_in(&self, directory: &Path, models: &Models) -> Option<BTreeSet<Resource>> {
+        let mut scenario = self.scenario_in(directory, &[]).ok()?;
+        let mut reads = reads_of(models, &scenario).ok()?;
+
+        let mut names = attachable(&scenario.content.nodes, &scenario.content.files, directory);
+        names.extend(scenario.matrix_name().map(str::to_string));
+        names.extend(scenario.plots.named_files()?);
+
+        let files = names.iter().flat_map(|name| directory.join(name).canonicalize());
+        reads.extend(files.filter(|file| file.is_file()).map(Resource::File));
+        reads.extend(self.sources(directory));
+        Some(reads)
     }
 
     /// Returns the violation that a replay shows.
@@ -382,35 +380,34 @@ impl FailureFile {
     }
 
     /// Parses the text of the file called `name`.
-    fn parse(name: &str, text: &str) -> Result<FailureFile> {
+    pub(super) fn parse(name: &str, text: &str) -> Result<FailureFile> {
         const EXPECTED: &str = "expected a failure file, as saved by `netsplit run` or `netsplit sweep`";
-        let place = |line: usize| format!("{name}:{line}");
         let json: serde_json::Value = serde_json::from_str(text).map_err(|error| {
             let problem = if error.is_eof() { "the file is truncated" } else { "the file is not valid JSON" };
-            anyhow!("{}: {problem}; {EXPECTED}", place(error.line().max(1)))
+            anyhow!("{name}:{}: {problem}; {EXPECTED}", error.line().max(1))
         })?;
-        if json.get("format").and_then(|format| format.as_str()) != Some(FORMAT) {
-            bail!("{}: {EXPECTED}", place(1));
-        }
-        match json.get("version").and_then(serde_json::Value::as_u64) {
+        ensure!(json["format"] == FORMAT, "{name}:1: {EXPECTED}");
+
+        match json["version"].as_u64() {
             Some(stored::FIRST_FAILURE_VERSION..=VERSION) => {}
             Some(later) if later > VERSION => {
-                bail!(
-                    "{}: a later netsplit saved this file, in version {later}; upgrade to read it",
-                    place(1)
-                )
+                bail!("{name}:1: a later netsplit saved this file, in version {later}; upgrade to read it")
             }
-            Some(other) => bail!("{}: unsupported version {other}; expected version {VERSION}", place(1)),
-            None => bail!("{}: missing key \"version\"; {EXPECTED}", place(1)),
+            Some(other) => bail!("{name}:1: unsupported version {other}; expected version {VERSION}"),
+            None => bail!("{name}:1: missing key \"version\"; {EXPECTED}"),
         }
 
-        let parsed =
-            serde_json::from_value(json).map_err(|error| anyhow!("{}: {error}; {EXPECTED}", place(1)));
-        let mut file: FailureFile = parsed?;
+        let mut file =
+            FailureFile::deserialize(json).map_err(|error| anyhow!("{name}:1: {error}; {EXPECTED}"))?;
         file.text = stored::convert_text(&file.text, file.engine);
         file.elsewhere = file.secret_files.elsewhere(file.directory());
         Ok(file)
     }
+}
+
+/// Lists what the nodes of a scenario would read.
+pub(super) fn reads_of(models: &Models, scenario: &Scenario) -> Result<BTreeSet<Resource>> {
+    models.of(scenario)?.reads(scenario)
 }
 
 /// Returns the files and variables that a failure file of a scenario may name in place of their content. Its nodes get `reads`.
@@ -431,229 +428,4 @@ pub fn is_failure(path: &Path) -> bool {
         path.is_file() && File::open(path).and_then(|file| file.take(4096).read_to_end(&mut start)).is_ok();
     let start = String::from_utf8_lossy(&start);
     is_read && start.trim_start().starts_with('{') && start.contains(&format!("\"{FORMAT}\""))
-}
-
-/// Fails unless the user lets a failure file read these files and variables.
-pub type Consent<'a> = &'a dyn Fn(&FailureFile, &[Resource]) -> Result<()>;
-
-/// A failure file with its parsed scenario, ready to run.
-pub struct Saved {
-    pub name: String,
-    pub file: FailureFile,
-    pub runner: Runner,
-    /// The shrunk case.
-    pub case: Option<Case>,
-}
-
-impl Saved {
-    pub fn read(models: &Models, path: &Path, consent: Consent<'_>) -> Result<Saved> {
-        Saved::parse(models, path.display().to_string(), &read_text(path, "the failure file")?, consent)
-    }
-
-    /// Parses the text of the file called `name`.
-    fn parse(models: &Models, name: String, text: &str, consent: Consent<'_>) -> Result<Saved> {
-        let mut file = FailureFile::parse(&name, text)?;
-        let origin = file.programs.as_ref().and_then(Executables::other_architecture);
-        let inner = || {
-            origin.as_ref().map_or(format!("{name}, in its scenario"), |origin| format!("{name} {origin}"))
-        };
-
-        let stored = file.clone();
-        let mut boundary = Boundary::default();
-        let mut admit = |reads: BTreeSet<Resource>| -> Result<()> {
-            if let Err(Refusal::Outside(outside)) = boundary.check(&reads) {
-                consent(&stored, &outside).with_context(|| name.clone())?;
-                boundary.granted.extend(outside);
-            }
-            Ok(())
-        };
-        let mut restoration = Restoration::default();
-        if !file.secrets.is_empty() || !file.secret_files.is_empty() {
-            // The user gets one list, unless the values change what the nodes read.
-            let reads = file.scenario(models, &[]).map(|(_, reads)| reads).unwrap_or_default();
-            admit(&reads | &file.sources(file.directory()))?;
-            restoration = Restoration::read(&file.secrets, file.directory()).with_context(inner)?;
-            file.restore(&restoration).with_context(inner)?;
-        }
-        file.keep_values(models).with_context(inner)?;
-        let (mut scenario, reads) = file.scenario(models, &[]).with_context(inner)?;
-        admit(reads)?;
-        scenario.boundary = Some(boundary);
-        scenario.read_secrets(&[]);
-        scenario.secrets.extend(restoration.values_anywhere(&stored.text));
-        scenario.restored = restoration.values();
-        scenario.stored_text.clone_from(&stored.text);
-
-        let lines = file.shrunk.as_ref().map(|shrunk| shrunk.case.join("\n"));
-        let runner = Runner::new(models, scenario).with_context(inner)?;
-        // Reports on programs print cases with the names of nodes.
-        let parse = |lines: String| {
-            lines.parse::<Case>().or_else(|_| crate::names::with_ids(&lines, &runner.names).parse())
-        };
-        let case = lines.map(parse).transpose().with_context(|| format!("{name}, in its shrunk case"))?;
-        let case = case.map(|case| convert_case(&case, file.engine));
-        file.plan = convert_plan(&file.plan, file.engine);
-
-        runner.model.check_saved(&runner.scenario)?;
-        check_plan(&file.plan, (runner.experiment.scenario)(file.seed).world())?;
-        Ok(Saved { name, file, runner, case })
-    }
-
-    /// Describes the violation in the run of a seed, as if it had been saved.
-    pub fn of_seed(runner: Runner, seed: u64, finished: &Finished) -> Option<Saved> {
-        let file = FailureFile::of_seed(&runner, seed, finished, finished.violated()?);
-        Some(Saved { name: runner.scenario.file.clone(), file, runner, case: None })
-    }
-
-    /// Returns its scenario after `settings`, with its seed. The nodes can read no more than the user has allowed.
-    pub fn scenario(&self, models: &Models, settings: &[Setting], warn: &dyn Fn(&str)) -> Result<Scenario> {
-        let (mut scenario, _) = self.file.scenario(models, settings)?;
-        scenario.file = format!("{}, in its scenario", self.name);
-        scenario.boundary.clone_from(&self.runner.scenario.boundary);
-        scenario.secrets.clone_from(&self.runner.scenario.secrets);
-        scenario.restored.clone_from(&self.runner.scenario.restored);
-        scenario.stored_text.clone_from(&self.runner.scenario.stored_text);
-        // Figures can name files, which consent does not cover.
-        if scenario.plots.remove_readers_of_files() {
-            warn(
-                "the plots of a failure file cannot read reference curves, so those that do are left out; --plot can",
-            );
-        }
-
-        if !scenario.text.is_key_set(&["seed"]) {
-            scenario.content.seed = self.file.seed;
-        }
-        Ok(scenario)
-    }
-
-    /// Returns the shrunk case, or else the whole run as a case.
-    pub fn case(&self) -> Case {
-        self.case.clone().unwrap_or_else(|| Case::new(self.file.seed, &self.file.plan, &[]))
-    }
-
-    /// Returns the trial of the shrunk case, or else of the whole run.
-    pub fn trial(&self) -> Trial<'_> {
-        let faults = self.case.as_ref().map_or(Faults::Plan(&self.file.plan), Faults::Case);
-        Trial { faults, ..Trial::of(self.file.seed) }
-    }
-
-    /// Returns the name of the check that the shrunk case violates.
-    pub fn check(&self) -> Option<&str> {
-        self.file.shrunk.as_ref().map(|shrunk| shrunk.violation.check.as_str())
-    }
-
-    /// Returns whether another engine has saved it, whose digests may differ.
-    pub fn has_other_engine(&self) -> bool {
-        self.file.engine != netsplit::ENGINE
-    }
-
-    /// Warns if the file comes from another engine or architecture.
-    pub fn warn_of_origin(&self, warn: &dyn Fn(&str)) {
-        let (name, saved, now) = (&self.name, self.file.engine, netsplit::ENGINE);
-        if saved != now {
-            warn(&format!("{name} was saved by engine {saved}, this is engine {now}; runs may differ"));
-        }
-        if let Some(origin) = self.file.programs.as_ref().and_then(Executables::other_architecture) {
-            warn(&format!("{name} {origin}"));
-        }
-    }
-
-    /// Runs the shrunk case, or else the whole run.
-    ///
-    /// If the case does not fail and some of its edits are stale, tries again with these edits moved to where their
-    /// messages are now.
-    pub fn run(&mut self, warn: &dyn Fn(&str)) -> Result<Finished> {
-        self.warn_of_origin(warn);
-        let run = |case: Option<&Case>| {
-            let faults = case.map_or(Faults::Plan(&self.file.plan), Faults::Case);
-            let observe = Observe { heard: case.is_some(), ..Observe::STORY };
-            let finished = self.runner.run(&Trial { faults, ..Trial::of(self.file.seed) }, &observe);
-            finished.with_context(|| format!("{}, in its scenario", self.name))
-        };
-        let mut finished = run(self.case.as_ref())?;
-        if self.file.violation().is_some_and(|violation| violation.when == CheckKind::Faults.word()) {
-            return Ok(finished.with_inert_faults());
-        }
-        let Some(case) = &self.case else { return Ok(finished) };
-        let moved = finished.heard.follow(case, &finished.stale);
-        if let Some(moved) = moved.filter(|_| self.violated(&finished).is_none()) {
-            let again = run(Some(&moved))?;
-            if self.violated(&again).is_some() {
-                (finished, self.case) = (again, Some(moved));
-            }
-        }
-        Ok(finished)
-    }
-
-    /// Returns the runs for its page: the shrunk run, if there is one, and the whole run, if a seed led to the failure.
-    pub fn runs(&self, shrunk: Option<(&Case, &Failure)>, warn: &dyn Fn(&str)) -> Result<Vec<Run>> {
-        let Saved { file, runner, .. } = self;
-        let shrunk = shrunk.map(|(case, failure)| of_case(runner, case, failure));
-        let mut runs: Vec<_> = shrunk.transpose()?.into_iter().collect();
-        if !file.violations.is_empty() || runs.is_empty() {
-            let trial = Trial { faults: Faults::Plan(&file.plan), ..Trial::of(file.seed) };
-            runs.push(whole(runner, &runner.run(&trial, &Observe::PAGE)?, file.seed, String::new(), warn)?);
-        }
-        Ok(runs)
-    }
-
-    /// Returns the check of the saved failure, if `finished` violates it too.
-    pub fn violated<'f>(&self, finished: &'f Finished) -> Option<&'f Checked> {
-        match &self.file.shrunk {
-            Some(shrunk) => finished.violation_of(&shrunk.violation.check),
-            None => {
-                let was_violated =
-                    |check: &&Checked| self.file.violations.iter().any(|old| old.check == check.name);
-                first_violated(finished.checks.iter().filter(was_violated))
-                    .filter(|it| it.when != CheckKind::Faults)
-            }
-        }
-    }
-
-    /// Says how the saved programs and violations compare with those of `finished`, and returns whether all violations are
-    /// reproduced.
-    pub fn compare(&self, finished: &Finished, say: &dyn Fn(&str)) -> bool {
-        if let Some(now) = self.runner.model.executables(&self.runner.scenario) {
-            let differences = self.file.programs.clone().unwrap_or_default().differences(&now);
-            differences.iter().for_each(|difference| say(&format!("  differs  {difference}")));
-        }
-        for difference in self.file.secret_files.differences(self.file.directory()) {
-            say(&format!("  differs  {difference}"));
-        }
-        for edit in &finished.stale {
-            say(&format!("  stale    {edit}: the message does not exist any more, or is lost anyway"));
-        }
-        let shrunk = self.file.shrunk.as_ref().map(|shrunk| &shrunk.violation);
-        let mut all = true;
-        for saved in shrunk.into_iter().chain(self.file.violations.iter().filter(|_| shrunk.is_none())) {
-            let SavedViolation { check, when, reason: was, at } = saved;
-            let now = finished.violation_of(check);
-            // A shrunk case may fail at another time.
-            let is_same = now.is_some_and(|now| shrunk.is_some() || SavedViolation::of(now).at == *at);
-            all &= is_same;
-            let (word, now) = match (now, finished.violated()) {
-                (Some(now), _) if reason(now) != *was => ("differs", format!("; now {}", reason(now))),
-                (Some(now), _) => ("differs", format!("; now at {}", SavedViolation::of(now).at)),
-                (None, Some(other)) => ("differs", format!("; now {}: {}", other.name, reason(other))),
-                (None, None) => match finished.checks.iter().find(|now| now.name == *check) {
-                    Some(now) if finished.inconclusive(now).is_some() => {
-                        ("differs", format!("; now inconclusive: {}", finished.reason(now)))
-                    }
-                    _ => ("fixed", String::new()),
-                },
-            };
-            say(&match is_same {
-                true => format!("  same     violated  {when}: {check}"),
-                false => format!("  {word:<8} {when}: {check} (was violated: {was}){now}"),
-            });
-        }
-        all
-    }
-}
-
-/// Checks the text of a failure file, and handles the events at the start of its run.
-pub fn check(models: &Models, text: &str, consent: Consent<'_>) -> Result<()> {
-    let saved = Saved::parse(models, "failure.json".to_string(), text, consent)?;
-    let trial = Trial { limit: Time::ZERO, ..saved.trial() };
-    saved.runner.run(&trial, &Observe::METRICS).map(drop)
 }

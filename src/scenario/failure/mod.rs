@@ -2,12 +2,15 @@
 
 pub mod file;
 mod redaction;
+mod saved;
 mod secret_files;
+
+pub use saved::{Saved, check};
 
 use crate::page::of_case;
 use crate::runner::{Finished, Observe, Runner};
 use anyhow::Result;
-use file::{FailureFile, Saved};
+use file::FailureFile;
 use netsplit::check::Way;
 use netsplit::check::shrink::{Case, Failure};
 use netsplit::internal::experiment::Trial;

@@ -146,7 +146,7 @@ impl Scenario {
         self.error(place.unwrap_or(0..0), problem)
     }
 
-    /// Refuses a key that has no effect on the model. Failure files may have it: earlier versions saved them so.
+    /// Refuses a key that has no effect on the model. A stored scenario must open, so it may have one.
     pub fn refuse(&self, path: &[&str], problem: &str) -> Result<()> {
         if self.inputs.is_empty() || self.text.get(path).is_none() {
             return Ok(());

@@ -33,6 +33,8 @@ enum Source {
     Flag(&'static str),
     /// The place of a key in a set of settings, which a variable has chosen.
     File(String),
+    /// It takes the place of a default, so it yields to the file and to other settings.
+    Default,
 }
 
 impl Setting {
@@ -42,6 +44,15 @@ impl Setting {
 
     pub(crate) fn of_file(place: String, text: String) -> Setting {
         Setting { source: Source::File(place), text, models: None }
+    }
+
+    #[cfg(feature = "plot")]
+    pub(crate) fn of_default(text: &str) -> Setting {
+        Setting { source: Source::Default, text: text.to_string(), models: None }
+    }
+
+    pub(crate) fn is_default(&self) -> bool {
+        self.source == Source::Default
     }
 
     /// Returns the setting for a scenario of one of `models`.
@@ -64,6 +75,7 @@ impl Setting {
         match &self.source {
             Source::Flag(flag) => format!("{flag} {}", self.text),
             Source::File(place) => place.clone(),
+            Source::Default => format!("the default {}", self.text),
         }
     }
 

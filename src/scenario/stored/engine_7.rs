@@ -10,15 +10,13 @@ pub(super) fn convert(text: &str) -> String {
     let text = with_sides(text);
     let Ok(mut document) = Document::parse("", &text) else { return text };
     let value = |path: &[&str]| document.get(path).and_then(Node::as_str);
-    let parameter = |name| value(&["parameters", name]);
-    let setting = match value(&["model"]) {
-        Some("kafka-transactions") if parameter("transaction_timeout").is_none() => "transaction_timeout=60s",
-        Some("rabbitmq") if parameter("message_ttl").is_some_and(is_zero) => "message_ttl=3650d",
-        _ => return text,
-    };
+    let has_no_ttl = value(&["parameters", "message_ttl"]).is_some_and(is_zero);
+    if value(&["model"]) != Some("rabbitmq") || !has_no_ttl {
+        return text;
+    }
 
     // An invalid scenario is reported when it is parsed.
-    _ = document.set(&Setting::new("--set", setting), &[]);
+    _ = document.set(&Setting::new("--set", "message_ttl=3650d"), &[]);
     document.to_string()
 }
 
@@ -61,7 +59,6 @@ mod tests {
 
     #[test]
     fn parameters_keep_their_meaning() {
-        assert!(convert("model = 'kafka-transactions'\n").contains("transaction_timeout = \"60s\""));
         assert!(convert("model = 'rabbitmq'\nparameters.message_ttl = '0ms'\n").contains("\"3650d\""));
 
         let unchanged = "model = 'rabbitmq'\nparameters.message_ttl = '1s'\n";

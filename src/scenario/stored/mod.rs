@@ -1,5 +1,6 @@
 //! Scenarios as failure files and saved sweeps contain them. Those of earlier releases are converted when they are read.
 
+mod defaults;
 mod engine_7;
 mod source;
 mod values;

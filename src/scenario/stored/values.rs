@@ -3,11 +3,10 @@
 //! They are stored beside its text, because a stated value does not behave like a default: a timer stops following the delays,
 //! and the search respects a delay. So only a value that would be another one today is written into the scenario.
 
-use crate::file::time_scale::span_of;
 use crate::file::{Document, Node, Scenario};
+use crate::following::deadline;
 use crate::models::AnyModel;
 use anyhow::Result;
-use netsplit::observe::metrics::Metrics;
 use netsplit::simulation::time::{Duration, format_span};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -42,9 +41,10 @@ impl Values {
         if let Some(window) = content.availability_window {
             values.insert("availability_window", format_span(window));
         }
-        match content.deadline.unwrap_or_else(|| values.default_deadline()) {
-            Duration::MAX => values.insert("deadline", "none"),
-            deadline => values.insert("deadline", format_span(deadline)),
+        match deadline(model, scenario) {
+            Some(Duration::MAX) => values.insert("deadline", "none"),
+            Some(deadline) => values.insert("deadline", format_span(deadline)),
+            None => {}
         }
         values
     }
@@ -53,13 +53,6 @@ impl Values {
         if let Ok(value) = toml::Value::try_from(value) {
             self.0.insert(key.to_string(), value.to_string());
         }
-    }
-
-    /// The timeout of an attempt extends the default.
-    fn default_deadline(&self) -> Duration {
-        let client = self.0.get("parameters.client").and_then(|client| client.parse::<toml::Value>().ok());
-        let timeout = client.and_then(|client| span_of(client.get("timeout")?));
-        Metrics::default().deadlines().shortest.max(timeout.unwrap_or_default())
     }
 
     /// Returns whether there are none, as in the files of releases that stored none.

@@ -6,9 +6,7 @@ mod hints;
 use crate::Exit;
 use crate::arguments::Jobs;
 use crate::results::junit;
-use crate::system::terminal::{
-    has_lost_output, program, quoted, quoted_path, report, runs_bar, say, say_aside,
-};
+use crate::system::terminal::{has_lost_output, note, program, quoted, quoted_path, report, say, say_aside};
 use crate::system::{interrupt, progress};
 use anyhow::{Context, Result, bail};
 use formats::Format;
@@ -101,7 +99,7 @@ pub(crate) fn grade(models: &Models, options: Options) -> Result<Exit> {
     if options.hint.is_some() {
         bail!("--hint: expected the directory of one program, such as {}", submissions[0].display());
     }
-    notes.iter().for_each(|note| say_aside(&format!("note: {note}")));
+    notes.iter().for_each(|remark| note(remark));
     let share = options.part.unwrap_or(Part::WHOLE).share(0..submissions.len() as u64);
     let (files, privacy) = options.files(&submissions)?;
     rows(models, &options, files, privacy, &submissions[share.start as usize..share.end as usize])
@@ -111,7 +109,7 @@ pub(crate) fn grade(models: &Models, options: Options) -> Result<Exit> {
 fn find_program(submission: &Path) -> Result<PathBuf> {
     let program = submission::program(submission)?;
     if program != submission {
-        say_aside(&format!("note: the program of {} is in {}", submission.display(), program.display()));
+        note(&format!("the program of {} is in {}", submission.display(), program.display()));
     }
     Ok(program)
 }
@@ -129,12 +127,9 @@ fn rows(
     let class = Class { models, files, arguments, tick: &|| {}, goes_on: &interrupt::goes_on };
     let tests = class.tests()?;
     interrupt::listen();
-    let bar = runs_bar(test::runs(&tests) * submissions.len() as u64);
-    let class = Class { tick: &|| bar.inc(1), ..class };
-    let status = || format!("finished {} runs", bar.position());
-    let results =
-        progress::logged(status, || class.grade_each(submissions, &privacy, options.jobs.threads()));
-    bar.finish_and_clear();
+    let results = progress::counting(test::runs(&tests) * submissions.len() as u64, |tick| {
+        Class { tick, ..class }.grade_each(submissions, &privacy, options.jobs.threads())
+    });
     if interrupt::happened() {
         return Ok(Exit::Interrupted);
     }
@@ -198,8 +193,8 @@ fn one(models: &Models, options: &Options) -> Result<Exit> {
     }
     let place = Place::of(&find_program(&options.directory)?, privacy.boundary(&options.directory)?)?;
     if let Some(obstacle) = place.obstacle {
-        say_aside(&format!(
-            "note: the program runs in a temporary copy, since {obstacle}; failure files will not replay"
+        note(&format!(
+            "the program runs in a temporary copy, since {obstacle}; failure files will not replay"
         ));
     }
     let timeout = compiler::timeout()?;
@@ -207,11 +202,9 @@ fn one(models: &Models, options: &Options) -> Result<Exit> {
     command.extend(options.arguments.clone());
     let tests = test::read_within(models, &files, &command, &place.boundary)?;
     interrupt::listen();
-    let bar = runs_bar(test::runs(&tests));
-    let status = || format!("finished {} runs", bar.position());
-    let run = || test::run(&tests, options.jobs.threads(), &|| bar.inc(1), &interrupt::goes_on);
-    let ran = progress::logged(status, run);
-    bar.finish_and_clear();
+    let threads = options.jobs.threads();
+    let ran =
+        progress::counting(test::runs(&tests), |tick| test::run(&tests, threads, tick, &interrupt::goes_on));
     if interrupt::happened() {
         return Ok(Exit::Interrupted);
     }
@@ -269,7 +262,7 @@ impl Options {
             .collect();
         files.sort();
         for metadata in files.extract_if(.., |path| name(path).starts_with("._")) {
-            say_aside(&format!("note: skipped {}, which macOS adds to archives", metadata.display()));
+            note(&format!("skipped {}, which macOS adds to archives", metadata.display()));
         }
         if let Some(other) = files.iter().find(|path| !path.is_file()) {
             bail!("{}: expected a test, which is a regular file", other.display());

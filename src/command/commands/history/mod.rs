@@ -10,7 +10,7 @@ mod directory;
 
 use crate::Exit;
 use crate::system::output::PartialFile;
-use crate::system::terminal::{self, quoted_path, say, say_aside};
+use crate::system::terminal::{self, note, quoted_path, say, say_aside, warn};
 use crate::system::unfinished::leave;
 use crate::system::{foreign, interrupt, progress};
 use anyhow::{Result, anyhow, bail};
@@ -65,12 +65,11 @@ pub(crate) struct Options {
 }
 
 impl Options {
-    /// Checks the names of the data type, the consistency model and the figure.
+    /// Checks the names of the data type and the figure.
     fn check_names(&self) -> Result<()> {
         if let Some(spec) = self.spec.as_deref().filter(|spec| !SPECIFICATIONS.contains(spec)) {
             bail!("--spec: {}", unknown("data type", spec, SPECIFICATIONS));
         }
-        self.consistency.as_deref().map(Model::parse).transpose()?;
         if let Some(out) = &self.out
             && let Some(extension) =
                 out.extension().filter(|extension| !extension.eq_ignore_ascii_case("svg"))
@@ -108,7 +107,7 @@ pub(crate) fn history(options: &Options) -> Result<Exit> {
         bail!("{}: no client has an operation in this history, so there is nothing to check", path.display());
     }
     for warning in file.warnings() {
-        say_aside(&format!("warning: {}", place(warning)));
+        warn(&place(warning));
     }
     let spec = match &options.spec {
         Some(spec) => spec,
@@ -146,7 +145,7 @@ pub(crate) fn history(options: &Options) -> Result<Exit> {
     if let Verdict::Violated(witness) = &verdict
         && let Some(hint) = checked.hint(witness)
     {
-        say_aside(&format!("note: {hint}"));
+        note(&hint);
     }
     if matches!(verdict, Verdict::Holds) && !checked.has_observation() {
         let why = "unknown: no response shows the state, as a read does, so there is nothing to compare";
@@ -340,7 +339,7 @@ fn report_initial(options: &Options, model: Model, file: &RecordedHistory, initi
 
 fn warn_of_no_figure(options: &Options) {
     if let Some(out) = &options.out {
-        say_aside(&format!("warning: did not write {}, because there is no violation", out.display()));
+        warn(&format!("did not write {}, because there is no violation", out.display()));
     }
 }
 
@@ -361,10 +360,7 @@ fn check_svg(out: &Path) -> Result<()> {
 }
 
 fn write_svg(out: &Path, witness: &Witness) -> Result<()> {
-    let mut file = PartialFile::create(out)?;
-    let written = file.writer.write_all(witness.svg().as_bytes());
-    file.check(written)?;
-    file.finish()
+    PartialFile::create(out)?.finish_with(|writer| writer.write_all(witness.svg().as_bytes()))
 }
 
 /// Returns the verdict as JSON; `None` if it is unknown, without any progress to report.

@@ -1,15 +1,15 @@
 //! The sites of the built-in lessons, and of a single scenario.
 
 use super::site::{File, INDEX, Item, Lab, Run, Site};
-use crate::commands::exercises::{Listed, contents};
 use crate::commands::list::scenario_files;
-use crate::results::document::document;
+use crate::results::document::{document, escaped};
 use crate::results::lessons::Lesson;
 use crate::results::text::{Course, manual_files};
 use anyhow::Result;
-use netsplit_scenario::internal::file::shipped;
+use netsplit_scenario::internal::file::{Scenario, shipped};
 use netsplit_scenario::internal::models::Registry;
 use std::cell::RefCell;
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 /// Returns the site with all lessons, scenarios and exercises, and the manual.
@@ -22,8 +22,8 @@ pub(super) fn all(lab: &Lab<'_>) -> Site {
     let course = Course { contents: &contents, address: &address };
     for (file, text) in lab.models.lessons() {
         match file.strip_suffix(".md").filter(|name| !name.contains('/')) {
-            Some("README") => site.add_text(INDEX, course.page("README", &lab.linked(text)).0),
-            Some(name) => site.add_text(&format!("{name}.html"), course.page(name, &lab.linked(text)).0),
+            Some("README") => site.add_text(INDEX, course.page("README", &lab.linked(text))),
+            Some(name) => site.add_text(&format!("{name}.html"), course.page(name, &lab.linked(text))),
             None => site.add_text(file, *text),
         }
     }
@@ -100,17 +100,52 @@ fn named(file: &Path) -> (String, Run) {
     (stem(file), Run::Named(file.to_path_buf()))
 }
 
-/// Returns a list with a link to each scenario, as HTML.
+/// Returns the list of these scenarios by the topics of their models, and that of all exercises, as HTML.
 fn list(lab: &Lab<'_>, files: &[PathBuf]) -> String {
-    let listed = files.iter().map(|file| {
+    let mut topics: BTreeMap<(bool, usize, &str), String> = BTreeMap::new();
+    let mut random = String::new();
+    for file in files {
         let (name, run) = named(file);
         // Opening the scenario shows what is wrong with it.
         let scenario = lab.scenario(&run, &[]).ok();
-        let title = scenario.as_ref().map_or(name.clone(), |it| it.title().to_string());
-        let model = scenario.as_ref().map(|it| it.content.model.get_ref().clone()).unwrap_or_default();
-        Listed { name, model, title, tasks: scenario.map_or(0, |it| it.content.tasks.len()) }
-    });
-    contents(lab.models, &Vec::from_iter(listed), &|name| lab.address_of(name, INDEX))
+        let item = list_item(lab, &name, scenario.as_ref());
+        if name.ends_with("_nemesis") {
+            random += &item;
+            continue;
+        }
+
+        let topic = scenario.and_then(|it| lab.models.topic_of(it.content.model.get_ref()));
+        let (place, topic) = topic.unwrap_or((0, "Others"));
+        *topics.entry((topic == "Others", place, topic)).or_default() += &item;
+    }
+
+    let mut html = String::new();
+    for ((.., topic), items) in topics {
+        html += &format!("<h3>{topic}</h3>\n<ul>\n{items}</ul>\n");
+    }
+    if !random.is_empty() {
+        html += &format!("<details><summary>Under random faults</summary>\n<ul>\n{random}</ul></details>\n");
+    }
+    if !lab.models.zoo().is_empty() {
+        html += "<h2>Find the broken rule</h2>\n<p>Each of these protocols has one injected bug. Its page shows \
+                 the smallest run in which that matters.</p>\n<p>";
+        for number in 1..=lab.models.zoo().len() {
+            let address = lab.address_of(&exercise(number).0, INDEX);
+            html += &format!("<a href=\"{address}\">Bug&nbsp;{number}</a> \n");
+        }
+        html += "</p>\n";
+    }
+    html + &include_str!("handed_in.html").replace("{address}", &lab.address_of("NAME", INDEX))
+}
+
+fn list_item(lab: &Lab<'_>, name: &str, scenario: Option<&Scenario>) -> String {
+    let title = escaped(scenario.map_or(name, Scenario::title));
+    let tasks = match scenario.map_or(0, |it| it.content.tasks.len()) {
+        0 => String::new(),
+        1 => ", 1 task".to_string(),
+        tasks => format!(", {tasks} tasks"),
+    };
+    format!("<li><a href=\"{}\">{title}</a> <code>{name}</code>{tasks}\n", lab.address_of(name, INDEX))
 }
 
 fn stem(file: &Path) -> String {

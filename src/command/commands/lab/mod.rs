@@ -3,6 +3,7 @@
 //! A name becomes a [`Site`], the table of all pages and files. `server.rs` serves it, and `export.rs` writes it.
 
 mod built_in;
+mod exercises;
 mod export;
 mod own;
 mod playground;
@@ -15,7 +16,7 @@ use crate::consent::Consent;
 use crate::resolve::resolve;
 use crate::results::lessons::Lesson;
 use crate::settings::Settings;
-use crate::system::terminal::say_aside;
+use crate::system::terminal::note;
 use anyhow::{Context, Result, anyhow};
 use netsplit_scenario::Models;
 use netsplit_scenario::internal::did_you_mean::unknown;
@@ -56,9 +57,7 @@ pub(crate) fn lab(models: &Models, options: &Options) -> Result<Exit> {
         has_playground: options.playground,
     };
     if lab.is_static && options.scenario.is_none() {
-        say_aside(
-            "note: all built-in lessons take minutes and hundreds of megabytes; `lab NAME --out DIR` writes one",
-        );
+        note("all built-in lessons take minutes and hundreds of megabytes; `lab NAME --out DIR` writes one");
     }
 
     let site = || site_of(&lab, options.scenario.as_deref());

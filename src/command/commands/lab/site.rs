@@ -1,6 +1,6 @@
 //! The pages and files of a lab. Nothing else is served or exported.
 
-use crate::commands::exercises::{exercise, exercise_page};
+use super::exercises::{exercise, exercise_page};
 use crate::consent::Consent;
 use crate::resolve::{self, Rules};
 use crate::results::markdown::playground;

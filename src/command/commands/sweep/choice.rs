@@ -1,7 +1,7 @@
 //! Chooses the figures of a sweep that no flag describes.
 
 use super::plan::Plan;
-use crate::system::terminal::{is_new, say_aside};
+use crate::system::terminal::note_once;
 use netsplit::internal::figures;
 use netsplit::internal::figures::Key;
 use netsplit::plot::{Kind, Measure, Plot, PlotError};
@@ -30,9 +30,8 @@ pub(super) fn fit(plan: &Plan, scenario: &mut Scenario, keys: &[Key], has_figure
         else {
             return true;
         };
-        let note = format!("note: a figure of {} is left out: {why}", scenario.name);
-        if has_figures && is_new(&note) {
-            say_aside(&note);
+        if has_figures {
+            note_once(&format!("a figure of {} is left out: {why}", scenario.name));
         }
         false
     });

@@ -4,7 +4,7 @@ use super::row::FailedRun;
 use super::state::{Shared, SweepResults};
 use crate::inspection::{keep, say_logs};
 use crate::results::failure::{save, save_and_shrink};
-use crate::system::terminal::{program_name, report, say_aside, warn};
+use crate::system::terminal::{note, program_name, report, warn};
 use crate::system::{interrupt, progress};
 use anyhow::Result;
 use netsplit::check::shrink::Options as Search;
@@ -126,9 +126,7 @@ pub(super) fn inspect(shared: &Shared, prints_logs: bool) -> Result<()> {
     let main = shared.lock().rows.iter().find_map(|row| Some((row.runner, row.ranked().next()?.clone())));
     let Some((runner, FailedRun { found, .. })) = main else {
         if prints_logs {
-            say_aside(
-                "note: --logs: no seed has failed; `netsplit run --seed N --logs` prints the logs of any seed",
-            );
+            note("--logs: no seed has failed; `netsplit run --seed N --logs` prints the logs of any seed");
         }
         return Ok(());
     };

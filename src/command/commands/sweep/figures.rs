@@ -3,6 +3,7 @@
 use super::choice;
 use super::plan::Plan;
 use super::row::{Row, words_of};
+use super::values::counted;
 use crate::arguments::PlotOptions;
 use crate::results::undrawn::Undrawn;
 use crate::system::output::Directory;
@@ -148,7 +149,7 @@ fn undrawn(plan: &Plan, rows: &[Row], figures: &[Drawing]) -> Vec<Undrawn> {
     // `netsplit plot` itself asks for some figure.
     let lacks_all = plan.only_measures && figures.iter().all(|figure| figure.why_empty.is_some());
     let settings = Vec::from_iter(rows.iter().map(Row::shown_runs));
-    let counts = rows.iter().flat_map(|row| row.measured.counts.keys()).collect();
+    let counts = counted(rows);
     let explain = |figure: &Drawing| {
         Undrawn::of(figure, lacks_all || asked.contains(&figure.name), runner, &settings, &counts)
     };
@@ -168,7 +169,7 @@ fn blocking(plan: &Plan, rows: &[Row]) -> Option<(String, Plot)> {
 /// Says below a figure if runs are missing.
 fn marked_if_partial(plot: &Plot, plan: &Plan, rows: &[Row]) -> Plot {
     let finished: u64 = rows.iter().map(|row| row.tally.seeds).sum();
-    let planned = (plan.seeds.end - plan.seeds.start).saturating_mul(rows.len() as u64);
+    let planned = plan.runs(rows);
     if finished >= planned {
         return plot.clone();
     }

@@ -22,7 +22,7 @@ pub(crate) struct Measured {
     pub(crate) counts: BTreeMap<String, u64>,
     pub(crate) sent: u64,
     pub(crate) dropped: u64,
-    /// `None` if some of the runs were saved by an earlier version, which did not count this.
+    /// `None` if some of the runs were saved without it.
     #[serde(default)]
     pub(crate) received: Option<Received>,
 }

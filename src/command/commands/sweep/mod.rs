@@ -3,8 +3,10 @@
 //! Seeds run in parallel, and only their metrics are observed. The lowest failing seed of each check then runs again with
 //! its digest. The output is the same for any number of threads, and of [parts](part).
 
+mod blocks;
 mod cases;
 mod cell;
+mod checkpoint;
 mod choice;
 mod comparison;
 mod drawable;
@@ -12,7 +14,7 @@ mod failures;
 pub(crate) mod figures;
 mod idle;
 mod meanings;
-mod measured;
+pub(crate) mod measured;
 mod page;
 pub(crate) mod part;
 pub(crate) mod plan;
@@ -24,7 +26,6 @@ pub(crate) mod row;
 mod row_input;
 mod row_run;
 pub(crate) mod running;
-mod saved;
 pub(crate) mod state;
 mod summary;
 mod table;
@@ -38,7 +39,8 @@ use crate::system::interrupt;
 use crate::system::output::{Directory, say_written};
 use crate::system::progress::preparing;
 use crate::system::terminal::{has_lost_output, report, say};
-use anyhow::Result;
+use anyhow::{Result, ensure};
+use checkpoint::Checkpoint;
 use netsplit::check::seeds::Part;
 use netsplit::check::shrink::Options as Search;
 use netsplit::internal::driver::{Driver, FailFast, TimeLimit};
@@ -49,8 +51,7 @@ use page::SweepPage;
 use plan::Plan;
 use question::Question;
 use results::ReportOptions;
-use row::{Figures, Row};
-use saved::Saved;
+use row::Figures;
 use state::{Shared, SweepResults};
 use std::sync::OnceLock;
 use std::time::Duration;
@@ -77,80 +78,82 @@ pub(crate) struct Options {
 }
 
 pub(crate) fn sweep(models: &Models, mut options: Options) -> Result<Exit> {
-    let Options { plan, part, resume, time: limit, report, .. } = &mut options;
-    let mut plan = plan.with_all_sets(models)?;
-    // A sweep goes on with the timers that it began with, even if it would be refused today.
-    let earlier = if *resume { report.out.as_deref().and_then(Header::any_in) } else { None };
-    if let Some(earlier) = &earlier {
-        plan.input.rules = earlier.sweep.command.rules;
-        plan.input.is_saved = true;
+    let plan = options.plan.with_all_sets(models)?;
+    let time = options.time.map(|limit| TimeLimit::start(limit, !options.report.shrink.no_shrink));
+    let results = interrupt::prepare_within(time, || preparing(|| prepare(models, plan, &options)))?;
+
+    let question;
+    if options.report.out.is_none() && results.plan.only_measures {
+        question = Question::open(&results, &options.report.plots.plot, options.time)?;
+        options.report.out = Some(question.directory.clone());
     }
-    let time = limit.map(|limit| TimeLimit::start(limit, !report.shrink.no_shrink));
-    let figures = match part {
-        _ if report.out.is_none() && !plan.only_measures => Figures::None,
+    run(&options, results, time)
+}
+
+/// Prepares the rows of a plan, and refuses those that would waste their runs.
+fn prepare(models: &Models, mut plan: Plan, options: &Options) -> Result<SweepResults> {
+    let ReportOptions { out, plots, .. } = &options.report;
+    let figures = match options.part {
+        _ if out.is_none() && !plan.only_measures => Figures::None,
         None => Figures::Now,
         Some(_) => Figures::Later,
     };
-    let rows = || -> Result<_> {
-        let mut rows = plan.rows(models, figures, &report.plots)?;
-        if let Some(earlier) = &earlier
-            && earlier.is_changed_by_release(&Header::new(&plan, &rows, earlier.part())?)
-        {
-            plan = plan.as_saved(earlier);
-            rows = plan.rows(models, figures, &report.plots)?;
-        }
 
-        idle::check(&plan, &rows)?;
-        if figures == Figures::Now {
-            drawable::check(&plan, &rows)?;
-        }
-        Ok(rows)
-    };
-    let rows = interrupt::prepare_within(time, || preparing(rows))?;
-
-    let question;
-    if report.out.is_none() && plan.only_measures {
-        question = Question::open(&plan, &rows, &report.plots.plot, *limit)?;
-        report.out = Some(question.directory.clone());
+    // A sweep goes on with the timers and defaults that it began with, even if it would be refused today.
+    let begun = if options.resume { out.as_deref().and_then(Header::any_in) } else { None };
+    if let Some(begun) = &begun {
+        plan.input.rules = begun.sweep.command.rules;
+        plan.input.is_saved = true;
     }
-    run(&options, &plan, rows, time)
+    let mut results = SweepResults::new(models, plan, figures, plots)?;
+    if let Some(mut begun) = begun
+        && let Some(plan) = begun.plan_of_release(models, &results)?
+    {
+        results = SweepResults::new(models, plan, figures, plots)?;
+    }
+
+    idle::check(&results.plan, &results.rows)?;
+    if figures == Figures::Now {
+        drawable::check(&results.plan, &results.rows)?;
+    }
+    Ok(results)
 }
 
-/// Runs the prepared rows of a plan, and reports them.
-fn run(options: &Options, plan: &Plan, mut rows: Vec<Row>, time: Option<TimeLimit>) -> Result<Exit> {
+/// Runs the prepared rows, and reports them.
+fn run(options: &Options, mut results: SweepResults, time: Option<TimeLimit>) -> Result<Exit> {
     let Options { part, resume, report, .. } = options;
-    let out = report.out.as_deref();
-    let directory = match part {
-        Some(_) if !report.plots.plot.is_empty() => {
-            anyhow::bail!("a part draws no figures; give --plot to `netsplit merge`")
-        }
-        Some(_) if report.junit.is_some() => {
-            anyhow::bail!("a part has no verdicts; give --junit to `netsplit merge`")
-        }
-        Some(_) => out.map(Directory::for_failures).transpose()?,
-        None => report.directory(plan, &rows)?,
+    let plan = &results.plan.clone();
+    results.directory = if part.is_some() {
+        ensure!(report.plots.plot.is_empty(), "a part draws no figures; give --plot to `netsplit merge`");
+        ensure!(report.junit.is_none(), "a part has no verdicts; give --junit to `netsplit merge`");
+        report.out.as_deref().map(Directory::for_failures).transpose()?
+    } else {
+        report.directory(plan, &results.rows)?
     };
-    let mut progress = Header::new(plan, &rows, part.unwrap_or(Part::WHOLE))?;
-    let saved = out.map(|out| Saved::open(out, &mut progress, &mut rows, *resume)).transpose()?;
-    figures::check_windows(plan, &rows, &report.plots)?;
 
-    let driver = Driver {
-        turns: progress.left(),
+    let mut turns = 0..plan.runs(&results.rows);
+    if let Some(out) = &report.out {
+        let header = results.header(part.unwrap_or(Part::WHOLE));
+        let checkpoint = Checkpoint::open(out, header, &mut results.rows, *resume)?;
+        turns = checkpoint.header.left();
+        results.checkpoint = Some(checkpoint);
+    }
+    figures::check_windows(plan, &results.rows, &report.plots)?;
+
+    let mut driver = Driver { turns, time, ..report.driver() };
+    if part.is_some() {
         // `netsplit merge` searches for all parts.
-        search_states: if part.is_some() { 0 } else { report.search_states },
-        fail_fast: if options.fail_fast { FailFast::All } else { FailFast::None },
-        time,
-        ..report.driver()
-    };
-    let shared = Shared::new(plan, rows, directory);
-    shared.lock().checkpoint = saved.map(|saved| (saved, progress));
+        driver.search_states = 0;
+    }
     if options.fail_fast {
-        shared.lock().search_flags.push("--fail-fast".to_string());
+        driver.fail_fast = FailFast::All;
+        results.search_flags.push("--fail-fast".to_string());
     }
     if let Some(limit) = options.time {
-        shared.lock().search_flags.push(format!("--time {}", format_span(limit)));
+        results.search_flags.push(format!("--time {}", format_span(limit)));
     }
 
+    let shared = Shared::new(results);
     let page = OnceLock::new();
     let work = || {
         running::run(&shared, &driver, &plan.seeds)?;
@@ -182,8 +185,8 @@ fn conclude(results: &mut SweepResults, options: &ReportOptions, page: &OnceLock
 
     let exit = options.conclude(results, page);
     match &results.checkpoint {
-        Some((saved, progress)) if is_over && !has_lost_output() => saved.discard(progress),
-        Some((saved, progress)) => saved.say_how_to_resume(progress),
+        Some(checkpoint) if is_over && !has_lost_output() => checkpoint.discard(),
+        Some(checkpoint) => checkpoint.say_how_to_resume(),
         None => {}
     }
     exit
@@ -192,19 +195,18 @@ fn conclude(results: &mut SweepResults, options: &ReportOptions, page: &OnceLock
 /// Saves a part for `netsplit merge`, which gives the verdicts.
 fn conclude_part(results: &mut SweepResults, part: Part) -> Exit {
     report(results.save());
-    let (name, runs, failing) =
-        (&results.rows[0].runner.scenario.name, results.runs(), results.and_failing());
-    say(&format!("{name}  part {part}: {runs} runs finished{failing}"));
+    let name = &results.rows[0].runner.scenario.name;
+    say(&format!("{name}  part {part}: {} runs finished{}", results.runs(), results.and_failing()));
 
-    let (saved, progress) = results.checkpoint.as_ref().expect("--part requires --out");
+    let checkpoint = results.checkpoint.as_ref().expect("--part requires --out");
     let failures = results.directory.take().map_or(Ok(Vec::new()), Directory::finish);
-    report(failures.map(|failures| say_written(&[Vec::from_iter(saved.path()), failures].concat())));
-    if !progress.is_finished() {
-        saved.say_how_to_resume(progress);
+    report(failures.map(|failures| say_written(&[Vec::from_iter(checkpoint.path()), failures].concat())));
+    if !checkpoint.header.left().is_empty() {
+        checkpoint.say_how_to_resume();
         return Exit::Interrupted;
     }
     if !has_lost_output() {
-        saved.discard_old(progress);
+        checkpoint.discard_old();
     }
     Exit::Success
 }

@@ -1,6 +1,7 @@
 //! What `netsplit sweep` runs: a scenario, its seeds, and the values of the varied keys.
 
-use super::row_input::RowInput;
+use super::row::Row;
+use super::row_input::{RowInput, Values};
 use crate::arguments::{ScenarioArguments, command_line};
 use crate::consent::Consent;
 use crate::settings::Settings;
@@ -13,7 +14,7 @@ use netsplit::internal::figures::{Key, varied_key};
 use netsplit_scenario::Models;
 use netsplit_scenario::internal::did_you_mean::unknown;
 use netsplit_scenario::internal::models::Registry;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::ops::Range;
 use std::path::{MAIN_SEPARATOR, PathBuf};
 use std::sync::Arc;
@@ -116,6 +117,16 @@ impl Plan {
         Ok(plan)
     }
 
+    /// Returns the number of seeds of each row.
+    pub(super) fn count(&self) -> u64 {
+        self.seeds.end - self.seeds.start
+    }
+
+    /// Returns the number of runs of all its `rows`.
+    pub(super) fn runs(&self, rows: &[Row]) -> u64 {
+        self.count() * rows.len() as u64
+    }
+
     /// Returns whether only `--time` limits the seeds.
     pub(super) fn is_endless(&self) -> bool {
         seeds(ENDLESS).as_ref() == Ok(&self.seeds)
@@ -162,45 +173,36 @@ impl Plan {
     }
 
     /// Returns the values of the [free keys](Self::free_keys) in the row at `index` of the [combinations](Self::combinations).
-    pub(super) fn free_values(free: &[Key], mut index: usize) -> Vec<String> {
-        let mut values = Vec::new();
-        for key in free.iter().rev() {
-            values.insert(0, key.values[index % key.values.len()].clone());
-            index /= key.values.len();
-        }
-        values
+    pub(super) fn free_values(free: &[Key], index: usize) -> Vec<String> {
+        free.iter().map(|key| key.values[place_of(&key.name, free, index)].clone()).collect()
     }
 
     /// Returns the keys and values of each row. Those of the last key change fastest.
-    pub(crate) fn combinations(&self) -> Result<Vec<Vec<(String, String)>>> {
+    pub(super) fn combinations(&self) -> Result<Vec<Values>> {
         self.check_together()?;
-        let (keys, free) = (self.keys(), self.free_keys());
+        let free = self.free_keys();
         let rows = free.iter().map(|key| key.values.len() as u128).fold(1, u128::saturating_mul);
         ensure!(
             rows <= MAX_ROWS,
             "--vary gives {rows} combinations: expected at most {MAX_ROWS}; list fewer values, or vary keys --together"
         );
+        ensure!(self.count().checked_mul(rows as u64).is_some(), "--seeds: too many runs");
 
-        let mut places: Vec<BTreeMap<&str, usize>> = vec![BTreeMap::new()];
         for Key { name, values } in &free {
-            if let Some((_, twice)) =
-                values.iter().enumerate().find(|(place, value)| values[..*place].contains(value))
-            {
+            let mut seen = BTreeSet::new();
+            if let Some(twice) = values.iter().find(|value| !seen.insert(*value)) {
                 bail!("{name}: the value {twice} is given twice");
-            }
-            for earlier in std::mem::take(&mut places) {
-                places.extend(
-                    (0..values.len())
-                        .map(|place| earlier.clone().into_iter().chain([(&**name, place)]).collect()),
-                );
             }
         }
 
-        let row = |places: &BTreeMap<&str, usize>| {
-            let place = |key: &Key| places[self.leader_of(&key.name).unwrap_or(&key.name)];
-            keys.iter().map(|key| (key.name.clone(), key.values[place(key)].clone())).collect()
-        };
-        Ok(places.iter().map(row).collect())
+        let mut combinations = vec![Values::new(); rows as usize];
+        for Key { name, values } in self.keys() {
+            let leader = self.leader_of(&name).unwrap_or(&name);
+            for (index, row) in combinations.iter_mut().enumerate() {
+                row.push((name.clone(), values[place_of(leader, &free, index)].clone()));
+            }
+        }
+        Ok(combinations)
     }
 
     fn check_together(&self) -> Result<()> {
@@ -261,6 +263,17 @@ impl Plan {
         flags.extend(self.together.iter().map(|keys| format!("--together {}", quoted(keys))));
         command_line(program, "plot", &self.input.scenario, &flags.join(" "))
     }
+}
+
+/// Returns which of its values the free key with this `name` has in the row at `index`.
+fn place_of(name: &str, free: &[Key], mut index: usize) -> usize {
+    for key in free.iter().rev() {
+        if key.name == name {
+            return index % key.values.len();
+        }
+        index /= key.values.len();
+    }
+    unreachable!("{name} is a free key")
 }
 
 /// Returns a path with `/`, so that other systems find it.

@@ -1,5 +1,6 @@
 //! The table of `netsplit plot`: the varied keys and the plotted measures, in the words and units of the figures.
 
+use super::blocks::{self, Align, Block, width};
 use super::plan::Plan;
 use super::row::Row;
 use crate::system::terminal::{WIDTH, say, say_wrapped};
@@ -26,27 +27,20 @@ pub(super) fn print(plan: &Plan, rows: &[Row], table: &Table) {
     }
 
     let blocks = |heading_width: usize| {
-        let keys = keys
-            .iter()
-            .map(|(heading, cells)| Block::new(heading, heading_width, cells.clone(), Align::Left));
+        let keys =
+            keys.iter().map(|(heading, cells)| block(heading, heading_width, cells.clone(), Align::Left));
         let measures = table.columns.iter().map(|Column { heading, cells, .. }| {
             let texts = cells.iter().map(|cell| cell.as_ref().map_or("-", |cell| &cell.text).to_string());
-            Block::new(heading, heading_width, texts.collect(), Align::Right)
+            block(heading, heading_width, texts.collect(), Align::Right)
         });
         Vec::from_iter(keys.chain(measures))
     };
     let fitting = HEADING_WIDTHS.into_iter().find(|heading_width| width(&blocks(*heading_width)) <= WIDTH);
     let blocks = blocks(fitting.unwrap_or(HEADING_WIDTHS[HEADING_WIDTHS.len() - 1]));
 
-    // Measures that exceed the width follow below, after the keys again.
-    let (keys, mut left) = blocks.split_at(keys.len());
-    while !left.is_empty() {
-        let fits = |count: &usize| width(keys) + width(&left[..*count]) <= WIDTH;
-        let fitting = (2..=left.len()).take_while(fits).last().unwrap_or(1);
-        say_side_by_side(&Vec::from_iter(keys.iter().chain(&left[..fitting])));
-        say("");
-        left = &left[fitting..];
-    }
+    let (keys, measures) = blocks.split_at(keys.len());
+    blocks::print(keys, measures);
+    say("");
 
     say_wrapped("  ", "", &table.notes);
     // The warnings of a row follow later, but are only about its main measures.
@@ -62,32 +56,11 @@ fn as_typed(key: &str, words: &str) -> String {
     if spelling(key) == spelling(words) { key.to_string() } else { format!("{words}\n{key}") }
 }
 
-#[derive(Clone, Copy)]
-enum Align {
-    Left,
-    Right,
-}
-
-/// The lines of a column.
-struct Block {
-    lines: Vec<String>,
-    width: usize,
-    align: Align,
-}
-
-impl Block {
-    fn new(heading: &str, heading_width: usize, cells: Vec<String>, align: Align) -> Block {
-        let widest =
-            |lines: &[String]| lines.iter().map(|line| line.chars().count()).max().unwrap_or_default();
-        let heading_width = widest(&cells).max(heading_width);
-        let mut lines = Vec::from_iter(heading.lines().flat_map(|line| wrapped(line, heading_width)));
-        lines.extend(cells);
-        Block { width: widest(&lines), lines, align }
-    }
-}
-
-fn width(blocks: &[Block]) -> usize {
-    blocks.iter().map(|block| block.width + 2).sum()
+/// Returns a column whose heading is broken into lines of `heading_width`, or of its widest cell.
+fn block(heading: &str, heading_width: usize, cells: Vec<String>, align: Align) -> Block {
+    let heading_width = blocks::widest(&cells).max(heading_width);
+    let heading = heading.lines().flat_map(|line| wrapped(line, heading_width));
+    Block::new(heading.chain(cells).collect(), align)
 }
 
 /// Breaks a heading between words, but not between a number and its unit.
@@ -104,19 +77,4 @@ fn wrapped(heading: &str, width: usize) -> Vec<String> {
         }
     }
     lines
-}
-
-/// Prints columns so that their last lines are level.
-fn say_side_by_side(blocks: &[&Block]) {
-    let height = blocks.iter().map(|block| block.lines.len()).max().unwrap_or_default();
-    for row in 0..height {
-        let cell = |Block { lines, width, align }: &&Block| {
-            let text = (row + lines.len()).checked_sub(height).map_or("", |line| &lines[line]);
-            match align {
-                Align::Left => format!("{text:<width$}"),
-                Align::Right => format!("{text:>width$}"),
-            }
-        };
-        say(format!("  {}", Vec::from_iter(blocks.iter().map(cell)).join("  ")).trim_end());
-    }
 }

@@ -5,12 +5,13 @@
 
 use super::part::{FINISHED, parts_in};
 use super::plan::Plan;
-use super::row::Row;
-use crate::stored::header::Header;
+use super::state::SweepResults;
+use crate::stored::header::Identity;
 use crate::system::written::numbered;
 use anyhow::{Context, Result, bail};
 use netsplit::check::seeds::Part;
 use netsplit::process::fingerprint;
+use serde_json::json;
 use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
@@ -29,17 +30,14 @@ pub(super) struct Question {
 }
 
 impl Question {
-    /// Finds or creates the directory for these rows, these flags of `--plot`, and this time limit.
-    pub(super) fn open(
-        plan: &Plan,
-        rows: &[Row],
-        plots: &[String],
-        time: Option<Duration>,
-    ) -> Result<Question> {
-        let identity = Header::new(plan, rows, Part::WHOLE)?.identity();
+    /// Finds or creates the directory for a sweep with these flags of `--plot`, and this time limit.
+    pub(super) fn open(sweep: &SweepResults, plots: &[String], time: Option<Duration>) -> Result<Question> {
+        // All parts share these, and comments and titles in the scenario do not change them.
+        let Identity { command, fingerprints, .. } = sweep.header(Part::WHOLE).sweep;
+        let identity = json!([command, fingerprints.meaning]).to_string();
         let mark = format!("{MARK}{:032x}", fingerprint(&(identity, plots, time)));
-        let parent = Path::new(DIRECTORY).join(plan.input.scenario.file_stem().unwrap_or_default());
-        let name = name(plan);
+        let parent = Path::new(DIRECTORY).join(sweep.plan.input.scenario.file_stem().unwrap_or_default());
+        let name = name(&sweep.plan);
 
         // The user may have removed a directory with a lower number. One with another name is the user's copy.
         let siblings = entries(&parent);
@@ -52,7 +50,7 @@ impl Question {
             return Ok(Question { directory: parent.join(sibling), mark });
         }
 
-        for directory in numbered(&parent, &name) {
+        for directory in numbered(&parent, name) {
             let cannot = || format!("{}: cannot write to this directory", directory.display());
             if claim(&directory, &mark).with_context(cannot)? {
                 return Ok(Question { directory, mark });

@@ -146,10 +146,12 @@ impl ReportOptions {
 
         // Drawing figures again needs no examples, which take much room.
         results.rows.iter_mut().for_each(|row| row.examples = None);
-        let mut progress = Header::new(&results.plan, &results.rows, Part::WHOLE)?;
-        progress.finished = results.runs();
-        progress.plots.clone_from(&self.plots.plot);
-        directory.add_large(FINISHED, |writer| progress.write(writer, &results.rows))?;
+        let header = Header {
+            finished: results.runs(),
+            plots: self.plots.plot.clone(),
+            ..results.header(Part::WHOLE)
+        };
+        directory.add_large(FINISHED, |writer| header.write(writer, &results.rows))?;
 
         let written = directory.finish()?;
         if !self.json {

@@ -17,6 +17,7 @@ use super::measured::Measured;
 use super::row_input::{RowInput, Values};
 use super::row_run::{Needs, RowRun};
 use crate::system::terminal::say_aside;
+use anyhow::Result;
 use netsplit::check::shrink::{Case, Origin};
 use netsplit::check::{Way, When};
 use netsplit::internal::driver::{Event, Remark};
@@ -27,7 +28,9 @@ use netsplit::internal::tally::Tally;
 use netsplit::plot::Runs;
 use netsplit::simulation::page;
 use netsplit::simulation::time::Time;
+use netsplit_scenario::Models;
 use netsplit_scenario::internal::runner::Runner;
+use netsplit_scenario::internal::stored;
 use std::collections::BTreeMap;
 
 pub(crate) struct Row {
@@ -148,6 +151,12 @@ impl Row {
             let violated = Checked::violated(&check.name, When::Always, breach);
             self.add_failure(Case { seed, ..Case::default() }, violated);
         }
+    }
+
+    /// Returns the values that it would have with the defaults of an engine.
+    pub(crate) fn values_in_engine(&self, models: &Models, engine: u32) -> Result<stored::Values> {
+        let RowInput { input, varied } = &self.input;
+        stored::Values::in_engine(engine, &*self.runner.model, &|it| input.read_with(models, varied, it))
     }
 
     /// Returns `replicas=3 model=abd`.

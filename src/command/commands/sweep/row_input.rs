@@ -1,8 +1,7 @@
 //! The scenario and the settings of one row of a sweep.
 
 use crate::arguments::ScenarioArguments;
-use crate::resolve::Rules;
-use crate::stored::fingerprints::EARLIER_TIMES;
+use crate::resolve::{FIXED_TIMES, Rules};
 use anyhow::Result;
 use netsplit_scenario::Models;
 use netsplit_scenario::internal::file::overrides::path_of;
@@ -34,7 +33,7 @@ impl RowInput {
     pub(super) fn keep_timers(&mut self, models: &Models) {
         let today = ScenarioArguments { rules: Rules::FollowingTimers, ..self.input.clone() };
         if today.read(models, &self.varied).is_ok_and(|it| it.text.time_scale.factor.is_some()) {
-            self.input.set.0.push(EARLIER_TIMES.to_string());
+            self.input.set.0.push(FIXED_TIMES.to_string());
         }
     }
 

@@ -1,5 +1,6 @@
 //! Gives the rows of a sweep to the driver, shows its progress, and saves its runs from time to time.
 
+use super::checkpoint::Checkpoint;
 use super::row::Row;
 use super::row_run::RowRun;
 use super::state::{Shared, SweepResults};
@@ -108,7 +109,7 @@ fn end(results: &mut SweepResults, ending: Ending) {
 
     // Shrinking can take long, and may be killed.
     let has_failures = results.rows.iter().any(|row| !row.failures.is_empty());
-    if has_failures && results.checkpoint.as_ref().is_some_and(|(saved, _)| saved.path().is_some()) {
+    if has_failures && results.checkpoint.as_ref().is_some_and(|it| it.path().is_some()) {
         report(results.save());
     }
 }
@@ -147,7 +148,7 @@ impl Watcher {
 
         if self.log.seconds() >= self.save_at && runs > self.saved_runs {
             report(results.save());
-            let bytes = results.checkpoint.as_ref().map_or(0, |(saved, _)| saved.bytes());
+            let bytes = results.checkpoint.as_ref().map_or(0, Checkpoint::bytes);
             self.save_at = self.log.seconds() + SAVE_EVERY.max(bytes / SAVED_BYTES_PER_SECOND);
             self.saved_runs = runs;
         }

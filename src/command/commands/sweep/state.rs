@@ -1,17 +1,22 @@
 //! The results of a sweep so far. They can be reported at any moment, also while a run is stuck.
 
+use super::checkpoint::Checkpoint;
+use super::part::Contents;
 use super::plan::Plan;
-use super::row::{FailedRun, Row};
+use super::row::{FailedRun, Figures, Row};
 use super::row_input::RowInput;
-use super::saved::Saved;
-use crate::arguments::command_line;
+use crate::arguments::{PlotOptions, command_line};
 use crate::stored::header::Header;
 use crate::system::interrupt;
 use crate::system::output::Directory;
 use crate::system::terminal::program;
+use anyhow::Result;
+use netsplit::check::seeds::Part;
 use netsplit::internal::driver::Ending;
 use netsplit::internal::tally::{Extent, Status, Verdicts};
+use netsplit_scenario::Models;
 use netsplit_scenario::internal::runner::Runner;
+use std::cell::OnceCell;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 pub(crate) struct SweepResults {
@@ -28,26 +33,18 @@ pub(crate) struct SweepResults {
     pub(super) search_flags: Vec<String>,
     /// The directory of `--out`.
     pub(crate) directory: Option<Directory>,
-    /// The file from which the sweep can be resumed, and its first line.
-    pub(super) checkpoint: Option<(Saved, Header)>,
+    /// The file from which the sweep can be resumed.
+    pub(super) checkpoint: Option<Checkpoint>,
+    /// Only a sweep with files needs these.
+    contents: OnceCell<Contents>,
 }
 
 /// The results, which no thread may lock while a model runs.
 pub(crate) struct Shared(Mutex<SweepResults>);
 
 impl Shared {
-    pub(crate) fn new(plan: &Plan, rows: Vec<Row>, directory: Option<Directory>) -> Shared {
-        let plan = plan.clone();
-        Shared(Mutex::new(SweepResults {
-            plan,
-            rows,
-            missing: String::new(),
-            ending: None,
-            is_searching: false,
-            search_flags: Vec::new(),
-            directory,
-            checkpoint: None,
-        }))
+    pub(crate) fn new(results: SweepResults) -> Shared {
+        Shared(Mutex::new(results))
     }
 
     pub(crate) fn lock(&self) -> MutexGuard<'_, SweepResults> {
@@ -60,6 +57,27 @@ impl Shared {
 }
 
 impl SweepResults {
+    /// Prepares the rows of a plan, without runs.
+    pub(crate) fn new(models: &Models, plan: Plan, figures: Figures, plots: &PlotOptions) -> Result<Self> {
+        Ok(SweepResults {
+            rows: plan.rows(models, figures, plots)?,
+            plan,
+            missing: String::new(),
+            ending: None,
+            is_searching: false,
+            search_flags: Vec::new(),
+            directory: None,
+            checkpoint: None,
+            contents: OnceCell::new(),
+        })
+    }
+
+    /// Returns the first line of the file of a part, without runs.
+    pub(crate) fn header(&self, part: Part) -> Header {
+        let contents = self.contents.get_or_init(|| Contents::of(&self.plan, &self.rows));
+        Header::new(&self.plan, &self.rows, contents, part)
+    }
+
     /// Returns the command that finds a failure of a row without its file: the run of its seed, or else the same search.
     pub(super) fn again_line(&self, row: &Row, seed: Option<u64>) -> String {
         if let Some(seed) = seed {
@@ -74,11 +92,6 @@ impl SweepResults {
     pub(super) fn again(&self, row: &Row, failure: &FailedRun) -> Option<String> {
         failure.file.as_ref()?;
         Some(self.again_line(row, failure.found.finding.seed()))
-    }
-
-    /// Returns the number of seeds that each row should have.
-    pub(super) fn count(&self) -> u64 {
-        self.plan.seeds.end - self.plan.seeds.start
     }
 
     /// Returns the number of finished runs.
@@ -100,7 +113,7 @@ impl SweepResults {
 
     pub(super) fn extent(&self) -> Extent {
         let is_complete =
-            self.missing.is_empty() && self.rows.iter().all(|row| row.tally.seeds >= self.count());
+            self.missing.is_empty() && self.rows.iter().all(|row| row.tally.seeds >= self.plan.count());
         match self.ending {
             None | Some(Ending::Cancelled) if interrupt::happened() => Extent::Interrupted,
             Some(_) if is_complete => Extent::Whole,
@@ -119,7 +132,9 @@ impl SweepResults {
 
     /// Returns why runs are missing, and how many, unless the sweep is whole.
     pub(super) fn shortfall(&self) -> Option<String> {
-        let (from, done, all) = (self.plan.seeds.start, self.runs(), self.count() * self.rows.len() as u64);
+        let from = self.plan.seeds.start;
+        let done = self.runs();
+        let all = self.plan.runs(&self.rows);
         let why = match self.extent() {
             Extent::Whole => return None,
             _ if !self.missing.is_empty() => {
@@ -162,10 +177,7 @@ impl SweepResults {
     }
 
     /// Saves the runs so far, if there is a directory for them.
-    pub(super) fn save(&mut self) -> anyhow::Result<()> {
-        let runs = self.runs();
-        let Some((saved, progress)) = &mut self.checkpoint else { return Ok(()) };
-        progress.finished = runs;
-        saved.save(progress, &self.rows)
+    pub(super) fn save(&mut self) -> Result<()> {
+        self.checkpoint.as_mut().map_or(Ok(()), |checkpoint| checkpoint.save(&self.rows))
     }
 }

@@ -3,7 +3,7 @@
 use super::cell::Cell;
 use super::row::{FailedRun, Row, models};
 use super::state::SweepResults;
-use super::values::{Stated, billionths, latency, ok_per_second};
+use super::values::{Stated, billionths, counted, gauges, latency, ok_per_second};
 use super::{plotted, table, verdicts};
 use crate::commands::run::{NO_MESSAGES, RANKS};
 use crate::results::failure::say_finding;
@@ -104,7 +104,7 @@ fn row_json(sweep: &SweepResults, row: &Row, stated: &[Stated]) -> Json {
         "checks": tally.checks.iter().map(|check| check_json(sweep, row, check)).collect::<Vec<_>>(),
         "faults": faults.collect::<Map<String, Json>>(),
         "metrics": {
-            "operations": measured.operations.json(),
+            "operations": measured.operations,
             "measures": measures.collect::<Map<String, Json>>(),
             "closed_loop": runs.has_closed_loops(),
             "latency_label": runs.latency_label(),
@@ -205,8 +205,7 @@ pub(crate) fn csv(rows: &[Row]) -> String {
     head.extend(columns.split_whitespace().map(String::from));
     let has_unjudged = rows.iter().any(|row| row.tally.unjudged() > 0);
     head.extend(has_unjudged.then(|| "not_judged_seeds".to_string()));
-    let gauges: BTreeSet<&str> =
-        rows.iter().flat_map(|row| row.measured.runs.gauges()).map(|(name, _)| name).collect();
+    let gauges = gauges(rows);
     for name in &gauges {
         let name = name.replace(' ', "_");
         let columns =
@@ -255,7 +254,9 @@ pub(crate) fn csv(rows: &[Row]) -> String {
             let [mean, above_zero] = in_row.map_or([None; 2], |(_, values)| values);
             cells.extend([estimate_cells(mean, ONE), estimate_cells(above_zero, MILLISECOND)]);
         }
-        cells.extend(counted.iter().map(|name| count(row, name).unwrap_or_default()));
+        cells.extend(
+            counted.iter().map(|name| measured.counts.get(*name).map(u64::to_string).unwrap_or_default()),
+        );
         let of_row = |(node, kind): &(&str, &str)| measured.received.as_ref()?.get(node, kind);
         cells.extend(received.iter().map(|of| of_row(of).map(|count| count.to_string()).unwrap_or_default()));
         cells.extend(pooled(row).map(|(_, cell)| cell));
@@ -286,16 +287,6 @@ fn pooled_cells(stated: &[Stated], runs: &Runs) -> Vec<(String, String)> {
 
 fn deadline_ms(runs: &Runs) -> Option<f64> {
     runs.deadlines()?.limit().map(milliseconds)
-}
-
-/// Returns the names of all that the models of the rows count.
-fn counted(rows: &[Row]) -> BTreeSet<&str> {
-    rows.iter().flat_map(|row| row.measured.counts.keys().map(String::as_str)).collect()
-}
-
-/// Returns what a row has counted under this name.
-fn count(row: &Row, name: &str) -> Option<String> {
-    row.measured.counts.get(name).map(u64::to_string)
 }
 
 /// Returns whether the summary has the measures. A shrunk failure of the only row takes their place.

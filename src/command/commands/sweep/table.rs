@@ -1,10 +1,11 @@
 //! The table that `netsplit sweep` prints: a line for each row of the sweep, and the columns in which the rows differ.
 
+use super::blocks::{self, Align, Block};
 use super::cell::{Cell, Interval};
 use super::row::Row;
-use super::values::{DETAIL, PROCESSING, SERVED, Stated, basis, latency, method};
+use super::values::{DETAIL, PROCESSING, SERVED, Stated, basis, counted, gauges, latency, method};
 use crate::results::received::Per;
-use crate::system::terminal::{WIDTH, say, say_fitted, say_wrapped};
+use crate::system::terminal::{say, say_fitted, say_wrapped};
 use netsplit::internal::metrics::gauge_label;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -44,11 +45,6 @@ impl Column {
         let (first, others) = self.cells.split_first()?;
         (!others.is_empty() && others.iter().all(|cell| cell == first)).then_some(first)
     }
-
-    fn width(&self) -> usize {
-        let widths = self.cells.iter().map(|cell| cell.to_string().chars().count());
-        widths.fold(self.name.chars().count(), usize::max)
-    }
 }
 
 /// Prints one table without confidence intervals. Of the measures in which the rows differ, it has those that fit, beginning with
@@ -57,7 +53,7 @@ pub(crate) fn print_brief(rows: &[Row]) {
     let plots = &rows[0].runner.scenario.content.plots;
     let place =
         |column: &Column| plots.iter().position(|plot| plot.get_ref().to_string().contains(column.figure));
-    let (keys, mut columns) = (keys(rows, |row| row), measured(rows));
+    let mut columns = measured(rows);
     columns.retain(|column| !column.is_empty() && column.figure != DETAIL);
     for cell in columns.iter_mut().flat_map(|column| &mut column.cells) {
         cell.omit_interval();
@@ -80,8 +76,9 @@ pub(crate) fn print_brief(rows: &[Row]) {
     if columns.iter().any(|column| column.common().is_none()) {
         columns.retain(|column| column.common().is_none() || has_outage(column));
     }
-    columns.truncate(fitting(&keys, &columns));
-    say_columns(&keys, &columns);
+    let keys = blocks_of(&keys(rows, |row| row));
+    columns.truncate(blocks::fitting(&keys, &blocks_of(&columns)));
+    blocks::print(&keys, &blocks_of(&columns));
     if columns.iter().any(|column| [SERVED, "availability", "latency"].contains(&column.figure)) {
         explain(rows, columns.iter().flat_map(|column| &column.cells));
     }
@@ -94,7 +91,7 @@ pub(crate) fn print(rows: &[Row]) {
     columns.retain(|column| !column.is_empty());
     let (common, different): (Vec<Column>, Vec<Column>) =
         columns.into_iter().partition(|column| column.common().is_some());
-    say_columns(&keys(rows, |row| row), &different);
+    blocks::print(&blocks_of(&keys(rows, |row| row)), &blocks_of(&different));
     if !common.is_empty() {
         say("\n  the same in every row:");
         let values = common.iter().filter_map(|column| Some(format!("{} {}", column.name, column.common()?)));
@@ -157,17 +154,13 @@ fn measured(rows: &[Row]) -> Vec<Column> {
     if basis(rows).is_uneven {
         columns.push(column("answered", &|row| Some(row.measured.runs.deadlines()?.to_string())).of(VERDICT));
     }
-    let gauges: BTreeSet<&str> =
-        rows.iter().flat_map(|row| row.measured.runs.gauges()).map(|(name, _)| name).collect();
-    for name in gauges {
+    for name in gauges(rows) {
         let gauge =
             |row: &Row| row.measured.runs.gauges().find(|(other, _)| *other == name).map(|(_, it)| it);
         let label = format!("{} (median time above zero)", gauge_label(name));
         columns.push(Column::new(&label, rows, |row| Some(Cell::of_estimate(gauge(row)?[1]?, latency))));
     }
-    let counted: BTreeSet<&str> =
-        rows.iter().flat_map(|row| row.measured.counts.keys()).map(String::as_str).collect();
-    for name in counted {
+    for name in counted(rows) {
         columns.push(column(name, &|row| row.measured.counts.get(name).map(u64::to_string)).of("counted"));
     }
     columns.push(of_seeds("all messages", |row| row.measured.sent).of("messages"));
@@ -214,35 +207,14 @@ fn print_received(rows: &[Row]) {
     keys.insert(0, Column::new("message", &lines, |(kind, _)| Some(kind.to_string())));
     let column = |node: &&str| Column::new(node, &lines, |(kind, row)| cell(node, kind, row));
     let columns: Vec<Column> = nodes.iter().map(column).filter(|column| !column.is_empty()).collect();
-    say_columns(&keys, &columns);
+    blocks::print(&blocks_of(&keys), &blocks_of(&columns));
 }
 
-/// Returns how many of the columns fit beside the keys, but at least one.
-fn fitting(keys: &[Column], columns: &[Column]) -> usize {
-    let width = |columns: &[Column]| columns.iter().map(|column| column.width() + 2).sum::<usize>();
-    let fits = |count: &usize| width(keys) + width(&columns[..*count]) <= WIDTH;
-    (1..=columns.len()).take_while(fits).last().unwrap_or(columns.len().min(1))
-}
-
-/// Prints columns side by side, after the keys. What exceeds the width follows below.
-fn say_columns(keys: &[Column], columns: &[Column]) {
-    let mut left = columns;
-    loop {
-        let (block, rest) = left.split_at(fitting(keys, left));
-        let lines = keys.first().map_or(0, |key| key.cells.len());
-        for line in 0..=lines {
-            let cell = |column: &Column| {
-                let text = if line == 0 { column.name.clone() } else { column.cells[line - 1].to_string() };
-                let text = if text.is_empty() { "-" } else { &text };
-                format!("{text:<width$}", width = column.width())
-            };
-            let cells: Vec<String> = keys.iter().chain(block).map(cell).collect();
-            say(format!("  {}", cells.join("  ")).trim_end());
-        }
-        if rest.is_empty() {
-            return;
-        }
-        say("");
-        left = rest;
+fn blocks_of(columns: &[Column]) -> Vec<Block> {
+    let mut blocks = Vec::new();
+    for Column { name, cells, .. } in columns {
+        let texts = cells.iter().map(|cell| if cell.is_empty() { "-".to_string() } else { cell.to_string() });
+        blocks.push(Block::new([name.clone()].into_iter().chain(texts).collect(), Align::Left));
     }
+    blocks
 }

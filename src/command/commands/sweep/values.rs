@@ -87,8 +87,7 @@ impl Stated {
         ];
         let durations = BTreeSet::from_iter(rows.iter().flat_map(|row| row.measured.runs.durations()));
         all.extend(durations.get(QUEUED).into_iter().flat_map(|name| Stated::of_duration(name)));
-        for name in BTreeSet::from_iter(rows.iter().flat_map(|row| row.measured.runs.gauges()).map(|it| it.0))
-        {
+        for name in gauges(rows) {
             let gauge = Measure::Gauge(name.to_string());
             let label = format!("{} (mean)", gauge.label_in(&words));
             all.push(Stated::new(&label, gauge, "gauge"));
@@ -136,8 +135,7 @@ impl Stated {
 
     /// Returns what the models of these rows count.
     pub(super) fn counts(rows: &[Row]) -> impl Iterator<Item = Stated> {
-        let names = BTreeSet::from_iter(rows.iter().flat_map(|row| row.measured.counts.keys()));
-        names.into_iter().map(|name| Stated::new(name, Measure::Count(name.clone()), "counted"))
+        counted(rows).into_iter().map(|name| Stated::new(name, Measure::Count(name.clone()), "counted"))
     }
 
     pub(super) fn value(&self, runs: &Runs) -> Option<OverSeeds> {
@@ -204,6 +202,16 @@ fn mean(billionths: u64) -> String {
         1_000_000_000.. => number(billionths),
         _ => share_text(billionths),
     }
+}
+
+/// Returns the names of the gauges of all rows.
+pub(super) fn gauges(rows: &[Row]) -> BTreeSet<&str> {
+    rows.iter().flat_map(|row| row.measured.runs.gauges()).map(|(name, _)| name).collect()
+}
+
+/// Returns the names of all that the models of the rows count.
+pub(super) fn counted(rows: &[Row]) -> BTreeSet<&String> {
+    rows.iter().flat_map(|row| row.measured.counts.keys()).collect()
 }
 
 pub(super) fn basis(rows: &[Row]) -> Basis {

@@ -189,7 +189,7 @@ impl Command {
         }
     }
 
-    /// Returns whether a `directory` in this `parent` is that of its question, or of its scenario, where earlier releases wrote.
+    /// Returns whether a `directory` in this `parent` is that of its question, or of its scenario.
     fn is_default_directory(&self, parent: Option<&str>, directory: Option<&str>) -> bool {
         let scenario = self.words[2].rsplit('/').next().unwrap_or_default().trim_end_matches(".toml");
         let key = self.value("--vary").and_then(|vary| vary.split('=').next()).unwrap_or_default();

@@ -1,7 +1,7 @@
 //! Traces as space-time diagrams: parses `--between`, and suggests an interval if there is no diagram.
 
 use super::TraceOptions;
-use crate::system::terminal::{say_aside, warn};
+use crate::system::terminal::{note, warn};
 use anyhow::{Context, Result, bail, ensure};
 use netsplit::internal::figures::{SpaceTime, Undrawable};
 use netsplit::internal::judge::Checked;
@@ -37,7 +37,7 @@ pub(super) fn draw(
     let diagram = if options.no_states { diagram.without_states() } else { diagram };
     let interval = options.between.clone();
     if let Some(cause) = diagram.draw_cause().filter(|_| interval.is_none() && !options.no_states) {
-        say_aside("note: the figure shows what led to the violation; `--between ..` draws the whole run");
+        note("the figure shows what led to the violation; `--between ..` draws the whole run");
         return Ok(cause);
     }
 

@@ -30,8 +30,7 @@ impl Lines {
     pub(super) fn finish(&self) -> Result<()> {
         let mut inner = self.0.borrow_mut();
         let written = inner.failed.take().map_or(Ok(()), Err);
-        inner.file.check(written)?;
-        inner.file.finish()
+        inner.file.finish_with(|_| written)
     }
 }
 

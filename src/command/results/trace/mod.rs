@@ -151,9 +151,7 @@ impl TraceFile<'_> {
             }
         };
 
-        let written = file.writer.write_all(&bytes);
-        file.check(written)?;
-        file.finish()
+        file.finish_with(|writer| writer.write_all(&bytes))
     }
 }
 

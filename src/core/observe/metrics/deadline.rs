@@ -57,6 +57,12 @@ fn or_unlimited(limit: Duration) -> Duration {
     if limit > Duration::from_nanos(LONGEST) { Duration::MAX } else { limit }
 }
 
+/// Returns the deadline of an operation whose attempts have this `timeout`, unless one is set.
+#[inline]
+pub fn default_deadline(timeout: Duration) -> Duration {
+    timeout.max(DEFAULT_DEADLINE)
+}
+
 impl Metrics {
     /// Sets the deadline of all operations, before or after the run. With `None`, they have none.
     ///
@@ -81,7 +87,7 @@ impl Metrics {
 
     #[inline]
     pub(crate) fn deadline_of(&self, details: &Details) -> Duration {
-        self.deadline.unwrap_or(details.timeout.max(DEFAULT_DEADLINE))
+        self.deadline.unwrap_or(default_deadline(details.timeout))
     }
 
     /// Returns the deadline of named durations, which have no client and so no timeout.

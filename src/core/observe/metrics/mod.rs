@@ -5,7 +5,7 @@
 
 mod attempts;
 mod band;
-mod deadline;
+pub(crate) mod deadline;
 mod durations;
 pub(crate) mod gauge;
 mod gauges;

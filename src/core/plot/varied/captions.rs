@@ -116,7 +116,7 @@ impl SweepData<'_> {
         if basis.is_uneven {
             parts.push("The settings differ in their deadline.".to_string());
         }
-        if self.settings.iter().any(|runs| runs.has_earlier_availability()) {
+        if self.settings.iter().any(|runs| runs.has_other_availability()) {
             parts.push(
                 "An earlier version saved these runs, and also counted some waits during faults as outages."
                     .to_string(),

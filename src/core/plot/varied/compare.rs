@@ -410,7 +410,7 @@ pub(super) fn distributions(sweep: &SweepData, it: &Complete) -> Chart {
     let is_recovery = *measure == Measure::Recovery;
     let at_rank = |runs: &Runs, rank: f64| {
         let value = match is_recovery {
-            true => runs.pooled.all.recoveries.percentile(rank, 0.0).filter(|_| !runs.is_earlier()),
+            true => runs.pooled.all.recoveries.percentile(rank, 0.0).filter(|_| !runs.is_unpooled()),
             false => runs.value(&Measure::Percentile(100.0 * rank)),
         };
         value.map(|value| Duration::from_nanos(value.billionths))
@@ -421,7 +421,7 @@ pub(super) fn distributions(sweep: &SweepData, it: &Complete) -> Chart {
     let mut csv = sweep.csv_header(&format!("{measure}_ms,share"));
     for (index, runs) in sweep.settings.iter().enumerate() {
         let (all, cells) = (&runs.pooled.all, runs.csv_values());
-        let (points, rows) = match (is_recovery, runs.is_earlier()) {
+        let (points, rows) = match (is_recovery, runs.is_unpooled()) {
             (true, true) => Default::default(),
             (true, false) => cumulative(
                 all.recoveries.counts(),

@@ -257,7 +257,7 @@ impl SweepData<'_> {
     ) -> Result<(Key, Vec<Runs>), PlotError> {
         let name = grouping.name();
         let invalid = |why: &str| PlotError::Invalid(format!("a figure by {name} needs {why}"));
-        if self.settings.iter().any(|runs| runs.is_earlier()) {
+        if self.settings.iter().any(|runs| runs.is_unpooled()) {
             return Err(invalid("a new sweep: an earlier version saved these runs"));
         }
         let divided: Option<Vec<Vec<Runs>>> =
@@ -308,9 +308,9 @@ impl SweepData<'_> {
     /// Returns the other names that `rename` accepts for a setting and its value, each with the name that is drawn.
     pub(super) fn aliases(&self, key: &Key, value: &str) -> Vec<(String, String)> {
         let drawn = [self.setting(key, value), self.value(key, value)];
-        let versions = words::earlier_names(&key.name, value);
-        let versions = versions.into_iter().chain([[value.to_string(), value.to_string()]]);
-        versions.flat_map(|earlier| earlier.into_iter().zip(drawn.clone())).collect()
+        let typed = [value.to_string(), value.to_string()];
+        let spellings = words::other_spellings(&key.name, value).into_iter().chain([typed]);
+        spellings.flat_map(|spelling| spelling.into_iter().zip(drawn.clone())).collect()
     }
 
     /// Returns an axis with the names of a key's values, and their positions.

@@ -218,7 +218,7 @@ impl SweepData<'_> {
             return Ok(chart);
         }
 
-        if self.settings.iter().any(|runs| runs.is_earlier()) {
+        if self.settings.iter().any(|runs| runs.is_unpooled()) {
             if it.is_over_time() && it.y[0].quantity() == "fraction" {
                 chart.y.label = self.basis().with_deadline("Operations that succeeded");
                 let caution = "A count of operations hides the outages of clients that wait.";

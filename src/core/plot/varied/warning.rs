@@ -159,7 +159,7 @@ impl Runs {
 
     /// Returns `first`, and the warnings that concern all measures.
     fn warnings_with(&self, first: Option<Warning>) -> Vec<Warning> {
-        if self.is_earlier() {
+        if self.is_unpooled() {
             return vec![Warning::EarlierVersion];
         }
 

@@ -136,8 +136,9 @@ pub(super) fn needs_key(key: &str, value: &str) -> bool {
     key != "scenario" && (value.parse::<bool>().is_ok() || is_quantity(value) && !value.contains('{'))
 }
 
-/// Returns the names of a setting and of its value up to version 0.1.2, and those of 0.1.3. `rename` accepts all.
-pub(super) fn earlier_names(key: &str, value: &str) -> [[String; 2]; 2] {
+/// Returns two more spellings of a setting and of its value, which `rename` accepts: one that follows the
+/// typed text, and one without the model's own words.
+pub(super) fn other_spellings(key: &str, value: &str) -> [[String; 2]; 2] {
     let none = &Words::default();
     let words = match Vec::from_iter(key.split('.'))[..] {
         ["faults", _, "for" | "at"] => of_key(key, none),

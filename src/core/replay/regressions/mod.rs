@@ -44,7 +44,7 @@ pub struct Kept {
     time: Option<Time>,
     /// The case as it was recorded.
     pub case: Case,
-    /// Whether its absent nodes start at the repairs, as they did up to version 0.1.3. The failure may depend on that.
+    /// Whether its absent nodes start at the repairs. The failure may depend on that.
     starts_late: bool,
     /// The anchor of each fault of the case.
     faults: Vec<Option<Anchor>>,

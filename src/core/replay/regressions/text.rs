@@ -1,6 +1,5 @@
 //! The text of a kept failure: the lines of a [`Case`](crate::check::shrink::Case), with names for nodes, and
-//! with an anchor after a fault or an edit. Nodes can also be written as ids, as in the files of version
-//! 0.1.0.
+//! with an anchor after a fault or an edit. Nodes can also be written as ids.
 //!
 //! ```text
 //! property an order is charged once
@@ -24,7 +23,7 @@ use std::time::Duration;
 /// The first words of lines that do not affect a run.
 const REMARKS: [&str; 6] = ["test", "target", "sweep", "engine", "how", "digest"];
 
-/// Ends a line such as "without `a`". Files of version 0.1.3 and earlier lack it, and their absent nodes start at the repairs.
+/// Ends a line such as "without `a`". In a file that lacks it, absent nodes start at the repairs.
 const FOR_GOOD: &str = " for good";
 
 const EXPECTED_LINE: &str = "expected a fault such as \"crash `a` at 1.2s until 1.5s\", an edit such as \"drop `a`>`b`#4 \

@@ -24,7 +24,7 @@ use crate::run::experiment::{Experiment, is_built_in};
 use crate::simulation::Caveats;
 use std::collections::BTreeMap;
 
-/// The sum of some runs. The files of parts store it, so its serialized form is released.
+/// The sum of some runs. The files of parts store it, so its serialized form is part of their format.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
 #[non_exhaustive]
@@ -32,7 +32,7 @@ pub struct Tally {
     pub seeds: u64,
     /// The number of seeds that violate some check.
     pub failing: u64,
-    /// The number of seeds without any fault, also of the network. Earlier releases did not count them.
+    /// The number of seeds without any fault, also of the network. Zero if they were not counted.
     #[cfg_attr(feature = "data", serde(default))]
     fault_free: u64,
     /// First the checks of the scenario, then built-in ones that were violated, sorted by name.

@@ -39,7 +39,7 @@ impl Sweep<'_> {
         write_new(&directory, &stem, &text).map_err(|error| format!("{}: {error}", directory.display()))
     }
 
-    /// Rewrites a file of version 0.1.0 in the current format.
+    /// Rewrites a [bare](crate::stored::kept::is_bare) file in the current format.
     #[track_caller]
     pub(super) fn upgrade(&self, path: &Path, place: &Place, case: &Case, property: &str, how: &str) {
         let write = |text| fs::write(path, text).map_err(|error| format!("{}: {error}", path.display()));

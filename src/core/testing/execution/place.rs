@@ -94,7 +94,7 @@ fn find_source(path: &Path) -> PathBuf {
     while !rest.as_path().exists() && rest.clone().nth(1).is_some() {
         rest.next();
     }
-    // Up to version 0.1.3, failures were kept in the current directory if the source was not there.
+    // Failures can also be kept in the current directory, if the source is not there.
     if rest.as_path().exists() || Path::new(REGRESSIONS).is_dir() {
         return rest.as_path().to_path_buf();
     }

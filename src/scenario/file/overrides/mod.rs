@@ -41,6 +41,9 @@ impl Document {
             bail!("{flag}: expected KEY=VALUE, such as replicas=5 or network.loss_probability=0.01");
         }
         let path = self.with_name_in_file(path_of(setting.key(), keys));
+        if setting.is_default() && self.states(&path) {
+            return Ok(());
+        }
         let value = value_of(setting, &path)?;
         match path[..] {
             // Unlike a flag, a set of settings can replace a whole list.
@@ -65,6 +68,8 @@ impl Document {
         self.defaults.retain(|default| !default.starts_with(&path) && !path.starts_with(default));
         if setting.is_flag() {
             self.flags.push((path, setting.clone()));
+        } else if setting.is_default() {
+            self.defaults.push(path);
         }
         Ok(())
     }

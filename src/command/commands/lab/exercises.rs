@@ -1,7 +1,6 @@
-//! The list of all scenarios in `netsplit lab`, and the known bugs as exercises under neutral names.
+//! The known bugs as exercises under neutral names.
 
 use crate::results::change::{Portable, page};
-use crate::results::document::escaped;
 use crate::results::failure::{of_seed, shrink};
 use anyhow::{Context, Result, bail};
 use netsplit::check::shrink::Options as Search;
@@ -11,70 +10,10 @@ use netsplit::simulation::page::Page;
 use netsplit_scenario::internal::models::Registry;
 use netsplit_scenario::internal::runner::Runner;
 use netsplit_scenario::{KnownBug, Models};
-use std::collections::BTreeMap;
-use std::fmt::Write;
 use std::mem::take;
 
-/// A scenario in the list of all.
-#[derive(Clone, Debug)]
-pub struct Listed {
-    /// The name of its file, without the extension.
-    pub name: String,
-    /// The name of its model.
-    pub model: String,
-    /// The title of its page.
-    pub title: String,
-    /// How many tasks it has.
-    pub tasks: usize,
-}
-
-/// Returns the list of all scenarios and exercises as HTML, by the topics of their models. `address` turns a name into the address of
-/// its page.
-pub fn contents(models: &Models, scenarios: &[Listed], address: &dyn Fn(&str) -> String) -> String {
-    let (random, plain): (Vec<&Listed>, Vec<&Listed>) =
-        scenarios.iter().partition(|listed| listed.name.ends_with("_nemesis"));
-    let mut topics: BTreeMap<(bool, usize, &str), Vec<&Listed>> = BTreeMap::new();
-    for listed in plain {
-        let (place, topic) = models.topic_of(&listed.model).unwrap_or((0, "Others"));
-        topics.entry((topic == "Others", place, topic)).or_default().push(listed);
-    }
-    let mut html = String::new();
-    let link = |listed: &Listed| {
-        let Listed { name, title, tasks, .. } = listed;
-        let tasks = match tasks {
-            0 => String::new(),
-            1 => ", 1 task".to_string(),
-            tasks => format!(", {tasks} tasks"),
-        };
-        format!("<li><a href=\"{}\">{}</a> <code>{name}</code>{tasks}\n", address(name), escaped(title))
-    };
-    for ((.., topic), listed) in topics {
-        let links: String = listed.into_iter().map(link).collect();
-        let _ = writeln!(html, "<h3>{topic}</h3>\n<ul>\n{links}</ul>");
-    }
-    if !random.is_empty() {
-        let links: String = random.into_iter().map(link).collect();
-        let _ =
-            writeln!(html, "<details><summary>Under random faults</summary>\n<ul>\n{links}</ul></details>");
-    }
-    if !models.zoo().is_empty() {
-        html += "<h2>Find the broken rule</h2>\n<p>Each of these protocols has one injected bug. Its page shows the smallest run in which that \
-                 matters.</p>\n<p>";
-        for number in 1..=models.zoo().len() {
-            let _ =
-                writeln!(html, "<a href=\"{}\">Bug&nbsp;{number}</a> ", address(&format!("bug-{number}")));
-        }
-        html += "</p>\n";
-    }
-    let anywhere = address("NAME");
-    html + &include_str!("handed_in.html").replace("{address}", &anywhere)
-}
-
 /// Returns a known bug as an exercise, which does not tell its name. The first one has number 1.
-///
-/// # Errors
-/// If there is no such bug.
-pub fn exercise(models: &Models, number: usize) -> Result<Portable> {
+pub(super) fn exercise(models: &Models, number: usize) -> Result<Portable> {
     let bugs = models.zoo();
     let bug = number.checked_sub(1).and_then(|place| bugs.get(place));
     let Some(bug) = bug else { bail!("there is no bug {number}: expected 1 to {}", bugs.len()) };
@@ -112,10 +51,7 @@ const MOST_SEEDS: u64 = 50_000;
 const SHRINK_RUNS: u64 = 1_000;
 
 /// Returns the page of an exercise, which opens with a small failure. One can change its run.
-///
-/// # Errors
-/// If there is no such bug.
-pub fn exercise_page(models: &Models, number: usize) -> Result<Page> {
+pub(super) fn exercise_page(models: &Models, number: usize) -> Result<Page> {
     let runner_with =
         |settings: &[String]| Runner::new(models, exercise(models, number)?.scenario(models, settings)?);
     let runner = runner_with(&[])?;

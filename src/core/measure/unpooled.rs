@@ -1,10 +1,11 @@
-//! The measures that can still be had from runs that were saved without [pooled sums](super::pooled).
+//! The measures that can still be had from runs without [pooled sums](super::pooled).
 
 use super::counts::{Counts, OverSeeds};
 use super::durations::Durations;
 use super::ratio::{Ratio, unseen};
 use super::runs::{Runs, merge_windows};
 use crate::measure::quantity::Measure;
+use std::collections::BTreeMap;
 
 /// The measures of `Runs::windows` and `Runs::more_windows`.
 const BY_WINDOW: [Measure; 9] = {
@@ -12,13 +13,23 @@ const BY_WINDOW: [Measure; 9] = {
     [Availability, Measure::P50, Throughput, Measure::P90, Measure::P99, Mean, Load, SmallerSide, LargerSide]
 };
 
+/// The sums of squares of [`Durations`].
+#[derive(Clone, Debug, Default, PartialEq)]
+#[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
+pub(super) struct Spread {
+    pub runs: u64,
+    pub steps: BTreeMap<u64, (u64, u64)>,
+    /// The mean latency of each run that has one.
+    pub means: Counts,
+}
+
 impl Runs {
-    /// Returns whether an earlier version saved any of the runs.
-    pub(crate) fn is_earlier(&self) -> bool {
+    /// Returns whether any of the runs lack the pooled sums.
+    pub(crate) fn is_unpooled(&self) -> bool {
         self.pooled.runs < self.count()
     }
 
-    pub(super) fn merge_earlier(&mut self, others: &Runs) {
+    pub(super) fn merge_unpooled(&mut self, others: &Runs) {
         self.spread.runs += others.spread.runs;
         self.spread.means.merge(&others.spread.means);
         for (latency, rise) in &others.spread.steps {
@@ -32,7 +43,7 @@ impl Runs {
         }
     }
 
-    pub(super) fn earlier_value(&self, measure: &Measure) -> Option<OverSeeds> {
+    pub(super) fn unpooled_value(&self, measure: &Measure) -> Option<OverSeeds> {
         // A ratio without runs has no band.
         let is_complete = self.spread.runs == self.count();
         let mean = if is_complete { Ratio::mean_of(&self.spread.means, 0) } else { Ratio::default() };
@@ -40,7 +51,7 @@ impl Runs {
             Measure::Load => Ratio::mean_of(&self.load, 0).mean(),
             Measure::Throughput => Ratio::mean_of(&self.throughput, 0).mean(),
             Measure::Mean => Ratio::mean_of(self.latencies(), 0).estimate(mean.mean_band(0.0), 1.0),
-            Measure::Latency => self.earlier_value(&Measure::P50),
+            Measure::Latency => self.unpooled_value(&Measure::P50),
             Measure::Percentile(rank) => {
                 let step = |(latency, count)| {
                     let (squares, products) = self.spread.steps.get(&latency).copied().unwrap_or_default();
@@ -54,8 +65,8 @@ impl Runs {
     }
 
     /// Returns the index, the value and the number of runs of each window: the median of the runs' latencies, or the mean of their
-    /// other values. There are none if some runs are newer.
-    pub(super) fn earlier_windows(&self, measure: &Measure) -> Vec<(u64, OverSeeds, u64)> {
+    /// other values. There are none if some runs have pooled sums.
+    pub(super) fn unpooled_windows(&self, measure: &Measure) -> Vec<(u64, OverSeeds, u64)> {
         let place = BY_WINDOW.iter().position(|it| it == measure).filter(|_| self.pooled.runs == 0);
         let windows = place.and_then(|place| self.windows.iter().chain(&self.more_windows).nth(place));
         let window = |(index, values): (&u64, &Counts)| {
