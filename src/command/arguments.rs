@@ -3,7 +3,7 @@
 use crate::consent::Consent;
 use crate::resolve::{self, Named, Rules, resolve};
 use crate::results::failure::watch_seed;
-use crate::settings::{Settings, contradiction, flags, warn_of_overridden, warn_of_parameters};
+use crate::settings::{Settings, contradiction, flag, warn_of_overridden, warn_of_parameters};
 use crate::system::memory;
 use crate::system::progress::preparing;
 use crate::system::terminal::{program, quoted, quoted_path, warn_once};
@@ -30,6 +30,9 @@ pub(crate) struct ScenarioArguments {
     pub(crate) set: Settings,
     #[command(flatten)]
     pub(crate) consent: Consent,
+    /// The keys and values of `--vary` in a row of a sweep.
+    #[arg(skip)]
+    pub(crate) varied: Vec<(String, String)>,
     /// Whether they come from a saved sweep, which must open even if a table is refused today.
     #[arg(skip)]
     pub(crate) is_saved: bool,
@@ -42,19 +45,14 @@ pub(crate) struct ScenarioArguments {
 
 impl ScenarioArguments {
     /// Reads the scenario with `--set` and the values of `--vary`.
-    pub(crate) fn read(&self, models: &Models, varied: &[(String, String)]) -> Result<Scenario> {
-        self.read_with(models, varied, &[])
+    pub(crate) fn read(&self, models: &Models) -> Result<Scenario> {
+        self.read_with(models, &[])
     }
 
     /// Like [`read`](Self::read), with further settings.
-    pub(crate) fn read_with(
-        &self,
-        models: &Models,
-        varied: &[(String, String)],
-        further: &[Setting],
-    ) -> Result<Scenario> {
+    pub(crate) fn read_with(&self, models: &Models, further: &[Setting]) -> Result<Scenario> {
         let mut settings = Setting::all(&self.set.0);
-        settings.extend(varied.iter().map(|(key, value)| Setting::new("--vary", &format!("{key}={value}"))));
+        settings.extend(self.varied().map(|setting| Setting::new("--vary", &setting)));
         settings.extend_from_slice(further);
 
         let read = |settings: &[Setting]| match &self.stored {
@@ -107,42 +105,35 @@ impl ScenarioArguments {
         ensure!(
             self.set.0.is_empty() && seed.is_none_or(|seed| seed == saved.file.seed),
             "a failure file has its own seed and settings; to run its scenario with others:\n  {}",
-            self.run_line(seed.unwrap_or(saved.file.seed), &[])
+            self.run_line(&program(), seed.unwrap_or(saved.file.seed))
         );
         Ok(Some(saved))
     }
 
     /// Runs a seed, which must violate a check.
     pub(crate) fn failure_of_seed(&self, models: &Models, seed: Option<u64>) -> Result<Saved> {
-        let scenario = self.read(models, &[])?;
+        let scenario = self.read(models)?;
         let seed = seed.unwrap_or(scenario.content.seed);
         let runner = preparing(|| Runner::new(models, scenario))?;
-        let finished = watch_seed(&runner, seed, &self.run_line(seed, &[]), &Observe::STORY, &|_| {})?;
+        let finished = watch_seed(&runner, seed, &self.run_line(&program(), seed), &Observe::STORY, &|_| {})?;
 
-        Saved::of_seed(runner, seed, &finished).with_context(|| {
-            let name = quoted_path(&self.scenario);
-            let flags = flags(&self.set.0);
-            format!(
-                "seed {seed} violates no check; to look for one that does:\n  {} sweep {name}{flags}",
-                program()
-            )
-        })
+        let sweep = format!("{} sweep {}{}", program(), quoted_path(&self.scenario), self.flags());
+        Saved::of_seed(runner, seed, &finished)
+            .with_context(|| format!("seed {seed} violates no check; to look for one that does:\n  {sweep}"))
     }
 
     /// Returns the command that runs `seed` again.
-    pub(crate) fn run_line(&self, seed: u64, varied: &[(String, String)]) -> String {
-        self.run_line_with(&program(), seed, varied)
-    }
-
-    /// Like [`run_line`](Self::run_line), with another first word.
-    pub(crate) fn run_line_with(&self, program: &str, seed: u64, varied: &[(String, String)]) -> String {
-        command_line(program, "run", &self.scenario, &format!("--seed {seed}{}", self.flags(varied)))
+    pub(crate) fn run_line(&self, program: &str, seed: u64) -> String {
+        command_line(program, "run", &self.scenario, &format!("--seed {seed}{}", self.flags()))
     }
 
     /// Returns the flags for its settings and the values of `--vary`, each after a space.
-    pub(crate) fn flags(&self, varied: &[(String, String)]) -> String {
-        let varied = varied.iter().map(|(key, value)| format!("{key}={value}"));
-        flags(&Vec::from_iter(self.set.0.iter().cloned().chain(varied)))
+    pub(crate) fn flags(&self) -> String {
+        self.set.0.iter().cloned().chain(self.varied()).map(|setting| flag(&setting)).collect()
+    }
+
+    fn varied(&self) -> impl Iterator<Item = String> {
+        self.varied.iter().map(|(key, value)| format!("{key}={value}"))
     }
 }
 

@@ -168,9 +168,11 @@ Examples:
   netsplit history etcd.log --spec cas-register --fail-is-answer --out violation.svg")]
     History(history::Options),
     /// Test a program that speaks Maelstrom's protocol, in any language
-    Maelstrom(maelstrom::Options),
+    #[command(subcommand)]
+    Maelstrom(maelstrom::Command),
     /// Write starter code for a course on distributed systems, in the language of your students
-    Course(course::Options),
+    #[command(subcommand)]
+    Course(course::Command),
     /// Test a student's program or a class, and give points
     #[command(after_help = "\
 Exit status: 0 if all tests pass, 1 if not, 2 if the program cannot be tested.
@@ -275,8 +277,8 @@ pub fn main(models: Models) -> ExitCode {
         Command::Explain(options) => explain::explain(&models, &options.apply()),
         Command::Replay(options) => replay::replay(&models, options.apply()),
         Command::History(options) => history::history(&options),
-        Command::Maelstrom(options) => maelstrom::maelstrom(&models, &options),
-        Command::Course(options) => course::course(&options),
+        Command::Maelstrom(maelstrom::Command::Test(options)) => maelstrom::test(&models, &options),
+        Command::Course(command) => course::course(&command),
         Command::Grade(options) => grade::grade(&models, options),
         Command::Shrink(options) => shrink::shrink(&models, &options.apply()),
         Command::Zoo(options) => zoo::zoo(&models, &options),

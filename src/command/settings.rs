@@ -78,17 +78,11 @@ pub(crate) fn contradiction(settings: &[String]) -> Option<String> {
     None
 }
 
-/// Returns the flags for these settings, each after a space.
-pub(crate) fn flags(settings: &[String]) -> String {
-    let flag = |setting: &String| match setting.strip_prefix(ADD_FAULT) {
-        Some(line) => format!(" --fault {}", quoted(line)),
-        None => set_flag(setting),
-    };
-    settings.iter().map(flag).collect()
-}
-
-/// Returns `--set` with this setting, after a space.
-pub(crate) fn set_flag(setting: &str) -> String {
+/// Returns the flag for a setting, after a space.
+pub(crate) fn flag(setting: &str) -> String {
+    if let Some(line) = setting.strip_prefix(ADD_FAULT) {
+        return format!(" --fault {}", quoted(line));
+    }
     let setting = if cfg!(windows) { with_single_quotes(setting) } else { setting.to_string() };
     format!(" --set {}", quoted(&setting))
 }

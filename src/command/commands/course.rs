@@ -9,15 +9,8 @@ use netsplit_course::language::Language;
 use netsplit_course::starter;
 use std::path::PathBuf;
 
-/// The arguments of `netsplit course`.
-#[derive(clap::Args)]
-pub(crate) struct Options {
-    #[command(subcommand)]
-    command: Command,
-}
-
 #[derive(clap::Subcommand)]
-enum Command {
+pub(crate) enum Command {
     /// Write the tasks, a starter node, and public tests into a directory
     #[command(after_help = "Example: netsplit course new raft-kv --language go")]
     New {
@@ -36,8 +29,8 @@ fn exercises() -> PossibleValuesParser {
     Exercise::ALL.map(|exercise| PossibleValue::new(exercise.name).help(exercise.about)).into()
 }
 
-pub(crate) fn course(options: &Options) -> Result<Exit> {
-    let Command::New { directory, language, exercise } = &options.command;
+pub(crate) fn course(command: &Command) -> Result<Exit> {
+    let Command::New { directory, language, exercise } = command;
     let name = exercise.as_deref().or_else(|| directory.file_name()?.to_str()).unwrap_or_default();
     let named = Exercise::ALL.into_iter().find(|exercise| exercise.name.eq_ignore_ascii_case(name));
     let [basics, others @ ..] = Exercise::ALL;

@@ -7,7 +7,7 @@ use crate::results::failure::{replay_line, watch_seed};
 use crate::results::gaps;
 use crate::results::lessons::Lesson;
 use crate::system::output::{Directory, say_written};
-use crate::system::terminal::{note, report, say_fitted, say_heading, warn};
+use crate::system::terminal::{note, program, report, say_fitted, say_heading, warn};
 use crate::system::{interrupt, progress};
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use netsplit::check::explain::{Comparison, Effort, Explanation, SingleFault};
@@ -71,10 +71,10 @@ impl Subject {
             return Ok(Subject { case: saved.case(), runner: saved.runner, finished, violated, replay });
         }
 
-        let scenario = input.read(models, &[])?;
+        let scenario = input.read(models)?;
         let runner = progress::preparing(|| Runner::new(models, scenario))?;
         let seed = seed.unwrap_or(runner.scenario.content.seed);
-        let replay = input.run_line(seed, &[]);
+        let replay = input.run_line(&program(), seed);
         let finished =
             watch_seed(&runner, seed, &replay, &Observe { heard: true, ..Observe::METRICS }, &|_| {})?;
         Ok(Subject {
@@ -230,7 +230,7 @@ fn difference(
     runner: &Runner,
     case: &Case,
 ) -> Result<Comparison> {
-    let other = Runner::new(models, against.read(models, &[])?)?;
+    let other = Runner::new(models, against.read(models)?)?;
     let difference = runner.experiment.compare(case, (&other.experiment, case));
     difference.map_err(|check| anyhow!("--against: {}", reason(&check)))
 }

@@ -122,7 +122,7 @@ struct Searched {
 }
 
 pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
-    let runner = Runner::new(models, options.input.read(models, &[])?)?;
+    let runner = Runner::new(models, options.input.read(models)?)?;
     let scenario = &*runner.scenario;
     if runner.model.runs_programs() {
         bail!("{}: programs cannot be searched exhaustively; use `netsplit sweep`", scenario.file);
@@ -190,7 +190,7 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
         if !matches!(searched.explored.verdict, Verdict::Violated(_)) {
             let seed = scenario.content.seed;
             let finished = runner.run(&Trial::of(seed), &Observe::PAGE)?;
-            let command = options.input.run_line_with(&program_name(), seed, &[]);
+            let command = options.input.run_line(&program_name(), seed);
             shown = Ok(vec![whole(&runner, &finished, seed, command, &warn)?]);
         }
         let about = searched.about();

@@ -45,15 +45,8 @@ const WORKLOADS: [&str; 10] = [
 ];
 const TOPOLOGIES: [&str; 7] = ["grid", "line", "total", "tree", "tree2", "tree3", "tree4"];
 
-/// The arguments of `netsplit maelstrom`.
-#[derive(clap::Args)]
-pub(crate) struct Options {
-    #[command(subcommand)]
-    command: Command,
-}
-
 #[derive(clap::Subcommand)]
-enum Command {
+pub(crate) enum Command {
     /// Test a program that speaks Maelstrom's protocol on stdin and stdout
     #[command(after_help = "\
 Exit status: 0 if all answers are right, 1 if not, 2 for bad input.
@@ -62,7 +55,7 @@ Example: netsplit maelstrom test -w broadcast --bin ./node --node-count 5 --time
 }
 
 #[derive(clap::Args)]
-struct TestOptions {
+pub(crate) struct TestOptions {
     /// The workload: the requests that clients send
     #[arg(short, long, value_name = "NAME", default_value = "lin-kv", value_parser = PossibleValuesParser::new(WORKLOADS))]
     workload: String,
@@ -150,12 +143,7 @@ fn range(text: &str) -> Result<Range<u64>, String> {
     range.filter(|range: &Range<u64>| !range.is_empty()).ok_or("expected a range such as 0..20".to_string())
 }
 
-pub(crate) fn maelstrom(models: &Models, options: &Options) -> Result<Exit> {
-    let Command::Test(options) = &options.command;
-    test(models, options)
-}
-
-fn test(models: &Models, options: &TestOptions) -> Result<Exit> {
+pub(crate) fn test(models: &Models, options: &TestOptions) -> Result<Exit> {
     executable::check_platform()?;
     options.say_what_has_no_effect();
     let no_matrix = |_: &str| bail!("there is no topology section");
@@ -234,13 +222,10 @@ impl TestOptions {
     }
 
     fn say_what_has_no_effect(&self) {
-        let page = "add --out DIR for a page that shows";
-        let flags = [
-            (self.log_net_send, "--log-net-send", "all messages"),
-            (self.log_net_recv, "--log-net-recv", "all messages"),
-        ];
-        for (_, flag, what) in flags.iter().filter(|(is_set, ..)| *is_set) {
-            note(&format!("{flag} has no effect; {page} {what}"));
+        for (is_set, flag) in [(self.log_net_send, "--log-net-send"), (self.log_net_recv, "--log-net-recv")] {
+            if is_set {
+                note(&format!("{flag} has no effect; add --out DIR for a page that shows all messages"));
+            }
         }
         if self.consistency_models.is_some() && !self.workload.starts_with("txn") {
             note(&format!("--consistency-models has no effect on the workload {}", self.workload));

@@ -12,8 +12,8 @@ use crate::results::undrawn::Undrawn;
 use crate::results::{gaps, outcome, timers};
 use crate::system::output::{Directory, say_written};
 use crate::system::terminal::{
-    program_name, report, say, say_all_under, say_aside, say_caveats, say_fitted, say_heading, say_under,
-    warn,
+    program, program_name, report, say, say_all_under, say_aside, say_caveats, say_fitted, say_heading,
+    say_under, warn,
 };
 use crate::system::{interrupt, progress};
 use anyhow::{Result, ensure};
@@ -136,7 +136,7 @@ impl Options {
 }
 
 pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
-    let scenario = options.plots.apply(options.input.read(models, &[])?)?;
+    let scenario = options.plots.apply(options.input.read(models)?)?;
     let runner = progress::preparing(|| Runner::new(models, scenario))?;
     let scenario = &*runner.scenario;
     let (mut directory, names) =
@@ -150,7 +150,7 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
     };
     options.say_events(&runner, &Trial::of(seed))?;
     let attach = |sim: &mut Engine| trace.iter().for_each(|trace| trace.attach(sim));
-    let command = options.input.run_line(seed, &[]);
+    let command = options.input.run_line(&program(), seed);
     let finished = watch_seed(&runner, seed, &command, &observe, &attach)?;
     interrupt::listen();
     if finished.violated().is_some() || Operations::of(&finished.metrics).has_trouble() {
@@ -208,7 +208,7 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
                 &mut directory,
             )?;
             let mut runs = Vec::from_iter(found.as_ref().map_or(Ok(None), |found| found.page_run(&runner))?);
-            let command = options.input.run_line_with(&program_name(), seed, &[]);
+            let command = options.input.run_line(&program_name(), seed);
             let whole = || whole(&runner, &finished, seed, command.clone(), &warn);
             let reused = || found.as_ref().map_or_else(whole, |found| found.finding.memo.reuse(whole));
             runs.push(progress::during("recording the run", reused)?);

@@ -105,7 +105,8 @@ pub(crate) fn zoo(models: &Models, options: &Options) -> Result<Exit> {
 }
 
 fn write(mut directory: Directory, all: &[FoundBug]) -> Result<()> {
-    directory.add("table.md", table(all))?;
+    let rows = Vec::from_iter(all.iter().map(FoundBug::row)).join("\n");
+    directory.add("table.md", format!("{HEAD}\n{rows}\n"))?;
     directory.add("cases.md", cases(all))?;
     say_written(&directory.finish()?);
     Ok(())
@@ -216,11 +217,6 @@ impl FoundBug {
             Err(_) => "| | does not apply".to_string(),
         }
     }
-}
-
-fn table(all: &[FoundBug]) -> String {
-    let rows: Vec<String> = all.iter().map(FoundBug::row).collect();
-    format!("{HEAD}\n{}\n", rows.join("\n"))
 }
 
 fn cases(all: &[FoundBug]) -> String {

@@ -201,6 +201,11 @@ pub struct Portable {
 }
 
 impl Portable {
+    pub(crate) fn of(scenario: &Scenario) -> Portable {
+        let matrix = scenario.matrix.as_ref().map(|matrix| matrix.text.clone());
+        Portable { name: scenario.name.clone(), text: scenario.text_with_requests(str::to_string), matrix }
+    }
+
     /// Returns the page of the scenario, with the run of its seed.
     ///
     /// # Errors
@@ -225,7 +230,7 @@ impl Portable {
         self.runner(models, settings).map(drop)
     }
 
-    fn runner(&self, models: &Models, settings: &[String]) -> Result<Runner> {
+    pub(crate) fn runner(&self, models: &Models, settings: &[String]) -> Result<Runner> {
         Runner::new(&with_programs(models), self.scenario(models, settings)?)
     }
 

@@ -157,10 +157,7 @@ pub(crate) fn save(
     if let Some(directory) = directory {
         return add(directory).map_err(|error| report_lost(&error)).ok();
     }
-    let saved = Directory::for_failures(Path::new(DIRECTORY)).and_then(|mut directory| {
-        let path = add(&mut directory)?;
-        directory.finish().map(|_| path)
-    });
+    let saved = Directory::for_failures(Path::new(DIRECTORY)).and_then(|mut directory| add(&mut directory));
     let problem = "could not save the failure; choose another directory with --out";
     saved.map_err(|error| warn(&format!("{problem}: {error:#}"))).ok()
 }

@@ -6,15 +6,11 @@ use netsplit_scenario::Models;
 /// The name and the Markdown of each page. `README` lists the others.
 pub(crate) const PAGES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/manual.rs"));
 
-/// Returns the Markdown of a page.
-fn page(name: &str) -> Option<&'static str> {
-    PAGES.iter().find(|(known, _)| known.eq_ignore_ascii_case(name)).map(|(_, text)| *text)
-}
-
 /// Returns the Markdown of the page or the lesson that a user has named.
 pub(crate) fn topic(models: &Models, typed: &str) -> Option<&'static str> {
     let name = typed.trim_end_matches(".md");
-    page(&name.replace('_', "-")).or_else(|| Some(Lesson::find(models, name)?.text))
+    let page = PAGES.iter().find(|(known, _)| known.eq_ignore_ascii_case(&name.replace('_', "-")));
+    page.map(|(_, text)| *text).or_else(|| Some(Lesson::find(models, name)?.text))
 }
 
 /// Returns the SVG of the picture at a path such as `figures/loss.svg`.

@@ -6,30 +6,23 @@ use super::{manual, url};
 const HOME: &str =
     "<nav><a href=\"index.html\">netsplit</a> · <a href=\"guide-README.html\">manual</a></nav>\n";
 
-/// The scenarios that lessons can link to.
-pub(crate) struct Course<'a> {
-    /// The list of all, as HTML. The front page ends with it.
-    pub(crate) contents: &'a str,
-    /// Returns the address of the page of a scenario, such as `power_failure` or `zoo/raft_forgets_vote`, if there is one.
-    pub(crate) address: &'a dyn Fn(&str) -> Option<String>,
+/// Returns the address of the page of a scenario, such as `power_failure` or `zoo/raft_forgets_vote`, if there is one.
+type Address<'a> = &'a dyn Fn(&str) -> Option<String>;
+
+/// Returns the page of the lesson `NAME.md`. That of `README.md` ends with `contents`, the list of all scenarios as HTML.
+pub(crate) fn lesson_page(name: &str, markdown: &str, address: Address<'_>, contents: &str) -> String {
+    let mut page = render(name, markdown, &mut Links::new("reports", address));
+    page.body.insert_str(0, HOME);
+    if name == "README" {
+        page.body += &format!("<h2>Runs to watch and to change</h2>\n{contents}");
+    }
+    page.document()
 }
 
-impl Course<'_> {
-    /// Returns the page of the lesson `NAME.md`. It belongs at `NAME.html`, and that of `README.md` at `index.html`.
-    pub(crate) fn page(&self, name: &str, markdown: &str) -> String {
-        let mut page = render(name, markdown, &mut Links::new("reports", self));
-        page.body.insert_str(0, HOME);
-        if name == "README" {
-            page.body += &format!("<h2>Runs to watch and to change</h2>\n{}", self.contents);
-        }
-        page.document()
-    }
-
-    /// Like [`Course::page`], without links to other lessons and to the manual. Also returns the files that it uses.
-    pub(crate) fn page_alone(&self, name: &str, markdown: &str) -> (String, Vec<String>) {
-        let mut links = Links { is_alone: true, ..Links::new("reports", self) };
-        (render(name, markdown, &mut links).document(), links.used)
-    }
+/// Like [`lesson_page`], without links to other lessons and to the manual. Also returns the files that it uses.
+pub(crate) fn single_lesson_page(name: &str, markdown: &str, address: Address<'_>) -> (String, Vec<String>) {
+    let mut links = Links { is_alone: true, ..Links::new("reports", address) };
+    (render(name, markdown, &mut links).document(), links.used)
 }
 
 /// Returns the pages of the manual, which belong beside the lessons: the name of each file, and its HTML.
@@ -43,8 +36,7 @@ pub(crate) fn manual_files() -> impl Iterator<Item = (String, &'static str)> {
 }
 
 pub(crate) fn manual_page(markdown: &str) -> String {
-    let no_runs = Course { contents: "", address: &|_| None };
-    let mut page = render("netsplit", markdown, &mut Links::new("docs", &no_runs));
+    let mut page = render("netsplit", markdown, &mut Links::new("docs", &|_| None));
     page.body.insert_str(0, HOME);
     page.document()
 }
@@ -52,15 +44,15 @@ pub(crate) fn manual_page(markdown: &str) -> String {
 /// The links of a page in a directory of the repository.
 struct Links<'a> {
     directory: &'a str,
-    course: &'a Course<'a>,
+    address: Address<'a>,
     is_alone: bool,
     /// The figures and tables of `reports` that the page refers to.
     used: Vec<String>,
 }
 
 impl<'a> Links<'a> {
-    fn new(directory: &'a str, course: &'a Course<'a>) -> Self {
-        Links { directory, course, is_alone: false, used: Vec::new() }
+    fn new(directory: &'a str, address: Address<'a>) -> Self {
+        Links { directory, address, is_alone: false, used: Vec::new() }
     }
 }
 
@@ -88,7 +80,7 @@ impl Addresses for Links<'_> {
     /// All commands with a scenario share its page, which applies their settings as a reader's change.
     fn of_run(&mut self, code: &str, _: Reference) -> Option<String> {
         let call = Call::parse(code).ok()??;
-        let page = (self.course.address)(&call.scenario)?;
+        let page = (self.address)(&call.scenario)?;
         let settings = Vec::from_iter(call.settings.iter().map(|it| format!("set={}", url::encoded(it))));
         Some(if settings.is_empty() { page } else { format!("{page}#{}", settings.join("&")) })
     }

@@ -1,14 +1,12 @@
 //! Names the timers that fire too early, and the parameters that set them.
 
-use anyhow::{Context, Result};
+use super::change::Portable;
+use anyhow::Result;
 use netsplit::internal::experiment::EarlyTimer;
 use netsplit::simulation::time::{Duration, format_span, microseconds, parse_span};
 use netsplit_scenario::Models;
-use netsplit_scenario::internal::file::Scenario;
-use netsplit_scenario::internal::file::overrides::Setting;
 use netsplit_scenario::internal::models::Registry;
 use netsplit_scenario::internal::runner::Runner;
-use netsplit_scenario::internal::short_forms::with_short_keys;
 
 /// A parameter sets a timer if this change of it, which leaves the run as it is, moves the timer by about as much.
 const NUDGE: Duration = microseconds(1);
@@ -69,14 +67,6 @@ fn durations(runner: &Runner) -> Vec<(String, Duration)> {
 
 /// Returns the runner of the same scenario with another value of one parameter.
 fn with_value(runner: &Runner, key: &str, value: Duration) -> Result<Runner> {
-    let own = &runner.scenario;
-    let read = |settings: &[Setting]| {
-        let text = own.text_with_requests(str::to_string);
-        let matrix = |_: &str| own.matrix.clone().context("the scenario has no table");
-        Scenario::parse(own.file.clone(), own.name.clone(), text, settings, matrix)
-    };
-
     let models = Models::default().with_any(runner.model.clone());
-    let settings = Setting::all(&[format!("parameters.{key}={}", format_span(value))]);
-    Runner::new(&models, with_short_keys(&models, &settings, &read)?)
+    Portable::of(&runner.scenario).runner(&models, &[format!("parameters.{key}={}", format_span(value))])
 }

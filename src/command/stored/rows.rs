@@ -1,7 +1,7 @@
 //! The line of a row in a saved sweep.
 //!
-//! `tests/command/command_line/format_1` has the type of each of its keys, and a specimen. A test compares them with the
-//! types here, so another name or form of a private field needs `serde(rename)`, or a new format and a conversion.
+//! `tests/command/command_line/stored/format_1.txt` has the type of each key. A test compares it with the types of the
+//! code, so a renamed field needs `serde(rename)`, and another change needs a new format and a conversion here.
 
 use super::header::Identity;
 use crate::commands::sweep::measured::Measured;

@@ -1,13 +1,11 @@
 //! Files that cannot be replaced for now. On Windows, a PDF reader or a spreadsheet locks the file that it shows.
 
-use anyhow::{Result, bail};
+use anyhow::{Result, ensure};
 use std::path::Path;
 
 /// Fails if another program prevents that the file at `path` is replaced, moved or removed.
 pub(super) fn refuse(path: &Path) -> Result<()> {
-    if is_in_use(path) {
-        bail!("{} is open in another program; close it", path.display());
-    }
+    ensure!(!is_in_use(path), "{} is open in another program; close it", path.display());
     Ok(())
 }
 

@@ -201,11 +201,6 @@ pub(crate) fn goes_on() -> bool {
     !happened()
 }
 
-/// Returns whether a signal or the time limit asks for the results so far.
-pub(crate) fn is_hurried() -> bool {
-    happened() || TIME_LIMIT.get().is_some_and(TimeLimit::is_up)
-}
-
 /// Calls `run`, and [stops shrinking](stops_shrinking) in time for so many more runs like it.
 pub(crate) fn reserve<T>(runs: u32, run: impl FnOnce() -> T) -> T {
     // Browsers have neither a time limit nor this clock.
@@ -226,9 +221,10 @@ pub(crate) fn stops_shrinking() -> bool {
 /// Returns whether optional runs should end: at a signal, or a second after the time limit was noticed.
 pub(crate) fn is_nearly_cancelled() -> bool {
     static NOTICED: OnceLock<Instant> = OnceLock::new();
+    let is_up = TIME_LIMIT.get().is_some_and(TimeLimit::is_up);
     happened()
         || is_cancelled()
-        || is_hurried() && NOTICED.get_or_init(Instant::now).elapsed() > Duration::from_secs(1)
+        || is_up && NOTICED.get_or_init(Instant::now).elapsed() > Duration::from_secs(1)
 }
 
 /// Returns whether runs may have been cut off, so that they mean nothing.

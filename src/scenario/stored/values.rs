@@ -56,7 +56,7 @@ impl Values {
     }
 
     /// Returns whether there are none, as in the files of releases that stored none.
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 

@@ -2,7 +2,12 @@
 //!
 //! A file of a release with other defaults is one that was saved with flags, and no longer has these flags.
 
+mod schema;
+
 use crate::support::{empty_directory, netsplit_line};
+use netsplit::internal::figures::Examples;
+use netsplit::internal::tally::Tally;
+use netsplit::plot::Runs;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::fs;
@@ -87,6 +92,72 @@ fn a_sweep_resumes_and_merges_with_the_defaults_and_the_built_in_scenario_that_i
     netsplit_line(&directory, "merge out").assert_code(0).assert_contains("using the saved one");
 }
 
+/// Turns the header of a sweep into one of format 0.
+fn as_of_engine(header: &mut Value, engine: u32) {
+    header["sweep"]["engine"] = json!(engine);
+    let header = header.as_object_mut().expect("an object");
+    header.retain(|key, _| !["format", "scenarios", "values"].contains(&key.as_str()));
+}
+
+/// Engine 8 has changed the default of `transaction_timeout` from 60s to 10s.
+#[test]
+fn a_sweep_without_values_gets_the_defaults_of_its_engine() {
+    for (engine, flag, expected) in
+        [(7, "", "60s"), (7, "--set transaction_timeout=3s", "3s"), (8, "", "10s")]
+    {
+        let directory = empty_directory("stored_engine");
+        let sweep = format!("plot kafka-transactions --duration 500ms --seeds 2 {flag}");
+        let timeout_in = |file: &str| {
+            let text = read(&directory.join(file));
+            let header: Value = serde_json::from_str(text.lines().next().expect("a header")).expect("JSON");
+            header["values"][0]["parameters.transaction_timeout"].as_str().expect("a value").replace('"', "")
+        };
+        for part in ["1/2", "2/2"] {
+            netsplit_line(&directory, &format!("{sweep} --part {part} --out parts")).assert_code(0);
+        }
+        edit_header(&directory.join("parts/part-2-of-2.jsonl"), |header| as_of_engine(header, engine));
+
+        let merged = netsplit_line(&directory, "merge parts");
+        assert_eq!(merged.stderr.contains("its defaults differ"), expected == "60s", "{merged:?}");
+
+        netsplit_line(&directory, "merge parts/part-2-of-2.jsonl --out merged").assert_code(3);
+        assert_eq!(timeout_in("merged/sweep.jsonl"), expected);
+
+        netsplit_line(&directory, &format!("{sweep} --part 2/2 --resume --out parts")).assert_code(0);
+        assert_eq!(timeout_in("parts/part-2-of-2.jsonl"), expected);
+    }
+}
+
+#[test]
+fn a_failure_without_values_gets_the_defaults_of_its_engine() {
+    let directory = empty_directory("stored_failure_engine");
+    let released = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released/whole-run.json");
+    let mut json: Value = serde_json::from_str(&read(&released)).expect("JSON");
+
+    let stated = "parameters.transaction_timeout = '3s'";
+    for (engine, line, is_added) in [(7, "", true), (7, stated, false), (8, "", false)] {
+        json["engine"] = json!(engine);
+        json["text"] = json!(format!("model = 'kafka-transactions'\nduration = '1s'\n{line}"));
+        write(&directory.join("failure.json"), &json.to_string());
+
+        let template = netsplit_line(&directory, "template failure.json");
+        assert_eq!(template.assert_code(0).stdout.contains("transaction_timeout = \"60s\""), is_added);
+    }
+}
+
+#[test]
+fn the_saved_deadline_is_that_of_the_runs() {
+    let directory = empty_directory("stored_deadline");
+    for model in ["2pc --set client_timeout=3s", "abd --set client.timeout=3s"] {
+        netsplit_line(&directory, &format!("plot {model} --duration 1s --seeds 1 --part 1/1 --out part"));
+        let text = read(&directory.join("part/part.jsonl"));
+        assert!(
+            text.contains(r#""deadline":"\"3s\"""#) && text.contains(r#""longest":{"secs":3,"#),
+            "{text}"
+        );
+    }
+}
+
 #[test]
 fn times_that_have_followed_a_parameter_are_kept() {
     let directory = empty_directory("stored_times");
@@ -167,46 +238,33 @@ fn a_sweep_of_a_later_format_is_refused() {
     merged.assert_code(2).assert_contains("a later netsplit saved this sweep, in format 99");
 }
 
-/// The tables whose keys are data, such as the names of nodes.
-const MAPS: [&str; 6] = ["faults", "keys", "messages", "named", "timers", "values"];
-
-/// Adds each key inside `value`, after the key of its table.
-fn add_keys(value: &Value, parent: &str, keys: &mut BTreeSet<String>) {
-    match value {
-        Value::Array(items) => items.iter().for_each(|item| add_keys(item, parent, keys)),
-        Value::Object(_) if parent == "received" => {}
-        Value::Object(entries) if MAPS.contains(&parent) => {
-            for value in entries.values() {
-                add_keys(value, &format!("{parent}.*"), keys);
-            }
-        }
-        Value::Object(entries) => {
-            for (key, value) in entries {
-                keys.insert(format!("{parent}.{key}"));
-                add_keys(value, key, keys);
-            }
-        }
-        _ => {}
-    }
-}
-
-/// The keys of rows are the names of private fields. A renamed field needs `serde(rename)`, and other changes need a new format.
+/// A renamed field needs `serde(rename)`, and other changes of keys need a new format. Names of types are free.
 #[test]
-fn the_keys_of_a_saved_sweep_are_those_of_its_format() {
+fn a_saved_sweep_has_the_keys_and_types_of_its_format() {
+    let mut lines = BTreeSet::new();
+    schema::trace::<Tally>(&mut lines);
+    schema::trace::<Runs>(&mut lines);
+    let examples = schema::trace::<Examples>(&mut lines);
+    lines.insert(format!("Examples: {examples}"));
+
+    // The command's own types are private, so a file must show their keys.
     let directory = empty_directory("stored_keys");
-    let faults = "[[faults]]\nat = '100ms'\nfor = '200ms'\ncrash = 'replica-0'\n";
-    write(&directory.join("store.toml"), &format!("{STORE}{faults}"));
-    let sweep = "sweep store.toml raft mm1 --duration 2s --seeds 3 --part 1/1 --out part";
-    netsplit_line(&directory, sweep).assert_code(0);
-
-    let mut keys = BTreeSet::new();
-    for (index, line) in read(&directory.join("part/part.jsonl")).lines().enumerate() {
-        let line: Value = serde_json::from_str(line).expect("JSON");
-        add_keys(&line, if index == 0 { "header" } else { "row" }, &mut keys);
+    let sweep = "plot abd raft --duration 1s --seeds 1 --vary clients=1,2 --set figures.operations=['Read']";
+    netsplit_line(&directory, &format!("{sweep} --part 1/1 --out part")).assert_code(0);
+    let saved = read(&directory.join("part/part.jsonl"));
+    let saved = Vec::from_iter(saved.lines().map(|line| serde_json::from_str::<Value>(line).expect("JSON")));
+    for (name, table) in [
+        ("header", &saved[0]),
+        ("header.sweep", &saved[0]["sweep"]),
+        ("header.scenarios", &saved[0]["scenarios"][0]),
+        ("row", &saved[1]),
+        ("row.operations", &saved[1]["operations"]),
+    ] {
+        lines.extend(table.as_object().expect(name).keys().map(|key| format!("{name}.{key}")));
     }
-    write(&directory.join("keys.txt"), &String::from_iter(keys.iter().map(|key| format!("{key}\n"))));
+    write(&directory.join("format.txt"), &String::from_iter(lines.iter().map(|line| format!("{line}\n"))));
 
-    let expected = BTreeSet::from_iter(include_str!("stored_keys.txt").lines().map(str::to_string));
-    let differences = Vec::from_iter(keys.symmetric_difference(&expected));
-    assert!(differences.is_empty(), "{differences:#?}\nall keys are in {}/keys.txt", directory.display());
+    let expected = BTreeSet::from_iter(include_str!("stored/format_1.txt").lines().map(str::to_string));
+    let differences = Vec::from_iter(lines.symmetric_difference(&expected));
+    assert!(differences.is_empty(), "{differences:#?}\nall are in {}/format.txt", directory.display());
 }

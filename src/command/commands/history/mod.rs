@@ -28,8 +28,6 @@ use serde_json::json;
 use std::collections::BTreeSet;
 use std::io::Write;
 use std::path::{Path, PathBuf};
-use std::sync::mpsc::{self, RecvTimeoutError, Sender};
-use std::thread;
 use std::time::{Duration, Instant};
 
 /// The arguments of `netsplit history`.
@@ -129,12 +127,10 @@ pub(crate) fn history(options: &Options) -> Result<Exit> {
 
     let start = Instant::now();
     interrupt::listen();
-    let checking = end_in_time(limit, options, model, &file);
     let stop = || start.elapsed() >= limit || interrupt::happened();
     let budget = Budget { steps: u64::MAX, bytes: MEMORY, stop: Some(&stop) };
-    let (verdict, other_initial) =
-        progress::during("checking the history", || model.check(&checked, &budget));
-    drop(checking);
+    let check = || progress::during("checking the history", || model.check(&checked, &budget));
+    let (verdict, other_initial) = interrupt::ticking(watchdog(&stop, options, model, count(&file)), check);
     if let Some(initial) = other_initial {
         return Ok(report_initial(options, model, &file, &initial));
     }
@@ -163,35 +159,30 @@ pub(crate) fn history(options: &Options) -> Result<Exit> {
 /// How long after its limit or an interrupt a check may still report its progress.
 const GRACE: Duration = Duration::from_secs(2);
 
-/// Ends the command soon after `limit` or an interrupt, unless the result is dropped before. Searches end by themselves, but
-/// cycles of transactions and guarantees of sessions are judged in one piece.
-fn end_in_time(limit: Duration, options: &Options, model: Model, file: &RecordedHistory) -> Sender<()> {
-    let unknown = match options.json {
-        true => as_json(model, count(file), None).to_string(),
-        false => format!("unknown: the time limit is over; try more than --budget {}", options.budget),
-    };
-    let (sender, is_over) = mpsc::channel();
-    if cfg!(target_family = "wasm") {
-        return sender;
-    }
+/// Returns a tick that ends the command soon after it should `stop`. Searches end by themselves, but cycles of
+/// transactions and guarantees of sessions are judged in one piece.
+fn watchdog(
+    stop: &(dyn Fn() -> bool + Sync),
+    options: &Options,
+    model: Model,
+    operations: usize,
+) -> impl FnMut() + Send {
+    let mut stopped = None;
+    move || {
+        if !stop() || stopped.get_or_insert_with(Instant::now).elapsed() < GRACE {
+            return;
+        }
+        if interrupt::happened() {
+            leave(Exit::Interrupted);
+        }
 
-    let start = Instant::now();
-    thread::spawn(move || {
-        let waits = |span| is_over.recv_timeout(span) == Err(RecvTimeoutError::Timeout);
-        while start.elapsed() < limit && !interrupt::happened() {
-            if !waits(Duration::from_millis(100)) {
-                return;
-            }
+        if options.json {
+            say(&as_json(model, operations, None).to_string());
+        } else {
+            say(&format!("unknown: the time limit is over; try more than --budget {}", options.budget));
         }
-        if waits(GRACE) {
-            if interrupt::happened() {
-                leave(Exit::Interrupted);
-            }
-            say(&unknown);
-            leave(Exit::Undecided);
-        }
-    });
-    sender
+        leave(Exit::Undecided);
+    }
 }
 
 /// Returns the number of operations.

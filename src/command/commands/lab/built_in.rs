@@ -4,7 +4,7 @@ use super::site::{File, INDEX, Item, Lab, Run, Site};
 use crate::commands::list::scenario_files;
 use crate::results::document::{document, escaped};
 use crate::results::lessons::Lesson;
-use crate::results::text::{Course, manual_files};
+use crate::results::text::{lesson_page, manual_files, single_lesson_page};
 use anyhow::Result;
 use netsplit_scenario::internal::file::{Scenario, shipped};
 use netsplit_scenario::internal::models::Registry;
@@ -19,13 +19,13 @@ pub(super) fn all(lab: &Lab<'_>) -> Site {
     let mut site = with_scenarios(lab, &files, &contents);
 
     let address = |scenario: &str| Some(lab.address_of(&run_of(lab, &files, scenario)?.0, INDEX));
-    let course = Course { contents: &contents, address: &address };
     for (file, text) in lab.models.lessons() {
-        match file.strip_suffix(".md").filter(|name| !name.contains('/')) {
-            Some("README") => site.add_text(INDEX, course.page("README", &lab.linked(text))),
-            Some(name) => site.add_text(&format!("{name}.html"), course.page(name, &lab.linked(text))),
-            None => site.add_text(file, *text),
-        }
+        let Some(name) = file.strip_suffix(".md").filter(|name| !name.contains('/')) else {
+            site.add_text(file, *text);
+            continue;
+        };
+        let path = if name == "README" { INDEX } else { &format!("{name}.html") };
+        site.add_text(path, lesson_page(name, &lab.linked(text), &address, &contents));
     }
     site
 }
@@ -42,8 +42,7 @@ pub(super) fn lesson(lab: &Lab<'_>, lesson: &Lesson) -> Site {
         site.borrow_mut().items.insert(lab.path_of(&name), Item::Run(run));
         Some(lab.address_of(&name, INDEX))
     };
-    let (page, used) =
-        Course { contents: "", address: &address }.page_alone(lesson.file, &lab.linked(lesson.text));
+    let (page, used) = single_lesson_page(lesson.file, &lab.linked(lesson.text), &address);
 
     let mut site = site.into_inner();
     site.add_text(INDEX, page);

@@ -3,6 +3,7 @@
 use super::playground;
 use super::site::{INDEX, Item, Lab, Site};
 use super::wasm::{self, why_not_in_browser};
+use crate::results::change::Portable;
 use crate::results::markdown::playground::PAGE;
 use crate::results::url;
 use crate::system::output::Directory;
@@ -67,10 +68,10 @@ pub(super) fn export(lab: &Lab<'_>, mut site: Site, out: &Path, wasm: Option<&Pa
     Ok(())
 }
 
-/// Returns the simulator of the page at `path`, with the fields of a [`Portable`](crate::internal::Portable).
+/// Returns the simulator of the page at `path`, with the fields of a [`Portable`].
 fn engine(path: &str, scenario: &Scenario) -> Simulator {
-    let mut fields =
-        vec![("name", scenario.name.clone()), ("text", scenario.text_with_requests(str::to_string))];
-    fields.extend(scenario.matrix.iter().map(|matrix| ("matrix", matrix.text.clone())));
+    let Portable { name, text, matrix } = Portable::of(scenario);
+    let mut fields = vec![("name", name), ("text", text)];
+    fields.extend(matrix.map(|matrix| ("matrix", matrix)));
     Simulator { url: url::relative(path, wasm::FILE), fields }
 }

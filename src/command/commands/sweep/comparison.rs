@@ -1,7 +1,7 @@
 //! Makes the rows of a sweep comparable: models get only the keys that they have, and share their default times.
 
 use super::plan::Plan;
-use super::row_input::{RowInput, Values};
+use super::row_input::Values;
 use crate::arguments::ScenarioArguments;
 use crate::resolve::Rules;
 use crate::settings::note_foreign_key;
@@ -13,7 +13,7 @@ use netsplit_scenario::internal::models::Registry;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Returns the inputs of the rows with these values.
-pub(super) fn inputs(plan: &Plan, models: &Models, rows: &[Values]) -> Result<Vec<RowInput>> {
+pub(super) fn inputs(plan: &Plan, models: &Models, rows: &[Values]) -> Result<Vec<ScenarioArguments>> {
     let mut inputs = Vec::from_iter(rows.iter().map(|values| plan.input_of(values)));
     if plan.input.rules == Rules::AsWritten {
         inputs.iter_mut().for_each(|row| row.keep_timers(models));
@@ -44,14 +44,14 @@ pub(super) fn inputs(plan: &Plan, models: &Models, rows: &[Values]) -> Result<Ve
 }
 
 /// Takes each parameter from the rows whose model lacks it, if another model has it.
-fn remove_foreign_keys(models: &Models, inputs: &mut [RowInput]) -> Result<()> {
+fn remove_foreign_keys(models: &Models, inputs: &mut [ScenarioArguments]) -> Result<()> {
     // For each parameter, the models that have it, and the rows whose models do not.
     let mut owners: BTreeMap<String, BTreeSet<&str>> = BTreeMap::new();
     let mut others: BTreeMap<String, Vec<(usize, &str)>> = BTreeMap::new();
     for (index, row) in inputs.iter().enumerate() {
         // Following times would ask the model, which refuses the parameter.
-        let fixed = ScenarioArguments { rules: Rules::FixedTimers, ..row.input.clone() };
-        let scenario = fixed.read(models, &row.varied)?;
+        let fixed = ScenarioArguments { rules: Rules::FixedTimers, ..row.clone() };
+        let scenario = fixed.read(models)?;
         let model = models.of(&scenario)?;
         let known = model.parameters(None)?;
 
@@ -76,7 +76,7 @@ fn remove_foreign_keys(models: &Models, inputs: &mut [RowInput]) -> Result<()> {
 }
 
 /// Gives rows the longest of their default durations and warm-ups.
-fn share_times(rows: &mut [(&mut RowInput, &Scenario)]) {
+fn share_times(rows: &mut [(&mut ScenarioArguments, &Scenario)]) {
     let scenarios = Vec::from_iter(rows.iter().map(|(_, scenario)| *scenario));
     // Different scenario files have their own times.
     if scenarios.iter().any(|it| !it.text.time_scale.has_default_warm_up && it.name != scenarios[0].name) {
@@ -91,10 +91,10 @@ fn share_times(rows: &mut [(&mut RowInput, &Scenario)]) {
 
     for (row, Scenario { content, text, .. }) in rows {
         if text.time_scale.has_default_duration && content.duration != duration {
-            row.input.set.0.push(format!("duration={}", format_long(duration)));
+            row.set.0.push(format!("duration={}", format_long(duration)));
         }
         if text.time_scale.has_default_warm_up && content.warm_up != warm_up {
-            row.input.set.0.push(format!("warm_up={}", format_long(warm_up)));
+            row.set.0.push(format!("warm_up={}", format_long(warm_up)));
         }
     }
 }

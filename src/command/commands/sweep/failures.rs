@@ -76,7 +76,7 @@ impl Examination<'_> {
         all.iter().for_each(|found| _ = self.save(found));
 
         if has_page() {
-            let command = |seed| command(self.shared, self.row, seed);
+            let command = |seed| self.shared.lock().rows[self.row].input.run_line(&program_name(), seed);
             let whole = |seed| memo.reuse(|| whole(runner, &again, seed, command(seed), &warn));
             let whole = seed.map(whole).transpose()?;
             let runs = first.page_run(runner)?.into_iter().chain(whole);
@@ -103,11 +103,6 @@ pub(super) fn rescue(results: &mut SweepResults) {
             }
         }
     }
-}
-
-fn command(shared: &Shared, row: usize, seed: u64) -> String {
-    let results = shared.lock();
-    results.rows[row].input.run_line(&program_name(), seed)
 }
 
 /// Traces the failures that the report tells: the main one of each row, or `all` that are shrunk.

@@ -100,7 +100,10 @@ fn prepare(models: &Models, mut plan: Plan, options: &Options) -> Result<SweepRe
     };
 
     // A sweep goes on with the timers and defaults that it began with, even if it would be refused today.
-    let begun = if options.resume { out.as_deref().and_then(Header::any_in) } else { None };
+    let begun = match out {
+        Some(out) if options.resume => Header::find(out, options.part.unwrap_or(Part::WHOLE)),
+        _ => None,
+    };
     if let Some(begun) = &begun {
         plan.input.rules = begun.sweep.command.rules;
         plan.input.is_saved = true;

@@ -65,9 +65,10 @@ impl Header {
         }
     }
 
-    /// Reads the first line of some part in a directory.
-    pub(crate) fn any_in(directory: &Path) -> Option<Header> {
-        parts_in(directory).ok()?.iter().find_map(|path| Header::read(path).ok()?)
+    /// Reads the first line of a part in a directory, or else that of any other part there.
+    pub(super) fn find(directory: &Path, part: Part) -> Option<Header> {
+        let paths = parts_in(directory).ok()?;
+        paths.iter().filter_map(|path| Header::read(path).ok()?).min_by_key(|header| header.part() != part)
     }
 
     /// Adds the runs that are saved in the file of this part to the rows.
@@ -123,7 +124,7 @@ fn sources_of(plan: &Plan, rows: &[Row]) -> Option<Vec<StoredScenario>> {
 
     let mut sources = Vec::new();
     for path in plan.scenarios() {
-        let own = rows.iter().filter(|row| row.input.input.scenario == *path);
+        let own = rows.iter().filter(|row| row.input.scenario == *path);
         sources.push(StoredScenario::of(&Vec::from_iter(own.map(|row| &*row.runner.scenario)))?);
     }
     Some(sources)

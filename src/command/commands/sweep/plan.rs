@@ -1,7 +1,7 @@
 //! What `netsplit sweep` runs: a scenario, its seeds, and the values of the varied keys.
 
 use super::row::Row;
-use super::row_input::{RowInput, Values};
+use super::row_input::Values;
 use crate::arguments::{ScenarioArguments, command_line};
 use crate::consent::Consent;
 use crate::settings::Settings;
@@ -59,6 +59,7 @@ impl Plan {
             scenario,
             set: Settings(set),
             consent: Consent::default(),
+            varied: Vec::new(),
             is_saved: true,
             rules,
             stored: None,
@@ -96,7 +97,7 @@ impl Plan {
     pub(super) fn with_all_sets(&self, models: &Models) -> Result<Plan> {
         let mut plan = self.clone();
         for Key { name, values } in plan.vary.iter_mut().filter(|key| key.values.is_empty()) {
-            let scenario = self.input.read(models, &[])?;
+            let scenario = self.input.read(models)?;
             let sets = scenario.choice(name).with_context(|| {
                 format!("--vary {name}: {EXPECTED_VALUES}; only a variable with named sets needs no values")
             })?;
@@ -134,16 +135,21 @@ impl Plan {
 
     /// Returns the varied keys. The last of them is `scenario` if there are several.
     pub(crate) fn keys(&self) -> Vec<Key> {
-        let name = |path: &PathBuf| match self
-            .scenarios()
-            .filter(|other| other.file_stem() == path.file_stem())
-            .count()
-        {
-            1 => path.file_stem().unwrap_or_default().display().to_string(),
-            _ => path.display().to_string(),
-        };
-        let scenarios = Key { name: "scenario".to_string(), values: self.scenarios().map(name).collect() };
-        self.vary.iter().cloned().chain((!self.others.is_empty()).then_some(scenarios)).collect()
+        let mut keys = self.vary.clone();
+        if !self.others.is_empty() {
+            keys.push(Key { name: "scenario".to_string(), values: self.scenario_names() });
+        }
+        keys
+    }
+
+    /// Returns the stem of each scenario, or its path if another has the same stem.
+    fn scenario_names(&self) -> Vec<String> {
+        let names = self.scenarios().map(|path| {
+            let is_unique =
+                self.scenarios().filter(|other| other.file_stem() == path.file_stem()).count() == 1;
+            if is_unique { path.file_stem().unwrap_or_default() } else { path.as_os_str() }
+        });
+        names.map(|name| name.display().to_string()).collect()
     }
 
     /// Returns the key that `key` varies in step with, unless it is the first of its `--together`.
@@ -235,25 +241,25 @@ impl Plan {
     }
 
     /// Returns the scenario of the row with these values, and the values that change it.
-    pub(super) fn input_of(&self, values: &[(String, String)]) -> RowInput {
-        let ((varied, scenario), mut input) = (values.split_at(self.vary.len()), self.input.clone());
-        let names = self.keys().pop().map_or(Vec::new(), |key| key.values);
-        let other =
-            names.iter().skip(1).zip(&self.others).find(|(name, _)| scenario.iter().any(|it| it.1 == **name));
-        other.into_iter().for_each(|(_, path)| input.scenario.clone_from(path));
+    pub(super) fn input_of(&self, values: &[(String, String)]) -> ScenarioArguments {
+        let (varied, scenario) = values.split_at(self.vary.len());
+        let mut input = ScenarioArguments { varied: varied.to_vec(), ..self.input.clone() };
 
-        if let Some(saved) = &self.saved {
-            let mut scenarios = self.scenarios().zip(&saved.scenarios);
-            let own = scenarios.find(|(path, _)| **path == input.scenario);
-            input.stored = own.map(|(_, stored)| Arc::new(stored.clone()));
+        let names = self.scenario_names();
+        let place =
+            scenario.first().and_then(|(_, name)| names.iter().position(|it| it == name)).unwrap_or(0);
+        if place > 0 {
+            input.scenario.clone_from(&self.others[place - 1]);
         }
-        RowInput { input, varied: varied.to_vec() }
+        input.stored =
+            self.saved.as_ref().and_then(|saved| saved.scenarios.get(place)).cloned().map(Arc::new);
+        input
     }
 
     /// Returns the command that measures all its runs again.
     pub(super) fn plot_line(&self, program: &str) -> String {
         let mut flags = Vec::from_iter(self.others.iter().map(quoted_path));
-        flags.push(format!("--seeds {:?}{}", self.seeds, self.input.flags(&[])));
+        flags.push(format!("--seeds {:?}{}", self.seeds, self.input.flags()));
         for Key { name, values } in &self.vary {
             // Names that no list can express, such as `a, b`, come from a `--vary` without values.
             let list = format!("{name}={}", values.join(","));

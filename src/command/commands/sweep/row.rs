@@ -14,8 +14,9 @@ pub(super) use failures::FailedRun;
 pub(super) use words::words_of;
 
 use super::measured::Measured;
-use super::row_input::{RowInput, Values};
+use super::row_input::Values;
 use super::row_run::{Needs, RowRun};
+use crate::arguments::ScenarioArguments;
 use crate::system::terminal::say_aside;
 use anyhow::Result;
 use netsplit::check::shrink::{Case, Origin};
@@ -35,7 +36,7 @@ use std::collections::BTreeMap;
 
 pub(crate) struct Row {
     pub(crate) values: Values,
-    pub(super) input: RowInput,
+    pub(super) input: ScenarioArguments,
     /// It lives as long as the command. Threads can share a runner, but cannot own it in turn.
     pub(crate) runner: &'static Runner,
     pub(crate) tally: Tally,
@@ -155,8 +156,7 @@ impl Row {
 
     /// Returns the values that it would have with the defaults of an engine.
     pub(crate) fn values_in_engine(&self, models: &Models, engine: u32) -> Result<stored::Values> {
-        let RowInput { input, varied } = &self.input;
-        stored::Values::in_engine(engine, &*self.runner.model, &|it| input.read_with(models, varied, it))
+        stored::Values::in_engine(engine, &*self.runner.model, &|it| self.input.read_with(models, it))
     }
 
     /// Returns `replicas=3 model=abd`.

@@ -1,11 +1,11 @@
-//! The scenario and the settings of one row of a sweep.
+//! Changes the arguments of one row of a sweep.
 
 use crate::arguments::ScenarioArguments;
 use crate::resolve::{FIXED_TIMES, Rules};
 use anyhow::Result;
 use netsplit_scenario::Models;
+use netsplit_scenario::internal::file::Content;
 use netsplit_scenario::internal::file::overrides::path_of;
-use netsplit_scenario::internal::file::{Content, Scenario};
 use netsplit_scenario::internal::models::Registry;
 use netsplit_scenario::internal::stored;
 use std::collections::BTreeSet;
@@ -13,27 +13,12 @@ use std::collections::BTreeSet;
 /// Keys and their values.
 pub(super) type Values = Vec<(String, String)>;
 
-/// The scenario of a row, and all that changes it.
-pub(crate) struct RowInput {
-    pub(super) input: ScenarioArguments,
-    pub(super) varied: Values,
-}
-
-impl RowInput {
-    pub(super) fn read(&self, models: &Models) -> Result<Scenario> {
-        self.input.read(models, &self.varied)
-    }
-
-    /// Returns the command that runs a seed again.
-    pub(super) fn run_line(&self, program: &str, seed: u64) -> String {
-        self.input.run_line_with(program, seed, &self.varied)
-    }
-
+impl ScenarioArguments {
     /// Adds the flag that lets the commands of a saved sweep run with its timers, if they need it.
     pub(super) fn keep_timers(&mut self, models: &Models) {
-        let today = ScenarioArguments { rules: Rules::FollowingTimers, ..self.input.clone() };
-        if today.read(models, &self.varied).is_ok_and(|it| it.text.time_scale.factor.is_some()) {
-            self.input.set.0.push(FIXED_TIMES.to_string());
+        let today = ScenarioArguments { rules: Rules::FollowingTimers, ..self.clone() };
+        if today.read(models).is_ok_and(|it| it.text.time_scale.factor.is_some()) {
+            self.set.0.push(FIXED_TIMES.to_string());
         }
     }
 
@@ -47,7 +32,7 @@ impl RowInput {
             if changed.is_empty() {
                 return Ok(());
             }
-            self.input.set.0.extend(changed.iter().map(|(key, value)| format!("{key}={value}")));
+            self.set.0.extend(changed.iter().map(|(key, value)| format!("{key}={value}")));
         }
     }
 
@@ -60,7 +45,7 @@ impl RowInput {
     pub(super) fn remove(&mut self, parameter: &str) {
         let names = Content::names();
         let is_other = |key: &str| !path_of(key, &names).starts_with(&["parameters", parameter]);
-        self.input.set.0.retain(|setting| is_other(setting.split('=').next().unwrap_or_default()));
+        self.set.0.retain(|setting| is_other(setting.split('=').next().unwrap_or_default()));
         self.varied.retain(|(key, _)| is_other(key));
     }
 }

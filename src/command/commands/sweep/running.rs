@@ -45,7 +45,9 @@ pub(crate) fn run(shared: &Shared, driver: &Driver<'_>, seeds: &Range<u64>) -> R
     };
     let is_searching = AtomicBool::new(false);
     let progress = &|phase| is_searching.store(phase == Phase::Search, Relaxed);
-    let mut watcher = Watcher::new(shared.lock().runs());
+    let saved_runs = shared.lock().runs();
+    let log = ProgressLog::of_command();
+    let mut watcher = Watcher { log, has_announced: false, save_at: SAVE_EVERY, saved_runs };
     let tick = || {
         let mut results = shared.lock();
         results.is_searching = is_searching.load(Relaxed);
@@ -124,15 +126,6 @@ struct Watcher {
 }
 
 impl Watcher {
-    fn new(runs: u64) -> Watcher {
-        Watcher {
-            log: ProgressLog::of_command(),
-            has_announced: false,
-            save_at: SAVE_EVERY,
-            saved_runs: runs,
-        }
-    }
-
     /// `doing` ends a line of progress.
     fn tick(&mut self, results: &mut SweepResults, doing: &str) {
         let runs = results.runs();

@@ -4,7 +4,6 @@ use super::checkpoint::Checkpoint;
 use super::part::Contents;
 use super::plan::Plan;
 use super::row::{FailedRun, Figures, Row};
-use super::row_input::RowInput;
 use crate::arguments::{PlotOptions, command_line};
 use crate::stored::header::Header;
 use crate::system::interrupt;
@@ -83,9 +82,8 @@ impl SweepResults {
         if let Some(seed) = seed {
             return row.input.run_line(&program(), seed);
         }
-        let RowInput { input, varied } = &row.input;
-        let flags = self.search_flags.join(" ") + &input.flags(varied);
-        command_line(&program(), "sweep", &input.scenario, &flags)
+        let flags = self.search_flags.join(" ") + &row.input.flags();
+        command_line(&program(), "sweep", &row.input.scenario, &flags)
     }
 
     /// Returns that command if the failure has a file. Otherwise its replay line needs none.

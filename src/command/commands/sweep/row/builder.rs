@@ -1,10 +1,10 @@
 //! Prepares the rows of a plan, so that all bad input is refused before the first run.
 
 use super::{Row, words};
-use crate::arguments::PlotOptions;
+use crate::arguments::{PlotOptions, ScenarioArguments};
 use crate::commands::sweep::measured::Measured;
 use crate::commands::sweep::plan::Plan;
-use crate::commands::sweep::row_input::{RowInput, Values};
+use crate::commands::sweep::row_input::Values;
 use crate::commands::sweep::{choice, comparison, theory};
 use anyhow::{Result, bail};
 use netsplit::internal::figures::RunsOfSweep;
@@ -123,7 +123,7 @@ struct Axes {
 
 impl Builder<'_> {
     /// Returns the row of the combination with this index.
-    fn row(&mut self, index: usize, values: Values, input: RowInput) -> Result<Row> {
+    fn row(&mut self, index: usize, values: Values, input: ScenarioArguments) -> Result<Row> {
         let runner = self.runner(self.scenario(&input)?, &values)?;
         let scenario = &runner.scenario;
         let duration = scenario.content.duration;
@@ -164,7 +164,7 @@ impl Builder<'_> {
     }
 
     /// Reads the scenario of a row, and fits its figures to the sweep.
-    fn scenario(&self, input: &RowInput) -> Result<Scenario> {
+    fn scenario(&self, input: &ScenarioArguments) -> Result<Scenario> {
         let mut scenario = input.read(self.models)?;
         if !self.keeps_words {
             scenario.drop_words();
@@ -172,7 +172,7 @@ impl Builder<'_> {
         let mut scenario = self.plots.apply(scenario)?;
 
         // Only the first scenario chooses the figures.
-        if input.input.scenario != self.plan.input.scenario {
+        if input.scenario != self.plan.input.scenario {
             scenario.plots.listed.clear();
         }
 

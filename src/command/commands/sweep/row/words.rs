@@ -1,7 +1,7 @@
 //! The words that the figures of a sweep use for its keys, values and measures.
 
 use super::Row;
-use crate::commands::sweep::row_input::RowInput;
+use crate::arguments::ScenarioArguments;
 use netsplit::fault::FaultKind;
 use netsplit::internal::figures::Key;
 use netsplit::observe::metrics::Words;
@@ -59,7 +59,7 @@ fn words_of_faults(content: &Content) -> Vec<Wording> {
 }
 
 /// Returns whether the title and the labels of a scenario are true of a figure with these rows.
-pub(super) fn fit_rows(models: &Models, inputs: &[RowInput]) -> bool {
+pub(super) fn fit_rows(models: &Models, inputs: &[ScenarioArguments]) -> bool {
     // Errors are reported when the rows themselves are read.
     let mut scenarios = inputs.iter().flat_map(|input| input.read(models)).peekable();
     let Some(first) = scenarios.peek() else { return true };
