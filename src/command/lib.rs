@@ -31,14 +31,12 @@ pub use netsplit_scenario::{KnownBug, Models, model, parameters, scenarios, test
 /// The items that netsplit's site, its build scripts and its tests need. They can change in any version.
 #[doc(hidden)]
 pub mod internal {
-    pub use crate::commands::exercises::{Listed, contents, exercise};
     pub use crate::commands::explore::{Looked, look_for};
     #[cfg(not(target_family = "wasm"))]
     pub use crate::results::book::book_chapter;
     pub use crate::results::change::Portable;
-    pub use crate::results::document::document;
     #[cfg(not(target_family = "wasm"))]
-    pub use crate::results::text::{Course, manual_pages};
+    pub use crate::results::text::manual_pages;
 
     /// The command for the playground.
     #[cfg(target_os = "wasi")]
@@ -170,9 +168,11 @@ Examples:
   netsplit history etcd.log --spec cas-register --fail-is-answer --out violation.svg")]
     History(history::Options),
     /// Test a program that speaks Maelstrom's protocol, in any language
-    Maelstrom(maelstrom::Options),
+    #[command(subcommand)]
+    Maelstrom(maelstrom::Command),
     /// Write starter code for a course on distributed systems, in the language of your students
-    Course(course::Options),
+    #[command(subcommand)]
+    Course(course::Command),
     /// Test a student's program or a class, and give points
     #[command(after_help = "\
 Exit status: 0 if all tests pass, 1 if not, 2 if the program cannot be tested.
@@ -239,7 +239,7 @@ impl From<Status> for Exit {
 /// would ask.
 pub fn check_failure(models: &Models, text: &str) -> Result<()> {
     let models = &with_programs(models);
-    netsplit_scenario::internal::failure::file::check(models, text, &|file, needed| {
+    netsplit_scenario::internal::failure::check(models, text, &|file, needed| {
         consent::refuse(models, file, needed)
     })
 }
@@ -277,8 +277,8 @@ pub fn main(models: Models) -> ExitCode {
         Command::Explain(options) => explain::explain(&models, &options.apply()),
         Command::Replay(options) => replay::replay(&models, options.apply()),
         Command::History(options) => history::history(&options),
-        Command::Maelstrom(options) => maelstrom::maelstrom(&models, &options),
-        Command::Course(options) => course::course(&options),
+        Command::Maelstrom(maelstrom::Command::Test(options)) => maelstrom::test(&models, &options),
+        Command::Course(command) => course::course(&command),
         Command::Grade(options) => grade::grade(&models, options),
         Command::Shrink(options) => shrink::shrink(&models, &options.apply()),
         Command::Zoo(options) => zoo::zoo(&models, &options),

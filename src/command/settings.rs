@@ -1,6 +1,6 @@
 //! The flags that change a scenario. Each is short for a `--set`, and only that form is kept.
 
-use crate::system::terminal::{is_new, quoted, say_aside, warn_once};
+use crate::system::terminal::{note_once, quoted, warn_once};
 use clap::error::ErrorKind;
 use clap::{ArgMatches, Args, Command, Error, FromArgMatches};
 use netsplit_scenario::internal::file::changes::is_same;
@@ -78,17 +78,11 @@ pub(crate) fn contradiction(settings: &[String]) -> Option<String> {
     None
 }
 
-/// Returns the flags for these settings, each after a space.
-pub(crate) fn flags(settings: &[String]) -> String {
-    let flag = |setting: &String| match setting.strip_prefix(ADD_FAULT) {
-        Some(line) => format!(" --fault {}", quoted(line)),
-        None => set_flag(setting),
-    };
-    settings.iter().map(flag).collect()
-}
-
-/// Returns `--set` with this setting, after a space.
-pub(crate) fn set_flag(setting: &str) -> String {
+/// Returns the flag for a setting, after a space.
+pub(crate) fn flag(setting: &str) -> String {
+    if let Some(line) = setting.strip_prefix(ADD_FAULT) {
+        return format!(" --fault {}", quoted(line));
+    }
     let setting = if cfg!(windows) { with_single_quotes(setting) } else { setting.to_string() };
     format!(" --set {}", quoted(&setting))
 }
@@ -126,10 +120,7 @@ pub(crate) fn warn_of_overridden(Scenario { text, content, .. }: &Scenario) {
 
 /// Says once that a parameter applies only to some of the compared models.
 pub(crate) fn note_foreign_key(key: &str, owners: &str, others: &str) {
-    let note = format!("note: {key} applies to {owners}; it is no parameter of {others}");
-    if is_new(&note) {
-        say_aside(&note);
-    }
+    note_once(&format!("{key} applies to {owners}; it is no parameter of {others}"));
 }
 
 /// Warns of the settings that miss a parameter of the model.

@@ -1,7 +1,7 @@
 //! `netsplit course`: writes starter code for students.
 
 use crate::Exit;
-use crate::system::terminal::{program, quoted_path, say, say_aside};
+use crate::system::terminal::{note, program, quoted_path, say};
 use anyhow::Result;
 use clap::builder::{PossibleValue, PossibleValuesParser};
 use netsplit_course::exercise::Exercise;
@@ -9,15 +9,8 @@ use netsplit_course::language::Language;
 use netsplit_course::starter;
 use std::path::PathBuf;
 
-/// The arguments of `netsplit course`.
-#[derive(clap::Args)]
-pub(crate) struct Options {
-    #[command(subcommand)]
-    command: Command,
-}
-
 #[derive(clap::Subcommand)]
-enum Command {
+pub(crate) enum Command {
     /// Write the tasks, a starter node, and public tests into a directory
     #[command(after_help = "Example: netsplit course new raft-kv --language go")]
     New {
@@ -36,8 +29,8 @@ fn exercises() -> PossibleValuesParser {
     Exercise::ALL.map(|exercise| PossibleValue::new(exercise.name).help(exercise.about)).into()
 }
 
-pub(crate) fn course(options: &Options) -> Result<Exit> {
-    let Command::New { directory, language, exercise } = &options.command;
+pub(crate) fn course(command: &Command) -> Result<Exit> {
+    let Command::New { directory, language, exercise } = command;
     let name = exercise.as_deref().or_else(|| directory.file_name()?.to_str()).unwrap_or_default();
     let named = Exercise::ALL.into_iter().find(|exercise| exercise.name.eq_ignore_ascii_case(name));
     let [basics, others @ ..] = Exercise::ALL;
@@ -45,7 +38,7 @@ pub(crate) fn course(options: &Options) -> Result<Exit> {
     let language =
         Language::ALL.into_iter().find(|known| known.name() == language).expect("clap has checked it");
     for kept in starter::write(directory, exercise, language)? {
-        say_aside(&format!("note: {} exists, and is not replaced", kept.display()));
+        note(&format!("{} exists, and is not replaced", kept.display()));
     }
     let (shown, tasks) = (directory.display(), directory.join("README.md"));
     let (name, file) = (exercise.name, language.file());

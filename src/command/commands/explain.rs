@@ -7,7 +7,7 @@ use crate::results::failure::{replay_line, watch_seed};
 use crate::results::gaps;
 use crate::results::lessons::Lesson;
 use crate::system::output::{Directory, say_written};
-use crate::system::terminal::{report, say_aside, say_fitted, say_heading, warn};
+use crate::system::terminal::{note, program, report, say_fitted, say_heading, warn};
 use crate::system::{interrupt, progress};
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use netsplit::check::explain::{Comparison, Effort, Explanation, SingleFault};
@@ -72,10 +72,10 @@ impl Subject {
             return Ok(Subject { case: saved.case(), runner: saved.runner, finished, violated, replay });
         }
 
-        let scenario = input.read(models, &[])?;
+        let scenario = input.read(models)?;
         let runner = progress::preparing(|| Runner::new(models, scenario))?;
         let seed = seed.unwrap_or(runner.scenario.content.seed);
-        let replay = input.run_line(seed, &[]);
+        let replay = input.run_line(&program(), seed);
         let finished =
             watch_seed(&runner, seed, &replay, &Observe { heard: true, ..Observe::METRICS }, &|_| {})?;
         Ok(Subject {
@@ -94,9 +94,7 @@ impl Subject {
         }
         let name = input.scenario.display().to_string();
         if Lesson::find(models, &name).is_some() {
-            say_aside(&format!(
-                "note: this tries single faults in a run; `netsplit guide {name}` explains the subject"
-            ));
+            note(&format!("this tries single faults in a run; `netsplit guide {name}` explains the subject"));
         }
 
         let is_timed = |setting: &String| {
@@ -110,8 +108,8 @@ impl Subject {
         short.set.0.push(format!("duration={SHORT_RUN}"));
         match Subject::run(models, &short, Some(self.case.seed)) {
             Ok(subject) if subject.violated.is_none() && !subject.finished.heard.messages.is_empty() => {
-                say_aside(&format!(
-                    "note: the run passes, and only its first {SHORT_RUN} get faults; --duration sets more"
+                note(&format!(
+                    "the run passes, and only its first {SHORT_RUN} get faults; --duration sets more"
                 ));
                 *input = short;
                 Ok(subject)
@@ -235,7 +233,7 @@ fn difference(
     runner: &Runner,
     case: &Case,
 ) -> Result<Comparison> {
-    let other = Runner::new(models, against.read(models, &[])?)?;
+    let other = Runner::new(models, against.read(models)?)?;
     let difference = runner.experiment.compare(case, (&other.experiment, case));
     difference.map_err(|check| anyhow!("--against: {}", reason(&check)))
 }

@@ -122,7 +122,7 @@ struct Searched {
 }
 
 pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
-    let runner = Runner::new(models, options.input.read(models, &[])?)?;
+    let runner = Runner::new(models, options.input.read(models)?)?;
     let scenario = &*runner.scenario;
     if runner.model.runs_programs() {
         bail!("{}: programs cannot be searched exhaustively; use `netsplit sweep`", scenario.file);
@@ -190,7 +190,7 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
         if !matches!(searched.explored.verdict, Verdict::Violated(_)) {
             let seed = scenario.content.seed;
             let finished = runner.run(&Trial::of(seed), &Observe::PAGE)?;
-            let command = options.input.run_line_with(&program_name(), seed, &[]);
+            let command = options.input.run_line(&program_name(), seed);
             shown = Ok(vec![whole(&runner, &finished, seed, command, &warn)?]);
         }
         let about = searched.about();
@@ -262,8 +262,6 @@ pub struct Looked {
     pub distinct: usize,
     /// The duration of the search.
     pub took: Duration,
-    /// Whether a bound was reached before there was a verdict.
-    pub bounded: bool,
     /// Whether a run of the timed simulation takes the same steps.
     pub in_time: bool,
 }
@@ -288,8 +286,7 @@ pub fn look_for(models: &Models, bug: &KnownBug, flags: &str) -> Result<Looked, 
         Verdict::Violated(path) => Some(path.steps.len()),
         _ => None,
     };
-    let (distinct, bounded) = (explored.distinct, explored.stopped.is_some());
-    Ok(Looked { steps, distinct, took, bounded, in_time: timed.is_some_and(|timed| timed.is_ok()) })
+    Ok(Looked { steps, distinct: explored.distinct, took, in_time: matches!(timed, Some(Ok(_))) })
 }
 
 /// Parses the options without the rest of the command line.

@@ -32,6 +32,8 @@ enum SetBy {
     Flag(&'static str),
     /// The place of a key in a set of settings, which a variable has chosen.
     File(String),
+    /// It takes the place of a default, so it yields to the file and to other settings.
+    Default,
 }
 
 impl Setting {
@@ -41,6 +43,15 @@ impl Setting {
 
     pub(crate) fn of_file(place: String, text: String) -> Setting {
         Setting { set_by: SetBy::File(place), text, models: None }
+    }
+
+    #[cfg(feature = "plot")]
+    pub(crate) fn of_default(text: &str) -> Setting {
+        Setting { set_by: SetBy::Default, text: text.to_string(), models: None }
+    }
+
+    pub(crate) fn is_default(&self) -> bool {
+        self.set_by == SetBy::Default
     }
 
     /// Returns the setting for a scenario of one of `models`.
@@ -63,6 +74,7 @@ impl Setting {
         match &self.set_by {
             SetBy::Flag(flag) => format!("{flag} {}", self.text),
             SetBy::File(place) => place.clone(),
+            SetBy::Default => format!("the default {}", self.text),
         }
     }
 

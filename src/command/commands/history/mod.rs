@@ -10,7 +10,7 @@ mod directory;
 
 use crate::Exit;
 use crate::system::output::PartialFile;
-use crate::system::terminal::{self, quoted_path, say, say_aside};
+use crate::system::terminal::{self, note, quoted_path, say, say_aside, warn};
 use crate::system::unfinished::leave;
 use crate::system::{foreign, interrupt, progress};
 use anyhow::{Result, anyhow, bail};
@@ -28,8 +28,6 @@ use serde_json::json;
 use std::collections::BTreeSet;
 use std::io::Write;
 use std::path::{Path, PathBuf};
-use std::sync::mpsc::{self, RecvTimeoutError, Sender};
-use std::thread;
 use std::time::{Duration, Instant};
 
 /// The arguments of `netsplit history`.
@@ -65,12 +63,11 @@ pub(crate) struct Options {
 }
 
 impl Options {
-    /// Checks the names of the data type, the consistency model and the figure.
+    /// Checks the names of the data type and the figure.
     fn check_names(&self) -> Result<()> {
         if let Some(spec) = self.spec.as_deref().filter(|spec| !SPECIFICATIONS.contains(spec)) {
             bail!("--spec: {}", unknown("data type", spec, SPECIFICATIONS));
         }
-        self.consistency.as_deref().map(Model::parse).transpose()?;
         if let Some(out) = &self.out
             && let Some(extension) =
                 out.extension().filter(|extension| !extension.eq_ignore_ascii_case("svg"))
@@ -108,7 +105,7 @@ pub(crate) fn history(options: &Options) -> Result<Exit> {
         bail!("{}: no client has an operation in this history, so there is nothing to check", path.display());
     }
     for warning in file.warnings() {
-        say_aside(&format!("warning: {}", place(warning)));
+        warn(&place(warning));
     }
     let spec = match &options.spec {
         Some(spec) => spec,
@@ -130,12 +127,10 @@ pub(crate) fn history(options: &Options) -> Result<Exit> {
 
     let start = Instant::now();
     interrupt::listen();
-    let checking = end_in_time(limit, options, model, &file);
     let stop = || start.elapsed() >= limit || interrupt::happened();
     let budget = Budget { steps: u64::MAX, bytes: MEMORY, stop: Some(&stop) };
-    let (verdict, other_initial) =
-        progress::during("checking the history", || model.check(&checked, &budget));
-    drop(checking);
+    let check = || progress::during("checking the history", || model.check(&checked, &budget));
+    let (verdict, other_initial) = interrupt::ticking(watchdog(&stop, options, model, count(&file)), check);
     if let Some(initial) = other_initial {
         return Ok(report_initial(options, model, &file, &initial));
     }
@@ -146,7 +141,7 @@ pub(crate) fn history(options: &Options) -> Result<Exit> {
     if let Verdict::Violated(witness) = &verdict
         && let Some(hint) = checked.hint(witness)
     {
-        say_aside(&format!("note: {hint}"));
+        note(&hint);
     }
     if matches!(verdict, Verdict::Holds) && !checked.has_observation() {
         let why = "unknown: no response shows the state, as a read does, so there is nothing to compare";
@@ -164,35 +159,30 @@ pub(crate) fn history(options: &Options) -> Result<Exit> {
 /// How long after its limit or an interrupt a check may still report its progress.
 const GRACE: Duration = Duration::from_secs(2);
 
-/// Ends the command soon after `limit` or an interrupt, unless the result is dropped before. Searches end by themselves, but
-/// cycles of transactions and guarantees of sessions are judged in one piece.
-fn end_in_time(limit: Duration, options: &Options, model: Model, file: &RecordedHistory) -> Sender<()> {
-    let unknown = match options.json {
-        true => as_json(model, count(file), None).to_string(),
-        false => format!("unknown: the time limit is over; try more than --budget {}", options.budget),
-    };
-    let (sender, is_over) = mpsc::channel();
-    if cfg!(target_family = "wasm") {
-        return sender;
-    }
+/// Returns a tick that ends the command soon after it should `stop`. Searches end by themselves, but cycles of
+/// transactions and guarantees of sessions are judged in one piece.
+fn watchdog(
+    stop: &(dyn Fn() -> bool + Sync),
+    options: &Options,
+    model: Model,
+    operations: usize,
+) -> impl FnMut() + Send {
+    let mut stopped = None;
+    move || {
+        if !stop() || stopped.get_or_insert_with(Instant::now).elapsed() < GRACE {
+            return;
+        }
+        if interrupt::happened() {
+            leave(Exit::Interrupted);
+        }
 
-    let start = Instant::now();
-    thread::spawn(move || {
-        let waits = |span| is_over.recv_timeout(span) == Err(RecvTimeoutError::Timeout);
-        while start.elapsed() < limit && !interrupt::happened() {
-            if !waits(Duration::from_millis(100)) {
-                return;
-            }
+        if options.json {
+            say(&as_json(model, operations, None).to_string());
+        } else {
+            say(&format!("unknown: the time limit is over; try more than --budget {}", options.budget));
         }
-        if waits(GRACE) {
-            if interrupt::happened() {
-                leave(Exit::Interrupted);
-            }
-            say(&unknown);
-            leave(Exit::Undecided);
-        }
-    });
-    sender
+        leave(Exit::Undecided);
+    }
 }
 
 /// Returns the number of operations.
@@ -340,7 +330,7 @@ fn report_initial(options: &Options, model: Model, file: &RecordedHistory, initi
 
 fn warn_of_no_figure(options: &Options) {
     if let Some(out) = &options.out {
-        say_aside(&format!("warning: did not write {}, because there is no violation", out.display()));
+        warn(&format!("did not write {}, because there is no violation", out.display()));
     }
 }
 
@@ -361,10 +351,7 @@ fn check_svg(out: &Path) -> Result<()> {
 }
 
 fn write_svg(out: &Path, witness: &Witness) -> Result<()> {
-    let mut file = PartialFile::create(out)?;
-    let written = file.writer.write_all(witness.svg().as_bytes());
-    file.check(written)?;
-    file.finish()
+    PartialFile::create(out)?.finish_with(|writer| writer.write_all(witness.svg().as_bytes()))
 }
 
 /// Returns the verdict as JSON; `None` if it is unknown, without any progress to report.

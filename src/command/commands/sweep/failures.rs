@@ -4,7 +4,7 @@ use super::row::FailedRun;
 use super::state::{Shared, SweepResults};
 use crate::inspection::{keep, say_logs};
 use crate::results::failure::{save, save_and_shrink};
-use crate::system::terminal::{program_name, report, say_aside, warn};
+use crate::system::terminal::{note, program_name, report, warn};
 use crate::system::{interrupt, progress};
 use anyhow::Result;
 use netsplit::check::shrink::Options as Search;
@@ -76,7 +76,7 @@ impl Examination<'_> {
         all.iter().for_each(|found| _ = self.save(found));
 
         if has_page() {
-            let command = |seed| command(self.shared, self.row, seed);
+            let command = |seed| self.shared.lock().rows[self.row].input.run_line(&program_name(), seed);
             let whole = |seed| memo.reuse(|| whole(runner, &again, seed, command(seed), &warn));
             let whole = seed.map(whole).transpose()?;
             let runs = first.page_run(runner)?.into_iter().chain(whole);
@@ -105,11 +105,6 @@ pub(super) fn rescue(results: &mut SweepResults) {
     }
 }
 
-fn command(shared: &Shared, row: usize, seed: u64) -> String {
-    let results = shared.lock();
-    results.rows[row].input.run_line(&program_name(), seed)
-}
-
 /// Traces the failures that the report tells: the main one of each row, or `all` that are shrunk.
 pub(super) fn describe(shared: &Shared, all: bool) {
     for (row, runner) in shared.runners().iter().enumerate() {
@@ -126,9 +121,7 @@ pub(super) fn inspect(shared: &Shared, prints_logs: bool) -> Result<()> {
     let main = shared.lock().rows.iter().find_map(|row| Some((row.runner, row.ranked().next()?.clone())));
     let Some((runner, FailedRun { found, .. })) = main else {
         if prints_logs {
-            say_aside(
-                "note: --logs: no seed has failed; `netsplit run --seed N --logs` prints the logs of any seed",
-            );
+            note("--logs: no seed has failed; `netsplit run --seed N --logs` prints the logs of any seed");
         }
         return Ok(());
     };

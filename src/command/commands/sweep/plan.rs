@@ -1,6 +1,7 @@
 //! What `netsplit sweep` runs: a scenario, its seeds, and the values of the varied keys.
 
-use super::row_input::RowInput;
+use super::row::Row;
+use super::row_input::Values;
 use crate::arguments::{ScenarioArguments, command_line};
 use crate::consent::Consent;
 use crate::settings::Settings;
@@ -13,7 +14,7 @@ use netsplit::internal::figures::{Key, varied_key};
 use netsplit_scenario::Models;
 use netsplit_scenario::internal::did_you_mean::unknown;
 use netsplit_scenario::internal::models::Registry;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::ops::Range;
 use std::path::{MAIN_SEPARATOR, PathBuf};
 use std::sync::Arc;
@@ -58,6 +59,7 @@ impl Plan {
             scenario,
             set: Settings(set),
             consent: Consent::default(),
+            varied: Vec::new(),
             is_saved: true,
             rules,
             stored: None,
@@ -95,7 +97,7 @@ impl Plan {
     pub(super) fn with_all_sets(&self, models: &Models) -> Result<Plan> {
         let mut plan = self.clone();
         for Key { name, values } in plan.vary.iter_mut().filter(|key| key.values.is_empty()) {
-            let scenario = self.input.read(models, &[])?;
+            let scenario = self.input.read(models)?;
             let sets = scenario.choice(name).with_context(|| {
                 format!("--vary {name}: {EXPECTED_VALUES}; only a variable with named sets needs no values")
             })?;
@@ -116,6 +118,16 @@ impl Plan {
         Ok(plan)
     }
 
+    /// Returns the number of seeds of each row.
+    pub(super) fn count(&self) -> u64 {
+        self.seeds.end - self.seeds.start
+    }
+
+    /// Returns the number of runs of all its `rows`.
+    pub(super) fn runs(&self, rows: &[Row]) -> u64 {
+        self.count() * rows.len() as u64
+    }
+
     /// Returns whether only `--time` limits the seeds.
     pub(super) fn is_endless(&self) -> bool {
         seeds(ENDLESS).as_ref() == Ok(&self.seeds)
@@ -123,16 +135,21 @@ impl Plan {
 
     /// Returns the varied keys. The last of them is `scenario` if there are several.
     pub(crate) fn keys(&self) -> Vec<Key> {
-        let name = |path: &PathBuf| match self
-            .scenarios()
-            .filter(|other| other.file_stem() == path.file_stem())
-            .count()
-        {
-            1 => path.file_stem().unwrap_or_default().display().to_string(),
-            _ => path.display().to_string(),
-        };
-        let scenarios = Key { name: "scenario".to_string(), values: self.scenarios().map(name).collect() };
-        self.vary.iter().cloned().chain((!self.others.is_empty()).then_some(scenarios)).collect()
+        let mut keys = self.vary.clone();
+        if !self.others.is_empty() {
+            keys.push(Key { name: "scenario".to_string(), values: self.scenario_names() });
+        }
+        keys
+    }
+
+    /// Returns the stem of each scenario, or its path if another has the same stem.
+    fn scenario_names(&self) -> Vec<String> {
+        let names = self.scenarios().map(|path| {
+            let is_unique =
+                self.scenarios().filter(|other| other.file_stem() == path.file_stem()).count() == 1;
+            if is_unique { path.file_stem().unwrap_or_default() } else { path.as_os_str() }
+        });
+        names.map(|name| name.display().to_string()).collect()
     }
 
     /// Returns the key that `key` varies in step with, unless it is the first of its `--together`.
@@ -162,45 +179,36 @@ impl Plan {
     }
 
     /// Returns the values of the [free keys](Self::free_keys) in the row at `index` of the [combinations](Self::combinations).
-    pub(super) fn free_values(free: &[Key], mut index: usize) -> Vec<String> {
-        let mut values = Vec::new();
-        for key in free.iter().rev() {
-            values.insert(0, key.values[index % key.values.len()].clone());
-            index /= key.values.len();
-        }
-        values
+    pub(super) fn free_values(free: &[Key], index: usize) -> Vec<String> {
+        free.iter().map(|key| key.values[place_of(&key.name, free, index)].clone()).collect()
     }
 
     /// Returns the keys and values of each row. Those of the last key change fastest.
-    pub(crate) fn combinations(&self) -> Result<Vec<Vec<(String, String)>>> {
+    pub(super) fn combinations(&self) -> Result<Vec<Values>> {
         self.check_together()?;
-        let (keys, free) = (self.keys(), self.free_keys());
+        let free = self.free_keys();
         let rows = free.iter().map(|key| key.values.len() as u128).fold(1, u128::saturating_mul);
         ensure!(
             rows <= MAX_ROWS,
             "--vary gives {rows} combinations: expected at most {MAX_ROWS}; list fewer values, or vary keys --together"
         );
+        ensure!(self.count().checked_mul(rows as u64).is_some(), "--seeds: too many runs");
 
-        let mut places: Vec<BTreeMap<&str, usize>> = vec![BTreeMap::new()];
         for Key { name, values } in &free {
-            if let Some((_, twice)) =
-                values.iter().enumerate().find(|(place, value)| values[..*place].contains(value))
-            {
+            let mut seen = BTreeSet::new();
+            if let Some(twice) = values.iter().find(|value| !seen.insert(*value)) {
                 bail!("{name}: the value {twice} is given twice");
-            }
-            for earlier in std::mem::take(&mut places) {
-                places.extend(
-                    (0..values.len())
-                        .map(|place| earlier.clone().into_iter().chain([(&**name, place)]).collect()),
-                );
             }
         }
 
-        let row = |places: &BTreeMap<&str, usize>| {
-            let place = |key: &Key| places[self.leader_of(&key.name).unwrap_or(&key.name)];
-            keys.iter().map(|key| (key.name.clone(), key.values[place(key)].clone())).collect()
-        };
-        Ok(places.iter().map(row).collect())
+        let mut combinations = vec![Values::new(); rows as usize];
+        for Key { name, values } in self.keys() {
+            let leader = self.leader_of(&name).unwrap_or(&name);
+            for (index, row) in combinations.iter_mut().enumerate() {
+                row.push((name.clone(), values[place_of(leader, &free, index)].clone()));
+            }
+        }
+        Ok(combinations)
     }
 
     fn check_together(&self) -> Result<()> {
@@ -233,25 +241,25 @@ impl Plan {
     }
 
     /// Returns the scenario of the row with these values, and the values that change it.
-    pub(super) fn input_of(&self, values: &[(String, String)]) -> RowInput {
-        let ((varied, scenario), mut input) = (values.split_at(self.vary.len()), self.input.clone());
-        let names = self.keys().pop().map_or(Vec::new(), |key| key.values);
-        let other =
-            names.iter().skip(1).zip(&self.others).find(|(name, _)| scenario.iter().any(|it| it.1 == **name));
-        other.into_iter().for_each(|(_, path)| input.scenario.clone_from(path));
+    pub(super) fn input_of(&self, values: &[(String, String)]) -> ScenarioArguments {
+        let (varied, scenario) = values.split_at(self.vary.len());
+        let mut input = ScenarioArguments { varied: varied.to_vec(), ..self.input.clone() };
 
-        if let Some(saved) = &self.saved {
-            let mut scenarios = self.scenarios().zip(&saved.scenarios);
-            let own = scenarios.find(|(path, _)| **path == input.scenario);
-            input.stored = own.map(|(_, stored)| Arc::new(stored.clone()));
+        let names = self.scenario_names();
+        let place =
+            scenario.first().and_then(|(_, name)| names.iter().position(|it| it == name)).unwrap_or(0);
+        if place > 0 {
+            input.scenario.clone_from(&self.others[place - 1]);
         }
-        RowInput { input, varied: varied.to_vec() }
+        input.stored =
+            self.saved.as_ref().and_then(|saved| saved.scenarios.get(place)).cloned().map(Arc::new);
+        input
     }
 
     /// Returns the command that measures all its runs again.
     pub(super) fn plot_line(&self, program: &str) -> String {
         let mut flags = Vec::from_iter(self.others.iter().map(quoted_path));
-        flags.push(format!("--seeds {:?}{}", self.seeds, self.input.flags(&[])));
+        flags.push(format!("--seeds {:?}{}", self.seeds, self.input.flags()));
         for Key { name, values } in &self.vary {
             // Names that no list can express, such as `a, b`, come from a `--vary` without values.
             let list = format!("{name}={}", values.join(","));
@@ -261,6 +269,17 @@ impl Plan {
         flags.extend(self.together.iter().map(|keys| format!("--together {}", quoted(keys))));
         command_line(program, "plot", &self.input.scenario, &flags.join(" "))
     }
+}
+
+/// Returns which of its values the free key with this `name` has in the row at `index`.
+fn place_of(name: &str, free: &[Key], mut index: usize) -> usize {
+    for key in free.iter().rev() {
+        if key.name == name {
+            return index % key.values.len();
+        }
+        index /= key.values.len();
+    }
+    unreachable!("{name} is a free key")
 }
 
 /// Returns a path with `/`, so that other systems find it.

@@ -14,9 +14,11 @@ pub(super) use failures::FailedRun;
 pub(super) use words::words_of;
 
 use super::measured::Measured;
-use super::row_input::{RowInput, Values};
+use super::row_input::Values;
 use super::row_run::{Needs, RowRun};
+use crate::arguments::ScenarioArguments;
 use crate::system::terminal::say_aside;
+use anyhow::Result;
 use netsplit::check::shrink::{Case, Origin};
 use netsplit::check::{Way, When};
 use netsplit::internal::driver::{Event, Remark};
@@ -27,12 +29,14 @@ use netsplit::internal::tally::Tally;
 use netsplit::plot::Runs;
 use netsplit::simulation::page;
 use netsplit::simulation::time::Time;
+use netsplit_scenario::Models;
 use netsplit_scenario::internal::runner::Runner;
+use netsplit_scenario::internal::stored;
 use std::collections::BTreeMap;
 
 pub(crate) struct Row {
     pub(crate) values: Values,
-    pub(super) input: RowInput,
+    pub(super) input: ScenarioArguments,
     /// It lives as long as the command. Threads can share a runner, but cannot own it in turn.
     pub(crate) runner: &'static Runner,
     pub(crate) tally: Tally,
@@ -148,6 +152,11 @@ impl Row {
             let violated = Checked::violated(&check.name, When::Always, breach);
             self.add_failure(Case { seed, ..Case::default() }, violated);
         }
+    }
+
+    /// Returns the values that it would have with the defaults of an engine.
+    pub(crate) fn values_in_engine(&self, models: &Models, engine: u32) -> Result<stored::Values> {
+        stored::Values::in_engine(engine, &*self.runner.model, &|it| self.input.read_with(models, it))
     }
 
     /// Returns `replicas=3 model=abd`.

@@ -1,5 +1,6 @@
 //! Gives the rows of a sweep to the driver, shows its progress, and saves its runs from time to time.
 
+use super::checkpoint::Checkpoint;
 use super::row::Row;
 use super::row_run::RowRun;
 use super::state::{Shared, SweepResults};
@@ -44,7 +45,9 @@ pub(crate) fn run(shared: &Shared, driver: &Driver<'_>, seeds: &Range<u64>) -> R
     };
     let is_searching = AtomicBool::new(false);
     let progress = &|phase| is_searching.store(phase == Phase::Search, Relaxed);
-    let mut watcher = Watcher::new(shared.lock().runs());
+    let saved_runs = shared.lock().runs();
+    let log = ProgressLog::of_command();
+    let mut watcher = Watcher { log, has_announced: false, save_at: SAVE_EVERY, saved_runs };
     let tick = || {
         let mut results = shared.lock();
         results.is_searching = is_searching.load(Relaxed);
@@ -108,7 +111,7 @@ fn end(results: &mut SweepResults, ending: Ending) {
 
     // Shrinking can take long, and may be killed.
     let has_failures = results.rows.iter().any(|row| !row.failures.is_empty());
-    if has_failures && results.checkpoint.as_ref().is_some_and(|(saved, _)| saved.path().is_some()) {
+    if has_failures && results.checkpoint.as_ref().is_some_and(|it| it.path().is_some()) {
         report(results.save());
     }
 }
@@ -123,15 +126,6 @@ struct Watcher {
 }
 
 impl Watcher {
-    fn new(runs: u64) -> Watcher {
-        Watcher {
-            log: ProgressLog::of_command(),
-            has_announced: false,
-            save_at: SAVE_EVERY,
-            saved_runs: runs,
-        }
-    }
-
     /// `doing` ends a line of progress.
     fn tick(&mut self, results: &mut SweepResults, doing: &str) {
         let runs = results.runs();
@@ -147,7 +141,7 @@ impl Watcher {
 
         if self.log.seconds() >= self.save_at && runs > self.saved_runs {
             report(results.save());
-            let bytes = results.checkpoint.as_ref().map_or(0, |(saved, _)| saved.bytes());
+            let bytes = results.checkpoint.as_ref().map_or(0, Checkpoint::bytes);
             self.save_at = self.log.seconds() + SAVE_EVERY.max(bytes / SAVED_BYTES_PER_SECOND);
             self.saved_runs = runs;
         }
