@@ -10,7 +10,7 @@ pub mod executables {
 
 #[cfg(feature = "plot")]
 pub mod failure {
-    pub use crate::failure::{Counterexample, file};
+    pub use crate::failure::{Counterexample, Saved, check, file};
 }
 
 pub mod file {
