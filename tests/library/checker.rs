@@ -74,7 +74,7 @@ fn the_methods_that_a_specification_can_leave_out_claim_nothing() {
     let (write, done) = (RegisterOperation::Write(1), RegisterResponse::Done);
     assert_eq!(plain.describe(&write, Some(&done)), "Write(1): Done");
     assert_eq!(plain.describe(&write, None), "Write(1)");
-    assert!(plain.key(&write).is_none() && plain.decide(&[]).is_none() && plain.order(&[]).is_none());
+    assert!(plain.key(&write).is_none() && plain.judge(&[]).is_none() && plain.order(&[]).is_none());
     assert!(!plain.reads(&write, None) && !plain.grows(&[]) && !plain.is_past(&0, &write, &done));
 }
 

@@ -231,7 +231,7 @@ impl Network {
         self.links_by_role.push((roles, link));
     }
 
-    /// Sets the regions in which [`Network::place`] and [`Network::place_role`] put nodes.
+    /// Sets the regions in which [`Network::place_role`] puts nodes.
     ///
     /// The topology determines the delay between nodes in regions. Loss and duplication are those of the default
     /// link.
@@ -239,16 +239,6 @@ impl Network {
         self.regions.clear();
         self.regions_by_role.clear();
         self.topology = Some(topology);
-    }
-
-    /// Puts `node` into `region`.
-    ///
-    /// # Panics
-    /// Panics if no topology is set or if it has no such region.
-    #[track_caller]
-    pub fn place(&mut self, node: impl Into<NodeId>, region: &str) {
-        let index = self.region_index(region);
-        self.regions.insert(node.into(), index);
     }
 
     /// Distributes the nodes of `role` that are added afterwards over `regions` in turn.

@@ -81,6 +81,14 @@ impl Run {
         json.0
     }
 
+    fn is_long(&self) -> bool {
+        self.to_json().len() > LONGEST
+    }
+
+    fn fails(&self) -> bool {
+        !self.recording.annotations.checks.iter().all(Checked::holds)
+    }
+
     fn write(&self, json: &mut Json) {
         let annotations = &self.recording.annotations;
         json.object(&[
@@ -91,7 +99,7 @@ impl Run {
             ("digest", &|json| json.text(&self.digest)),
             ("command", &|json| json.text(&self.command)),
             ("test", &|json| json.text(&self.test)),
-            ("checks", &|json| json.list(&annotations.checks, |json, check| self.write_check(json, check))),
+            ("checks", &|json| json.list(0..annotations.checks.len(), |json, i| self.write_check(json, i))),
             ("figures", &|json| write_figures(json, &self.figures)),
             ("point", &|json| match &annotations.point {
                 Some(point) => Point::write(json, point),
@@ -120,18 +128,19 @@ impl Run {
         ]);
     }
 
-    fn write_check(&self, json: &mut Json, check: &Checked) {
+    fn write_check(&self, json: &mut Json, index: usize) {
         let annotations = &self.recording.annotations;
+        let check = &annotations.checks[index];
+        let inconclusive = annotations.inconclusive.get(index).and_then(Option::as_ref);
+
         let mut breach = check.breach.clone().unwrap_or_default();
-        let mut reasons = annotations.checks.iter().zip(&annotations.inconclusive);
-        let inconclusive =
-            reasons.find(|(own, _)| std::ptr::eq(*own, check)).and_then(|(_, why)| why.as_ref());
         let has_reason = inconclusive.is_some() || breach.origin.kind != ViolationKind::False;
         if let Some(why) = inconclusive {
             breach.how.clone_from(why);
         } else if !check.is_judged() {
             breach.how = self.recording.lasting_faults().unwrap_or(CUT.to_string());
         }
+
         json.object(&[
             ("name", &|json| json.text(&check.name)),
             ("when", &|json| json.text(check.when.word())),
@@ -261,20 +270,23 @@ const LONGEST: usize = 100_000;
 impl Page {
     /// Returns the files of the page: `NAME.html`, and `NAME-2.html` and so on for later runs that are long.
     pub fn to_files(mut self, name: &str) -> Vec<(String, String)> {
-        let mut files = Vec::new();
-        let is_long = |run: &Run| run.to_json().len() > LONGEST;
-        let fails = |run: &Run| !run.recording.annotations.checks.iter().all(Checked::holds);
-        let is_shared = self.runs.first().is_some_and(|run| fails(run) && !is_long(run));
-        for place in (1..self.runs.len()).rev() {
-            if is_shared && is_long(&self.runs[place]) {
-                let run = self.runs.remove(place);
-                let file = format!("{name}-{}.html", place + 1);
-                self.links.push((run.name.clone(), file.clone()));
-                let links = vec![(self.runs[0].name.clone(), format!("{name}.html"))];
-                files.push((file, Page { runs: vec![run], links, ..self.clone() }.to_html()));
-            }
+        let first_file = format!("{name}.html");
+        if !self.runs.first().is_some_and(|run| run.fails() && !run.is_long()) {
+            return vec![(first_file, self.to_html())];
         }
-        files.insert(0, (format!("{name}.html"), self.to_html()));
+
+        let mut files = Vec::new();
+        for place in (1..self.runs.len()).rev() {
+            if !self.runs[place].is_long() {
+                continue;
+            }
+            let run = self.runs.remove(place);
+            let file = format!("{name}-{}.html", place + 1);
+            self.links.push((run.name.clone(), file.clone()));
+            let links = vec![(self.runs[0].name.clone(), first_file.clone())];
+            files.push((file, Page { runs: vec![run], links, ..self.clone() }.to_html()));
+        }
+        files.insert(0, (first_file, self.to_html()));
         files
     }
 

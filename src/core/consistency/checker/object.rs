@@ -47,7 +47,6 @@ pub(super) trait Object {
 
     // The methods of `Specification` with these names.
     fn key(&self, index: usize) -> Option<String>;
-    fn decide(&self, operations: &[Interval]) -> Option<bool>;
     fn judge(&self, operations: &[Interval]) -> Option<Result<(), Vec<usize>>>;
     fn wrote(&self, writer: &Interval, reader: &Interval) -> bool;
     fn explain(&self, operations: &[Interval], impossible: usize) -> Option<String>;
@@ -194,10 +193,6 @@ impl<S: Specification> Object for Typed<'_, S> {
 
     fn key(&self, index: usize) -> Option<String> {
         self.specification.key(&self.history.operations()[index].operation)
-    }
-
-    fn decide(&self, operations: &[Interval]) -> Option<bool> {
-        self.specification.decide(&self.entries(operations))
     }
 
     fn judge(&self, operations: &[Interval]) -> Option<Result<(), Vec<usize>>> {

@@ -60,9 +60,9 @@ struct Search<'a, 'b> {
 /// Decides whether the operations are linearizable, without a search if the specification can. Returns the number of
 /// steps, too.
 pub(super) fn decide(object: &dyn Object, operations: &[Interval], budget: &Budget<'_>) -> (Decision, u64) {
-    match object.decide(operations) {
-        Some(true) => (Decision::Holds, 1),
-        Some(false) => (Decision::Violated(Explained::default()), 1),
+    match object.judge(operations) {
+        Some(Ok(())) => (Decision::Holds, 1),
+        Some(Err(_)) => (Decision::Violated(Explained::default()), 1),
         None => run(object, operations, budget, None),
     }
 }

@@ -52,11 +52,6 @@ pub trait Specification {
         }
     }
 
-    /// Returns whether a history of one object is linearizable, if that can be decided without a search.
-    fn decide(&self, history: &[EntryOf<'_, Self>]) -> Option<bool> {
-        self.judge(history).map(|judged| judged.is_ok())
-    }
-
     /// Judges a history of one object, if that can be done without a search. The error has the places of a few operations that
     /// contradict each other, or none if it is not known which. They make witnesses of long histories small.
     fn judge(&self, _history: &[EntryOf<'_, Self>]) -> Option<Result<(), Vec<usize>>> {

@@ -104,10 +104,6 @@ impl<S: Specification> Specification for Keyed<S> {
         if on.key == Datum::Nil { operation } else { format!("{} {operation}", on.key) }
     }
 
-    fn decide(&self, history: &[EntryOf<'_, Self>]) -> Option<bool> {
-        if Self::has_one_key(history) { self.object.decide(&Self::inner(history)) } else { None }
-    }
-
     fn judge(&self, history: &[EntryOf<'_, Self>]) -> Judgement {
         if Self::has_one_key(history) { self.object.judge(&Self::inner(history)) } else { None }
     }
