@@ -41,7 +41,7 @@ impl<S: Specification> Specification for Plain<S> {
     }
 }
 
-/// A specification without `decide`, so that every history is searched.
+/// A specification without `judge`, so that every history is searched.
 struct Searched<S>(S);
 
 impl<S: Specification> Specification for Searched<S> {
