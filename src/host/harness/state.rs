@@ -191,12 +191,6 @@ impl Harness {
         Ok(())
     }
 
-    /// Like [`Harness::failed_assertion`], for the assertion with this message, or the test command with this path. A sweep misses
-    /// a name that no run knows.
-    pub fn failure_of(&self, name: &str, world: &World) -> Option<String> {
-        self.first_failure(&Selection::Named(name.to_string()), world).map(|(_, reason)| reason)
-    }
-
     pub(crate) fn first_failure(&self, selection: &Selection, world: &World) -> Option<FailedAssertion> {
         let state = &mut *self.lock();
         state.ready_at = world.ready_at();
