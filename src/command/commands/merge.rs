@@ -46,7 +46,7 @@ pub(crate) fn merge(models: &Models, options: &Options) -> Result<Exit> {
         return redraw(models, directory, finished, options);
     }
 
-    // Parts from other machines may name a file that only those have. Of the rest, the oldest decides the defaults.
+    // Parts from other machines may name a file that only those have. The oldest decides the defaults.
     let parts = read_parts(&paths)?;
     let sample = parts.values().min_by_key(|(_, it)| (!it.sweep.command.scenario.is_file(), it.format));
     let (first, mut sample) = sample.context("there is no part among these files and directories")?.clone();
@@ -68,7 +68,7 @@ pub(crate) fn merge(models: &Models, options: &Options) -> Result<Exit> {
     search(results, report)
 }
 
-/// Reads the headers of the parts at `paths`, by their numbers. Of two with one number, the longer one counts.
+/// Reads the headers of the parts, by their numbers. Of two with one number, the longer one counts.
 fn read_parts(paths: &[PathBuf]) -> Result<BTreeMap<u64, (PathBuf, Header)>> {
     let mut parts: BTreeMap<u64, (PathBuf, Header)> = BTreeMap::new();
     for path in files(paths)? {

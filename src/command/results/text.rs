@@ -6,10 +6,10 @@ use super::{manual, url};
 const HOME: &str =
     "<nav><a href=\"index.html\">netsplit</a> · <a href=\"guide-README.html\">manual</a></nav>\n";
 
-/// Returns the address of the page of a scenario, such as `power_failure` or `zoo/raft_forgets_vote`, if there is one.
+/// Returns the address of a scenario such as `power_failure` or `zoo/raft_forgets_vote`, if it has a page.
 type Address<'a> = &'a dyn Fn(&str) -> Option<String>;
 
-/// Returns the page of the lesson `NAME.md`. That of `README.md` ends with `contents`, the list of all scenarios as HTML.
+/// Returns the page of the lesson `NAME.md`. That of `README.md` ends with `contents`, which is HTML.
 pub(crate) fn lesson_page(name: &str, markdown: &str, address: Address<'_>, contents: &str) -> String {
     let mut page = render(name, markdown, &mut Links::new("reports", address));
     page.body.insert_str(0, HOME);
@@ -19,7 +19,7 @@ pub(crate) fn lesson_page(name: &str, markdown: &str, address: Address<'_>, cont
     page.document()
 }
 
-/// Like [`lesson_page`], without links to other lessons and to the manual. Also returns the files that it uses.
+/// Like [`lesson_page`], without links to other pages. Also returns the files that it uses.
 pub(crate) fn single_lesson_page(name: &str, markdown: &str, address: Address<'_>) -> (String, Vec<String>) {
     let mut links = Links { is_alone: true, ..Links::new("reports", address) };
     (render(name, markdown, &mut links).document(), links.used)

@@ -1,4 +1,4 @@
-//! Decides whether two headers belong to the same sweep. The names of its files do not matter, only their contents.
+//! Decides whether two headers belong to the same sweep. The names of its files do not matter.
 
 use super::header::{Header, Identity};
 use crate::system::terminal::warn;
@@ -19,12 +19,12 @@ impl Header {
         Ok(())
     }
 
-    fn has_other_values(&self, other: &Header) -> bool {
+    pub(super) fn has_other_values(&self, other: &Header) -> bool {
         let mut rows = (0..).map_while(|index| self.values_of(index).zip(other.values_of(index)));
         rows.any(|(own, others)| !own.changed(&others).is_empty())
     }
 
-    /// Returns whether `now` is another sweep only because a release has changed a default or a built-in scenario.
+    /// Returns whether `now` differs only because a release has changed a default or a built-in scenario.
     pub(super) fn is_changed_by_release(&self, now: &Header) -> bool {
         // Saved scenarios are those before the flags, so other flags would give them other runs.
         if !self.scenarios.is_empty() && self.sweep.command != now.sweep.command {

@@ -60,8 +60,8 @@ fn is_gone(models: &Models, name: &Path) -> bool {
     }
 }
 
-/// Prepares a plan, with fixed times if only that gives the saved scenarios. Up to version 0.1.3, the times of `mm1` did
-/// not follow its service time.
+/// Prepares a plan, with fixed times if only that gives the saved scenarios. Up to version 0.1.3, the times
+/// of `mm1` did not follow its service time.
 fn closest(models: &Models, mut plan: Plan, saved: &Header, plots: &PlotOptions) -> Result<SweepResults> {
     let today = SweepResults::new(models, plan.clone(), Figures::Later, plots);
     if saved.format > 0 || today.as_ref().is_ok_and(|today| saved.has_scenarios_of(today)) {
@@ -87,17 +87,33 @@ impl Header {
     }
 
     /// Returns the plan with the saved scenarios and values, if a release has changed those of `today`.
-    ///
-    /// A header of format 0 first gets the values that the defaults of its engine give.
     pub(crate) fn plan_of_release(&mut self, models: &Models, today: &SweepResults) -> Result<Option<Plan>> {
+        let now = today.header(self.part());
         if self.values.is_empty() {
             let values = today.rows.iter().map(|row| row.values_in_engine(models, self.sweep.engine));
             self.values = values.collect::<Result<_>>()?;
+            self.presume_scenarios(&now);
         }
 
-        if !self.is_changed_by_release(&today.header(self.part())) {
+        if !self.is_changed_by_release(&now) {
             return Ok(None);
         }
         Ok(Some(today.plan.as_saved(self)))
+    }
+
+    /// Gives a header of format 0 the scenarios of `now`, if a changed default may explain its fingerprints.
+    /// These include the times that have followed the defaults.
+    fn presume_scenarios(&mut self, now: &Header) {
+        let is_same = self.sweep.fingerprints.matches(&now.sweep.fingerprints);
+        if is_same || self.sweep.command != now.sweep.command || !self.has_other_values(now) {
+            return;
+        }
+
+        self.scenarios.clone_from(&now.scenarios);
+        if self.scenarios.iter().any(|scenario| !scenario.built_in) {
+            warn(
+                "the saved runs had other defaults, so it is unknown whether their scenario has changed since",
+            );
+        }
     }
 }

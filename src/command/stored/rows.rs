@@ -1,7 +1,8 @@
 //! The line of a row in a saved sweep.
 //!
-//! `tests/command/command_line/stored/format_1.txt` has the type of each key. A test compares it with the types of the
-//! code, so a renamed field needs `serde(rename)`, and another change needs a new format and a conversion here.
+//! `tests/command/command_line/stored/format_1.txt` has the type of each key. A test compares it with the
+//! types of the code, so a renamed field needs `serde(rename)`, and another change needs a new format and a
+//! conversion here.
 
 use super::header::Identity;
 use crate::commands::sweep::measured::Measured;

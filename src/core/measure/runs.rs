@@ -37,7 +37,7 @@ pub struct Runs {
     count: u64,
     #[cfg_attr(feature = "data", serde(default))]
     pub(crate) pooled: Pooled,
-    /// Only [unpooled runs](super::unpooled) fill this and the next two. Each window of time has a value for each run.
+    /// Only [unpooled runs](super::unpooled) fill this and the next two. A window has a value per run.
     pub(super) windows: [Map<u64, Counts>; 3],
     #[cfg_attr(feature = "data", serde(default))]
     pub(super) more_windows: [Map<u64, Counts>; 6],

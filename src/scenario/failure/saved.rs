@@ -86,7 +86,7 @@ impl Saved {
         Some(Saved { name: runner.scenario.file.clone(), file, runner, case: None })
     }
 
-    /// Returns its scenario after `settings`, with its seed. The nodes can read no more than the user has allowed.
+    /// Returns its scenario after `settings`, with its seed. Nodes read only what the user has allowed.
     pub fn scenario(&self, settings: &[Setting], warn: &dyn Fn(&str)) -> Result<Scenario> {
         let mut scenario = self.file.scenario(settings)?;
         scenario.file = format!("{}, in its scenario", self.name);
@@ -141,8 +141,8 @@ impl Saved {
 
     /// Runs the shrunk case, or else the whole run.
     ///
-    /// If the case does not fail and some of its edits are stale, tries again with these edits moved to where their
-    /// messages are now.
+    /// If the case does not fail and some of its edits are stale, tries again with these edits moved to where
+    /// their messages are now.
     pub fn run(&mut self, warn: &dyn Fn(&str)) -> Result<Finished> {
         self.warn_of_origin(warn);
         let finished = self.run_trial(&self.trial())?;
@@ -168,7 +168,7 @@ impl Saved {
         self.runner.run(trial, &observe).with_context(|| format!("{}, in its scenario", self.name))
     }
 
-    /// Returns the runs for its page: the shrunk run, if there is one, and the whole run, if a seed led to the failure.
+    /// Returns the runs for its page: the shrunk one, if any, and the whole one, if a seed has found it.
     pub fn runs(&self, shrunk: Option<(&Case, &Failure)>, warn: &dyn Fn(&str)) -> Result<Vec<Run>> {
         let Saved { file, runner, .. } = self;
         let shrunk = shrunk.map(|(case, failure)| of_case(runner, case, failure));
@@ -190,8 +190,8 @@ impl Saved {
         first_violated(checks).filter(|check| check.when != CheckKind::Faults)
     }
 
-    /// Says how the saved programs and violations compare with those of `finished`, and returns whether all violations are
-    /// reproduced.
+    /// Says how the saved programs and violations compare with those of `finished`, and returns whether all
+    /// violations are reproduced.
     pub fn compare(&self, finished: &Finished, say: &dyn Fn(&str)) -> bool {
         let mut differences = Vec::new();
         if let Some(now) = self.runner.model.executables(&self.runner.scenario) {

@@ -1,7 +1,7 @@
 //! The defaults that releases have changed.
 //!
-//! Failure files of version 2 and sweeps of format 0 have no [`Values`], so this table supplies them. A release that
-//! changes a default adds a row to [`CHANGES`], and needs no other migration.
+//! Failure files of version 2 and sweeps of format 0 have no [`Values`], so this table supplies them. A
+//! release that changes a default adds a row to [`CHANGES`], and needs no other migration.
 
 use super::Values;
 use crate::file::Scenario;
@@ -23,7 +23,7 @@ const CHANGES: &[Change] =
     &[Change { engine: 8, models: &["kafka-transactions"], before: "transaction_timeout=60s" }];
 
 impl Values {
-    /// Returns the values that a scenario had in `engine`. `read` returns the scenario after further settings.
+    /// Returns the values that a scenario had in `engine`. `read` returns it after further settings.
     pub fn in_engine(
         engine: u32,
         model: &dyn AnyModel,

@@ -128,6 +128,22 @@ fn a_sweep_without_values_gets_the_defaults_of_its_engine() {
     }
 }
 
+/// A changed default can change the times that follow it, and so the fingerprints.
+#[test]
+fn other_defaults_explain_other_fingerprints() {
+    let directory = empty_directory("stored_fingerprints");
+    for (engine, code) in [(7, 0), (8, 2)] {
+        netsplit_line(&directory, "plot kafka-transactions --duration 500ms --seeds 1 --part 1/1 --out part");
+        edit_header(&directory.join("part/part.jsonl"), |header| {
+            as_of_engine(header, engine);
+            header["sweep"]["scenario_fingerprint"] = json!("other");
+            header["sweep"]["meaning_fingerprint"] = json!("other");
+        });
+        netsplit_line(&directory, "merge part --out merged").assert_code(code);
+    }
+    netsplit_line(&directory, "merge merged").assert_code(0);
+}
+
 #[test]
 fn a_failure_without_values_gets_the_defaults_of_its_engine() {
     let directory = empty_directory("stored_failure_engine");
@@ -238,7 +254,8 @@ fn a_sweep_of_a_later_format_is_refused() {
     merged.assert_code(2).assert_contains("a later netsplit saved this sweep, in format 99");
 }
 
-/// A renamed field needs `serde(rename)`, and other changes of keys need a new format. Names of types are free.
+/// A renamed field needs `serde(rename)`, and other changes of keys need a new format. Names of types are
+/// free.
 #[test]
 fn a_saved_sweep_has_the_keys_and_types_of_its_format() {
     let mut lines = BTreeSet::new();

@@ -159,8 +159,8 @@ pub(crate) fn history(options: &Options) -> Result<Exit> {
 /// How long after its limit or an interrupt a check may still report its progress.
 const GRACE: Duration = Duration::from_secs(2);
 
-/// Returns a tick that ends the command soon after it should `stop`. Searches end by themselves, but cycles of
-/// transactions and guarantees of sessions are judged in one piece.
+/// Returns a tick that ends the command soon after it should `stop`. Searches end by themselves, but cycles
+/// of transactions and guarantees of sessions are judged in one piece.
 fn watchdog(
     stop: &(dyn Fn() -> bool + Sync),
     options: &Options,

@@ -1,4 +1,5 @@
-//! Lists the keys and types that a `Deserialize` implementation asks for, including those that few files have.
+//! Lists the keys and types that a `Deserialize` implementation asks for, including those that few files
+//! have.
 
 use serde::de::value::{Error, StrDeserializer};
 use serde::de::{
@@ -9,7 +10,8 @@ use std::collections::BTreeSet;
 /// Each pass takes the next variant of every enum. So many passes reach all variants, also of nested enums.
 const PASSES: usize = 60;
 
-/// Adds a line for each field and each variant inside `T`, such as `Tally.seeds: u64`. Returns the type of `T`.
+/// Adds a line for each field and each variant inside `T`, such as `Tally.seeds: u64`. Returns the type of
+/// `T`.
 pub fn trace<T: DeserializeOwned>(lines: &mut BTreeSet<String>) -> String {
     let mut tracer = Tracer { lines, pass: 0, key: "", written: String::new() };
     for pass in 0..PASSES {
