@@ -1,28 +1,21 @@
 //! Turns the section `faults` of a scenario into faults of its nodes.
 
+use super::Scenario;
 use super::entries::{
     Action, ClockEntry, DiskEntry, DnsEntry, FaultEntry, Names, SlowEntry, ThreadsEntry, ThrottleEntry,
     UnreliableEntry,
 };
 use super::file_fault::{FileFault, MakeFaults};
-use super::{Scenario, roles_of};
-use crate::did_you_mean::unknown;
+use super::node_names::{FindNodes, Targets};
 use anyhow::Result;
 use netsplit::fault::{DiskFault, DnsFault, Fault, FaultKind};
 use netsplit::internal::event_triggers::{EventTrigger, Reaction};
 use netsplit::network::links::Links;
 use netsplit::simulation::time::{Duration, Time, parse_span};
-use netsplit::simulation::{Finder, NodeId, World};
+use netsplit::simulation::{NodeId, World};
 use std::collections::BTreeSet;
-use std::ops::Range;
 use std::sync::Arc;
 use toml::Spanned;
-
-/// The targets of a model, by name.
-pub(crate) type Targets = [(String, Finder)];
-
-/// Finds the named nodes, or returns `None` if a target does not exist at the moment.
-type FindNodes = Box<dyn Fn(&World) -> Option<Vec<NodeId>> + Send + Sync>;
 
 /// The two ends of some links. `None` is the rest.
 type Sides = [Option<FindNodes>; 2];
@@ -62,14 +55,15 @@ impl Scenario {
 
     /// Returns the times of the fault and of its repair, from the start or from its event.
     fn times(&self, entry: &Spanned<FaultEntry>) -> Result<(Time, Option<Time>)> {
-        let (fault, end) = (entry.get_ref(), Time::ZERO + self.content.duration);
+        let fault = entry.get_ref();
+        let end = Time::ZERO + self.content.duration;
         let within_run = |what: &str, start: Time, key: &Spanned<String>| {
-            let time = Some(start + self.span(key)?).filter(|time| *time <= end);
-            time.ok_or_else(|| {
-                let advice =
-                    if self.text.is_set(key.span().start) { "; add a longer --duration" } else { "" };
-                self.error(key.span(), format!("the {what} is after the end of the run, at {end}{advice}"))
-            })
+            let time = start + self.span(key)?;
+            if time <= end {
+                return Ok(time);
+            }
+            let advice = if self.text.is_set(key.span().start) { "; add a longer --duration" } else { "" };
+            Err(self.error(key.span(), format!("the {what} is after the end of the run, at {end}{advice}")))
         };
 
         let at = match (&fault.at, &fault.when) {
@@ -90,25 +84,8 @@ impl Scenario {
         let fault = entry.get_ref();
         let (at, until) = self.times(entry)?;
         let kind = fault.kind();
-        for (word, is_there) in [("for", until.is_some()), ("inert", fault.inert.is_some())] {
-            if is_there && kind.is_none() {
-                return Err(self.error(entry.span(), format!("`{word}` needs a fault, and this is a repair")));
-            }
-        }
-        if let (Some(_), Some(kind @ (FaultKind::Reset | FaultKind::Silence | FaultKind::Readdress))) =
-            (until, kind)
-        {
-            let lasting = if kind == FaultKind::Silence { "lasts for good" } else { "takes no time" };
-            return Err(self.error(entry.span(), format!("a {kind} {lasting}, so it has no `for`")));
-        }
-        if until.is_some() && kind == Some(FaultKind::Threads) {
-            return Err(self.error(entry.span(), "a fault of threads has no repair, so it has no `for`"));
-        }
-        if fault.grace.is_some() && kind != Some(FaultKind::Terminate) {
-            return Err(self.error(entry.span(), "`grace` needs `terminate`"));
-        }
-        if fault.wipe && !matches!(kind, Some(FaultKind::Crash | FaultKind::Kill)) {
-            return Err(self.error(entry.span(), "`wipe` needs `crash` or `kill`"));
+        if let Some(problem) = misplaced_key(fault) {
+            return Err(self.error(entry.span(), problem));
         }
 
         let (make, is_aimed) = self.make_faults(entry, world, targets)?;
@@ -140,6 +117,7 @@ impl Scenario {
             faults.aimed = Some(Arc::new(move |world| make(world).into_iter().filter(makes_sense).collect()));
             return Ok(faults);
         }
+
         faults.faults = make(world);
         faults.nodes = faults.faults.iter().flat_map(Fault::nodes).collect();
         if let ([Action::Partition(_)], [Fault::Partition(links)]) =
@@ -156,14 +134,11 @@ impl Scenario {
             );
             return Err(self.error(entry.span(), problem));
         }
-        match faults.faults.iter().find_map(|fault| Some((fault, fault.flaw()?))) {
-            Some((fault, flaw)) => {
-                let names: Vec<&str> = world.ids().map(|id| world.name(id)).collect();
-                let problem = format!("{fault}: {flaw}; n0, n1, ... are {}", names.join(", "));
-                Err(self.error(entry.span(), problem))
-            }
-            None => Ok(faults),
+        if let Some((fault, flaw)) = faults.faults.iter().find_map(|fault| Some((fault, fault.flaw()?))) {
+            let names = Vec::from_iter(world.ids().map(|id| world.name(id))).join(", ");
+            return Err(self.error(entry.span(), format!("{fault}: {flaw}; n0, n1, ... are {names}")));
         }
+        Ok(faults)
     }
 
     /// Returns what makes the faults of an entry, and whether it is aimed at a target.
@@ -173,7 +148,8 @@ impl Scenario {
         world: &World,
         targets: &Targets,
     ) -> Result<(MakeFaults, bool)> {
-        let (actions, one_way) = (entry.get_ref().actions(), entry.get_ref().one_way);
+        let actions = entry.get_ref().actions();
+        let one_way = entry.get_ref().one_way;
         let [action] = actions[..] else {
             let expected = "expected one of crash, kill, pause, isolate, partition, clock, slow, disk, terminate, \
                             reset, silence, readdress, dns, threads, throttle, loss, duplication, drop, delay, duplicate, \
@@ -192,6 +168,7 @@ impl Scenario {
             let problem = "`one_way` needs a partition, or a fault of links with `between`";
             return Err(self.error(entry.span(), problem));
         }
+
         let mut is_aimed = false;
         let mut find = |names: &Names| {
             is_aimed |= names.get_ref().as_slice().iter().any(|name| name.starts_with('@'));
@@ -276,7 +253,9 @@ impl Scenario {
         {
             return Err(self.error(drift.span(), flaw));
         }
-        let (jump, drift) = (*jump, drift.as_ref().map(|drift| *drift.get_ref()));
+
+        let jump = *jump;
+        let drift = drift.map(|drift| *drift.get_ref());
         Ok(move |node| {
             let jump = jump.map(|by| Fault::JumpClock { node, by });
             jump.into_iter().chain(drift.map(|drift| drifts(node, drift))).collect()
@@ -334,68 +313,6 @@ impl Scenario {
         Err(self.error(entry.node.span(), problem))
     }
 
-    /// Resolves names of nodes, roles and `@targets`.
-    pub(super) fn find_nodes(&self, names: &Names, world: &World, targets: &Targets) -> Result<FindNodes> {
-        let mut fixed = Vec::new();
-        let mut aimed: Vec<Finder> = Vec::new();
-        if names.get_ref().as_slice().is_empty() {
-            return Err(self.error(names.span(), "expected at least one node"));
-        }
-        for name in names.get_ref().as_slice() {
-            if let Some(target) = name.strip_prefix('@') {
-                aimed.push(self.find_target(target, names.span(), targets)?);
-                continue;
-            }
-            let (name, most) = match name.split_once(':') {
-                Some((role, part)) if world.role(role).next().is_some() => {
-                    (role, self.part(names, role, part, world.role(role).count())?)
-                }
-                Some((role, _)) => {
-                    return Err(self.error(names.span(), unknown("role", role, &roles_of(world))));
-                }
-                None => (name.as_str(), usize::MAX),
-            };
-            let of_role: Vec<NodeId> = world.role(name).take(most).collect();
-            match world.find(name) {
-                _ if !of_role.is_empty() => fixed.extend(of_role),
-                Some(node) => fixed.push(node),
-                None => {
-                    let nodes = world.ids().map(|id| world.name(id));
-                    let known: BTreeSet<&str> = roles_of(world).into_iter().chain(nodes).collect();
-                    let targets = targets.iter().map(|(name, _)| format!("@{name}"));
-                    let known: Vec<String> = known.into_iter().map(str::to_string).chain(targets).collect();
-                    // In a flag, any word that is out of place is taken for a node.
-                    let is_typed = self.text.is_set(names.span().start);
-                    let forms = if is_typed {
-                        "\nnote: `netsplit guide faults` has the forms of --fault"
-                    } else {
-                        ""
-                    };
-                    return Err(self.error(names.span(), unknown("node", name, &known) + forms));
-                }
-            }
-        }
-        Ok(Box::new(move |world| {
-            let targets: Option<Vec<NodeId>> = aimed.iter().map(|find| find(world)).collect();
-            Some([&fixed[..], &targets?].concat())
-        }))
-    }
-
-    /// Returns how many of the `count` nodes of a role `2` or `40%` are.
-    fn part(&self, names: &Names, role: &str, part: &str, count: usize) -> Result<usize> {
-        let percent = part.strip_suffix('%').and_then(|percent| percent.parse::<usize>().ok());
-        let problem = match (percent, part.parse()) {
-            (Some(percent @ 1..=100), _) if count * percent >= 100 => return Ok(count * percent / 100),
-            (_, Ok(number)) if (1..=count).contains(&number) => return Ok(number),
-            (Some(1..=100), _) => {
-                format!("{part} of {count} rounds down to no node; add nodes, or write {role}:1")
-            }
-            _ => format!("expected a number from 1 to {count} or a fraction such as 50% after the colon"),
-        };
-        let key = self.text.key_at(names.span().start).unwrap_or_default();
-        Err(self.error(names.span(), format!("{key}: \"{role}:{part}\": {problem}")))
-    }
-
     /// Returns the kinds of the faults of the file that must have an effect under some seed of a sweep, such as `crash`.
     pub(crate) fn fault_kinds(&self) -> BTreeSet<String> {
         let faults = self.content.faults.iter().map(Spanned::get_ref);
@@ -405,17 +322,40 @@ impl Scenario {
         written.chain(self.required_failures()).collect()
     }
 
-    fn find_target(&self, name: &str, span: Range<usize>, targets: &Targets) -> Result<Finder> {
-        let found = targets.iter().find(|(known, _)| *known == name);
-        found.map(|(_, find)| find.clone()).ok_or_else(|| {
-            let known: Vec<String> = targets.iter().map(|(name, _)| format!("@{name}")).collect();
-            self.error(span, unknown("target", &format!("@{name}"), &known))
-        })
-    }
-
     pub fn span(&self, text: &Spanned<String>) -> Result<Duration> {
         parse_span(text.get_ref()).map_err(|error| self.error(text.span(), error))
     }
+}
+
+/// Describes a key that does not go with the kind of its entry.
+fn misplaced_key(fault: &FaultEntry) -> Option<String> {
+    let kind = fault.kind();
+    if fault.r#for.is_some() {
+        match kind {
+            None => return Some("`for` needs a fault, and this is a repair".into()),
+            Some(FaultKind::Threads) => {
+                return Some("a fault of threads has no repair, so it has no `for`".into());
+            }
+            Some(kind @ FaultKind::Silence) => {
+                return Some(format!("a {kind} lasts for good, so it has no `for`"));
+            }
+            Some(kind @ (FaultKind::Reset | FaultKind::Readdress)) => {
+                return Some(format!("a {kind} takes no time, so it has no `for`"));
+            }
+            Some(_) => {}
+        }
+    }
+
+    if fault.inert.is_some() && kind.is_none() {
+        return Some("`inert` needs a fault, and this is a repair".into());
+    }
+    if fault.grace.is_some() && kind != Some(FaultKind::Terminate) {
+        return Some("`grace` needs `terminate`".into());
+    }
+    if fault.wipe && !matches!(kind, Some(FaultKind::Crash | FaultKind::Kill)) {
+        return Some("`wipe` needs `crash` or `kill`".into());
+    }
+    None
 }
 
 /// Makes the repairs of these faults.

@@ -23,6 +23,7 @@ mod load;
 mod long_times;
 mod nemesis;
 mod network;
+pub(crate) mod node_names;
 pub mod nodes;
 pub mod overrides;
 pub(crate) mod pace;

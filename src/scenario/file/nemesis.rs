@@ -1,7 +1,7 @@
 //! Turns the section `nemesis` of a scenario into a nemesis for its nodes.
 
 use super::entries::{DrawnKind, NemesisEntry};
-use super::faults::Targets;
+use super::node_names::Targets;
 use super::{Scenario, roles_of};
 use crate::did_you_mean::unknown;
 use anyhow::Result;

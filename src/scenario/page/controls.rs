@@ -1,6 +1,6 @@
 //! The controls of a page, and whether a reader has used only those that a task allows.
 
-use super::lesson::faults_of;
+use super::tasks::faults_of;
 use crate::did_you_mean::unknown;
 use crate::runner::{Finished, Observe, Runner};
 use anyhow::Result;
@@ -45,7 +45,7 @@ pub fn changed_tasks(
     trial: &Trial<'_>,
 ) -> Result<Vec<Task>> {
     let entries = &runner.scenario.content.tasks;
-    let mut tasks = super::lesson::tasks(&runner.scenario, finished)?;
+    let mut tasks = super::tasks::tasks(&runner.scenario, finished)?;
     if entries.iter().all(|entry| entry.controls.is_none()) {
         return Ok(tasks);
     }

@@ -4,10 +4,11 @@ mod captions;
 mod controls;
 mod lesson;
 pub mod rust_test;
+mod tasks;
 
 pub use captions::captions;
 pub use controls::changed_tasks;
-pub use lesson::tasks;
+pub use tasks::tasks;
 
 use crate::file::Scenario;
 use crate::runner::{Finished, Observe, Runner};

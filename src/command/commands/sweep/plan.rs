@@ -1,4 +1,4 @@
-//! What `netsplit sweep` runs: a scenario, its seeds, and the values of the varied keys.
+//! The plan of a sweep: a scenario, its seeds, and the values of the varied keys.
 
 use super::row::Row;
 use super::row_input::Values;
@@ -8,7 +8,7 @@ use crate::settings::Settings;
 use crate::stored::header::{Command, Header, Varied};
 use crate::system::terminal::{quoted, quoted_path, warn_once};
 use crate::varied::{EXPECTED_VALUES, vary};
-use anyhow::{Context, Result, anyhow, bail, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use clap::builder::ArgPredicate;
 use netsplit::internal::figures::{Key, varied_key};
 use netsplit_scenario::Models;
@@ -25,7 +25,7 @@ const ENDLESS: &str = "0..1000000000000";
 /// The max number of combinations. Each is prepared before the first run, and stays in memory.
 const MAX_ROWS: u128 = 100_000;
 
-/// What a sweep runs. All of its parts have the same plan.
+/// The runs of a sweep. All of its parts have the same plan.
 #[derive(Clone, clap::Args)]
 pub(crate) struct Plan {
     #[command(flatten)]
@@ -155,9 +155,8 @@ impl Plan {
     /// Returns the key that `key` varies in step with, unless it is the first of its `--together`.
     pub(crate) fn leader_of(&self, key: &str) -> Option<&str> {
         let mut lists = self.together.iter().filter_map(|list| list.split_once(','));
-        lists
-            .find(|(_, others)| others.split(',').any(|other| other.trim() == key))
-            .map(|(first, _)| first.trim())
+        let (first, _) = lists.find(|(_, others)| others.split(',').any(|other| other.trim() == key))?;
+        Some(first.trim())
     }
 
     /// Returns the keys that vary on their own, which figures show. One whose values repeat also shows those that vary with it.
@@ -212,7 +211,8 @@ impl Plan {
     }
 
     fn check_together(&self) -> Result<()> {
-        let (keys, mut named) = (self.keys(), BTreeSet::new());
+        let keys = self.keys();
+        let mut named = BTreeSet::new();
         let known = Vec::from_iter(keys.iter().map(|key| key.name.as_str()));
         for list in &self.together {
             ensure!(
@@ -221,11 +221,10 @@ impl Plan {
             );
             let mut first = None;
             for name in list.split(',').map(str::trim) {
-                let key = keys.iter().find(|key| key.name == name);
-                let count = key
-                    .ok_or_else(|| anyhow!("--together: {}", unknown("varied key", name, &known)))?
-                    .values
-                    .len();
+                let Some(key) = keys.iter().find(|key| key.name == name) else {
+                    bail!("--together: {}", unknown("varied key", name, &known));
+                };
+                let count = key.values.len();
                 ensure!(
                     named.insert(name),
                     "--together: {name} is named twice; list all keys that vary with it once"

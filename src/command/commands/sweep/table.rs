@@ -43,7 +43,10 @@ impl Column {
     /// Returns the value of all cells, if there are several and they are equal.
     fn common(&self) -> Option<&Cell> {
         let (first, others) = self.cells.split_first()?;
-        (!others.is_empty() && others.iter().all(|cell| cell == first)).then_some(first)
+        if others.is_empty() || others.iter().any(|cell| cell != first) {
+            return None;
+        }
+        Some(first)
     }
 }
 
@@ -58,6 +61,7 @@ pub(crate) fn print_brief(rows: &[Row]) {
     for cell in columns.iter_mut().flat_map(|column| &mut column.cells) {
         cell.omit_interval();
     }
+
     let has_errors = columns.iter().any(|column| column.figure == "errors");
     let has_unserved = columns.iter().any(|column| column.has_unserved);
     let has_outage = |column: &Column| match column.figure {
@@ -66,13 +70,10 @@ pub(crate) fn print_brief(rows: &[Row]) {
         figure => figure == SERVED && has_unserved,
     };
     columns.sort_by_key(|column| {
-        (
-            column.figure != VERDICT,
-            !has_outage(column),
-            column.figure != PROCESSING,
-            place(column).unwrap_or(usize::MAX),
-        )
+        let place = place(column).unwrap_or(plots.len());
+        (column.figure != VERDICT, !has_outage(column), column.figure != PROCESSING, place)
     });
+
     if columns.iter().any(|column| column.common().is_none()) {
         columns.retain(|column| column.common().is_none() || has_outage(column));
     }
@@ -133,7 +134,7 @@ fn measured(rows: &[Row]) -> Vec<Column> {
     let column = |name: &str, cell: &dyn Fn(&Row) -> Option<String>| Column::new(name, rows, cell);
     let of_seeds = |name: &str, count: fn(&Row) -> u64| column(name, &|row| Some(count(row).to_string()));
     let of_operations = |name: &str, cell: &dyn Fn(&Row) -> Option<String>| {
-        column(name, &|row| cell(row).filter(|_| row.measured.operations != Default::default()))
+        column(name, &|row| if row.measured.operations == Default::default() { None } else { cell(row) })
     };
     let has_checks = rows.iter().any(Row::has_checks);
     let mut columns = vec![
