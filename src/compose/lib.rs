@@ -16,7 +16,6 @@ mod secrets;
 mod service;
 #[cfg(test)]
 mod tests;
-mod volumes_from;
 mod warnings;
 mod without;
 

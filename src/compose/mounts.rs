@@ -1,9 +1,8 @@
 //! Translates the volumes, secrets and configs of a service.
 
 use crate::service::{Service, nonempty, set};
-use crate::volumes_from;
 use anyhow::{Context, Result, bail, ensure};
-use serde_json::Value;
+use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
 use toml::Table;
 
@@ -18,7 +17,7 @@ pub(crate) fn add_mounts(
     let mut tmpfs: Vec<String> =
         tmpfs.iter().filter_map(|it| it.split(':').next()).map(str::to_string).collect();
     let mut volumes = Vec::new();
-    for mount in volumes_from::volumes(service, config)? {
+    for mount in all_volumes(service, config, &[])? {
         let target = mount["target"].as_str().context(
             "volumes: expected `type`, `source` and `target`; \
              a file in JSON must be the output of `docker compose config`",
@@ -38,11 +37,9 @@ pub(crate) fn add_mounts(
             let (declared, mut source) = (&service.project[key][name], Table::new());
             set(&mut source, "file", declared["file"].as_str().map(|file| relative(service, file)));
             set(&mut source, "variable", declared["environment"].as_str());
-            set(
-                &mut source,
-                "text",
-                declared["content"].as_str().filter(|_| declared.get("environment").is_none()),
-            );
+            if declared.get("environment").is_none() {
+                set(&mut source, "text", declared["content"].as_str());
+            }
             if source.is_empty() {
                 bail!("{key}: {name} is external or not declared; give it a `file`");
             }
@@ -53,6 +50,53 @@ pub(crate) fn add_mounts(
     set(node, "tmpfs", nonempty(tmpfs));
     set(node, "secrets", Some(secrets).filter(|secrets| !secrets.is_empty()));
     Ok(())
+}
+
+/// Returns the entries of a service's `volumes`, with those of `volumes_from`. `takers` are the services that have led to this one.
+fn all_volumes(service: &Service<'_>, config: &dyn Fn(&str) -> Value, takers: &[&str]) -> Result<Vec<Value>> {
+    ensure!(!takers.contains(&service.name), "volumes_from: {} takes its own volumes", service.name);
+    let mut all = Vec::new();
+    let is_lender = lends(service);
+    if is_lender {
+        let image = config(&service.image()?);
+        let declared = image["Volumes"].as_object().into_iter().flat_map(|volumes| volumes.keys());
+        all.extend(declared.map(|path| json!({ "type": "volume", "target": path.trim_end_matches('/') })));
+    }
+
+    for entry in service.all::<Vec<String>>("volumes_from")? {
+        let name = lender(&entry);
+        ensure!(
+            service.project["services"][name].is_object(),
+            "volumes_from: {entry} is not a service of this file"
+        );
+        let taken = all_volumes(&service.other(name), config, &[takers, &[service.name]].concat())?;
+        for volume in taken.into_iter().filter(|volume| volume["type"] != "tmpfs") {
+            replace(&mut all, volume);
+        }
+    }
+    service.all::<Vec<Value>>("volumes")?.into_iter().for_each(|volume| replace(&mut all, volume));
+
+    for volume in all.iter_mut().filter(|it| is_lender && it["type"] == "volume" && it["source"].is_null()) {
+        volume["source"] = format!("@{}", service.name).into();
+    }
+    Ok(all)
+}
+
+fn replace(all: &mut Vec<Value>, volume: Value) {
+    all.retain(|old| old["target"] != volume["target"]);
+    all.push(volume);
+}
+
+/// Returns whether another service takes the volumes of this one.
+fn lends(service: &Service<'_>) -> bool {
+    let services = service.project["services"].as_object().into_iter().flat_map(|all| all.values());
+    let entries = services.filter_map(|other| other["volumes_from"].as_array()).flatten();
+    entries.filter_map(Value::as_str).any(|entry| lender(entry) == service.name)
+}
+
+/// Returns the service of an entry. Compose drops the mode of `app:ro` before it creates the container.
+fn lender(entry: &str) -> &str {
+    entry.split_once(':').map_or(entry, |(name, _)| name)
 }
 
 /// Returns the entry of a node's key `volumes` for one of a service's.

@@ -115,11 +115,8 @@ pub(crate) fn call_compose(
             let messages =
                 said.lines().filter_map(|line| line.split_once("level=warning msg=")).map(|it| it.1);
             let messages = messages.map(|text| serde_json::from_str(text).unwrap_or(text.to_string()));
-            warnings.extend(
-                messages
-                    .filter(|text| !text.contains("`version` is obsolete"))
-                    .map(|text| format!("{tool}: {text}")),
-            );
+            let relevant = messages.filter(|text| !text.contains("`version` is obsolete"));
+            warnings.extend(relevant.map(|text| format!("{tool}: {text}")));
             return serde_json::from_slice(&stdout)
                 .with_context(|| format!("{shown}: `{tool} config` printed no JSON"));
         }

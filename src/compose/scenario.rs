@@ -26,12 +26,9 @@ pub fn read(source: &ScenarioFile, settings: &[Setting], warnings: &mut Vec<Stri
     let mut own = text.to_table();
 
     let directory = source.path.parent().unwrap_or(Path::new(""));
-    let files = files(&own["compose"], directory, warnings).with_context(|| {
-        format!(
-            "{}: expected the name of a compose file, or a list of names",
-            place(&text, &file, &["compose"])
-        )
-    })?;
+    let expected = "expected the name of a compose file, or a list of names";
+    let files = files(&own["compose"], directory, warnings)
+        .with_context(|| format!("{}: {expected}", place(&text, &file, &["compose"])))?;
     let parameters = own.get("parameters").and_then(Value::as_table).into_iter().flatten();
     let variables: Vec<_> = parameters
         .map(|(name, it)| (name.clone(), it.as_str().map_or(it.to_string(), str::to_string)))
@@ -76,10 +73,8 @@ fn files(named: &Value, directory: &Path, warnings: &mut Vec<String>) -> Option<
         let file = directory.join(name);
         let Some(other) = override_of(&file) else { return Some(vec![file]) };
         let flag = shell::quoted(&format!("compose=[{named}]"));
-        warnings.push(format!(
-            "{} is merged, as by `docker compose up`; --set {flag} leaves it out",
-            other.display()
-        ));
+        let shown = other.display();
+        warnings.push(format!("{shown} is merged, as by `docker compose up`; --set {flag} leaves it out"));
         return Some(vec![file, other]);
     }
 

@@ -82,11 +82,8 @@ impl<'p> Service<'p> {
         }
         set(&mut node, "read_only", self.get::<bool>("read_only")?);
         let name = |group: &Value| group.as_str().map_or_else(|| group.to_string(), str::to_string);
-        set(
-            &mut node,
-            "group_add",
-            nonempty(self.all::<Vec<Value>>("group_add")?.iter().map(name).collect()),
-        );
+        let groups: Vec<Value> = self.all("group_add")?;
+        set(&mut node, "group_add", nonempty(groups.iter().map(name).collect()));
         set(&mut node, "init", self.get::<bool>("init")?);
         set(&mut node, "stop_grace_period", self.duration("stop_grace_period")?.map(format_span));
         set(&mut node, "restart", Some(self.restart()?));
@@ -154,10 +151,8 @@ impl<'p> Service<'p> {
         set(node, "aliases", nonempty(aliases));
         let mut extra = Table::new();
         for entry in self.all::<Vec<String>>("extra_hosts")? {
-            match entry
-                .split_once(['=', ':'])
-                .with_context(|| format!("extra_hosts: {entry} has no address"))?
-            {
+            let parts = entry.split_once(['=', ':']);
+            match parts.with_context(|| format!("extra_hosts: {entry} has no address"))? {
                 (name, "host-gateway") => warnings.push(format!("extra_hosts: {name} is not reachable")),
                 (name, address) => drop(extra.entry(name).or_insert(address.trim_matches(['[', ']']).into())),
             }

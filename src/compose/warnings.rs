@@ -9,10 +9,8 @@ pub(crate) fn blind_spots(scenario: &Scenario) -> Vec<String> {
     let unchecked: Vec<&str> = servers.map(|(name, _)| *name).collect();
     let mut spots = Vec::new();
     if !unchecked.is_empty() {
-        spots.push(format!(
-            "no health check for {}: only exits are noticed there, not hangs",
-            unchecked.join(", ")
-        ));
+        let names = unchecked.join(", ");
+        spots.push(format!("no health check for {names}: only exits are noticed there, not hangs"));
     }
 
     for (name, node) in nodes {

@@ -50,10 +50,8 @@ fn leave_out(project: &mut Value, names: &[String], warnings: &mut Vec<String>) 
             }
         }
         if !dependents.is_empty() {
-            warnings.push(format!(
-                "{name} is left out, although it is a dependency of {}",
-                dependents.join(", ")
-            ));
+            let dependents = dependents.join(", ");
+            warnings.push(format!("{name} is left out, although it is a dependency of {dependents}"));
         }
     }
     Ok(())

@@ -58,12 +58,10 @@ fn check_readable(path: &Path) -> Result<()> {
         Ok(_) => return Ok(()),
         Err(error) => Err(error),
     };
-    match opened {
-        Err(error) if error.kind() == io::ErrorKind::PermissionDenied => bail!("{}: {error}", path.display()),
-        _ => fs::read_dir(path)
-            .into_iter()
-            .flatten()
-            .flatten()
-            .try_for_each(|entry| check_readable(&entry.path())),
+    if let Err(error) = opened
+        && error.kind() == io::ErrorKind::PermissionDenied
+    {
+        bail!("{}: {error}", path.display());
     }
+    fs::read_dir(path).into_iter().flatten().flatten().try_for_each(|entry| check_readable(&entry.path()))
 }

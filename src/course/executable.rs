@@ -39,10 +39,8 @@ pub fn check(file: &Path, named: &str) -> Result<()> {
         bail!("{named}: there is no such file");
     }
     if !file.is_file() {
-        bail!(
-            "{named}: expected a program, not {}",
-            if file.is_dir() { "a directory" } else { "a special file" }
-        );
+        let kind = if file.is_dir() { "a directory" } else { "a special file" };
+        bail!("{named}: expected a program, not {kind}");
     }
     #[cfg(unix)]
     {
@@ -109,10 +107,7 @@ fn check_binary(start: &[u8], named: &str) -> Result<()> {
         bail!("{named}: the program is truncated");
     }
     let loader = headers.unwrap_or_default().chunks(HEADER).find(|header| number(&header[..4]) == PT_INTERP);
-    match loader.and_then(|header| part(number(&header[8..16]), number(&header[32..40]))) {
-        Some(path) => {
-            check_interpreter(String::from_utf8_lossy(path).split('\0').next().unwrap_or_default(), named)
-        }
-        None => Ok(()),
-    }
+    let path = loader.and_then(|header| part(number(&header[8..16]), number(&header[32..40])));
+    let Some(path) = path else { return Ok(()) };
+    check_interpreter(String::from_utf8_lossy(path).split('\0').next().unwrap_or_default(), named)
 }

@@ -120,13 +120,12 @@ impl Parameters {
         let wrong = |name: &str, problem: &str| Err(scenario.setting_error(&["parameters", name], problem));
         let Parameters { test, command, consistency, must_answer } = &mut parameters;
         if let Some(name) = consistency {
-            match Isolation::ALL.into_iter().find(|isolation| isolation.name() == name) {
-                Some(isolation) => test.consistency = isolation,
-                None => {
-                    let known = Isolation::ALL.map(Isolation::name);
-                    return wrong("consistency", &unknown("consistency model", name, &known));
-                }
-            }
+            let Some(isolation) = Isolation::ALL.into_iter().find(|isolation| isolation.name() == name)
+            else {
+                let known = Isolation::ALL.map(Isolation::name);
+                return wrong("consistency", &unknown("consistency model", name, &known));
+            };
+            test.consistency = isolation;
         }
         if command.is_empty() {
             return wrong("command", "command: expected the program that runs a node, such as [\"./node\"]");
@@ -136,11 +135,8 @@ impl Parameters {
         if let Some((name, _)) = at_least_one.into_iter().find(|(_, count)| !(1..=1000).contains(count)) {
             return wrong(name, &format!("{name}: expected 1 to 1000"));
         }
-        if let Some((name, _)) =
-            [("interval", test.interval), ("timeout", test.time_out), ("lease", test.lease)]
-                .into_iter()
-                .find(|(_, span)| span.is_zero())
-        {
+        let durations = [("interval", test.interval), ("timeout", test.time_out), ("lease", test.lease)];
+        if let Some((name, _)) = durations.into_iter().find(|(_, span)| span.is_zero()) {
             return wrong(name, &format!("{name}: expected a duration above 0"));
         }
         match must_answer.iter().map(|entry| entry.window(test)).collect() {
@@ -196,9 +192,8 @@ impl AnyModel for Maelstrom {
     }
     fn executables(&self, scenario: &Scenario) -> Option<Executables> {
         let command = Parameters::read(Some(scenario)).unwrap_or_default().command;
-        Some(Executables::of(scenario, [&command[..]].into_iter(), KERNEL, |path| {
-            Host::program(path).executable()
-        }))
+        let find = |path| Host::program(path).executable();
+        Some(Executables::of(scenario, [&command[..]].into_iter(), KERNEL, find))
     }
     fn reads(&self, scenario: &Scenario) -> Result<BTreeSet<Resource>> {
         check_platform()?;
@@ -221,10 +216,8 @@ impl AnyModel for Maelstrom {
         let problem =
             "[requests] does not apply to programs: only the clients of models replay recorded requests";
         scenario.refuse(&["requests"], problem)?;
-        scenario.refuse(
-            &["files"],
-            "[[files]] applies only to [nodes]; name a file in `command` to copy it in",
-        )?;
+        let problem = "[[files]] applies only to [nodes]; name a file in `command` to copy it in";
+        scenario.refuse(&["files"], problem)?;
         let parameters = Parameters::read(Some(scenario))?;
         let host = parameters
             .host(scenario)

@@ -31,14 +31,12 @@ pub fn has_program(directory: &Path) -> bool {
 pub fn check_tools(directory: &Path) -> Result<()> {
     let Some(language) = language(directory) else { return check_env_command(directory) };
     let mut tools = language.compiler().into_iter().chain([language.command()]).map(|words| words[0]);
-    match tools.find(|tool| !tool.contains('/') && !is_command(tool)) {
-        Some(tool) => bail!(
-            "{}: needs the command `{tool}`, which is not in the directories of PATH; install {}",
-            directory.join(language.file()).display(),
-            language.needs()
-        ),
-        None => Ok(()),
-    }
+    let Some(tool) = tools.find(|tool| !tool.contains('/') && !is_command(tool)) else { return Ok(()) };
+    bail!(
+        "{}: needs the command `{tool}`, which is not in the directories of PATH; install {}",
+        directory.join(language.file()).display(),
+        language.needs()
+    )
 }
 
 /// Checks that the command of a script that begins with `#!/usr/bin/env COMMAND` is installed.
@@ -73,9 +71,8 @@ pub fn prepare_within(directory: &Path, boundary: &Boundary, timeout: Duration) 
         }
         [] => {
             let files = Language::ALL.map(Language::file);
-            let names = fs::read_dir(directory)?
-                .flatten()
-                .map(|entry| entry.file_name().to_string_lossy().into_owned());
+            let entries = fs::read_dir(directory)?.flatten();
+            let names = entries.map(|entry| entry.file_name().to_string_lossy().into_owned());
             let is_similar =
                 |name: &String| files.iter().any(|file| name.rsplit('.').next() == file.rsplit('.').next());
             let other =
@@ -165,14 +162,9 @@ pub(crate) fn check_compiled(command: &[String]) -> Result<()> {
     let compiled = files.filter(|file| !file.ends_with(".gitignore")).filter_map(|file| changed(&file)).max();
     let directory = built.parent().unwrap_or(built);
     let mut files = sources(directory).into_iter().map(|language| directory.join(language.file()));
-    match files.find(|file| changed(file) > compiled) {
-        Some(file) => bail!(
-            "{} has changed since it was compiled; run `netsplit grade {}` first",
-            file.display(),
-            directory.display()
-        ),
-        None => Ok(()),
-    }
+    let Some(file) = files.find(|file| changed(file) > compiled) else { return Ok(()) };
+    let directory = directory.display();
+    bail!("{} has changed since it was compiled; run `netsplit grade {directory}` first", file.display())
 }
 
 /// Checks that a file which netsplit itself reads is not a link out of the submission.

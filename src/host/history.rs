@@ -168,10 +168,9 @@ pub(crate) fn judge(
         && witness.draw().is_none()
     {
         // The sentence says what the transactions did, so their names are enough: `T1`.
-        witness
-            .bars
-            .iter_mut()
-            .for_each(|bar| bar.label.truncate(bar.label.find(": ").unwrap_or(usize::MAX)));
+        for bar in &mut witness.bars {
+            bar.label.truncate(bar.label.find(": ").unwrap_or(usize::MAX));
+        }
     }
     Ok(verdict)
 }

@@ -23,7 +23,10 @@ pub(crate) struct Operations {
     prints: bool,
     /// One of those events was well-formed, so they are not just a log in JSON.
     pub(crate) has_history: bool,
-    probes: Probes,
+    /// Keepalives and bare connections are the operations of a client only if it has no others, like `redis-cli ping` or `nc -z`.
+    has_requests: bool,
+    /// The numbers of the keepalives and bare connections that count so far.
+    probes: Vec<u64>,
     reach: Reach,
     count: u64,
     /// The numbers of the operations without an outcome: printed ones by their process, and derived ones.
@@ -40,14 +43,6 @@ pub(crate) struct Operations {
     is_rejected: bool,
     /// Whether such responses are no evidence that the node has reached its server.
     pub(crate) needs_acceptance: bool,
-}
-
-/// Keepalives and bare connections are the operations of a client only if it has no others, like `redis-cli ping` or `nc -z`.
-#[derive(Clone, Debug, Default)]
-struct Probes {
-    has_requests: bool,
-    /// The numbers of those that count so far.
-    counted: Vec<u64>,
 }
 
 impl Operations {
@@ -135,7 +130,7 @@ impl Operations {
         match *event {
             Derived::Served if !self.prints => self.succeed(ctx.true_time()),
             Derived::Rejected if !self.prints => self.is_rejected = true,
-            Derived::Alive if !self.prints && !self.probes.has_requests => {
+            Derived::Alive if !self.prints && !self.has_requests => {
                 self.succeed(ctx.true_time());
                 self.advance(&Contact::new(Reach::Answered, ""), ctx);
             }
@@ -144,9 +139,9 @@ impl Operations {
                 self.derived.insert(id, self.count);
                 ctx.invoke(self.count, Label::minor(text.clone()));
             }
-            Derived::Request(..) if !self.prints && !self.probes.has_requests => self.forget_probes(ctx),
-            Derived::Probe(id) if self.probes.has_requests => self.mark(id, Mark::Withdrawn, ctx),
-            Derived::Probe(id) => self.probes.counted.extend(self.derived.get(&id)),
+            Derived::Request(..) if !self.prints && !self.has_requests => self.forget_probes(ctx),
+            Derived::Probe(id) if self.has_requests => self.mark(id, Mark::Withdrawn, ctx),
+            Derived::Probe(id) => self.probes.extend(self.derived.get(&id)),
             Derived::Mark(id, mark) => self.mark(id, mark, ctx),
             Derived::Respond(id, is_ok, ref response) => {
                 let Some(operation) = self.derived.remove(&id) else { return };
@@ -178,12 +173,12 @@ impl Operations {
 
     /// Takes back all that probes have shown, at the first request.
     fn forget_probes(&mut self, ctx: &mut Context<impl Process>) {
-        self.probes.has_requests = true;
+        self.has_requests = true;
         (self.last_success, self.last_accepted) = (None, None);
         self.reach = self.reach.min(Reach::Connecting);
 
         // The latest operation is the cheapest to withdraw.
-        for operation in self.probes.counted.drain(..).rev() {
+        for operation in self.probes.drain(..).rev() {
             ctx.mark(RequestId { client: ctx.id(), operation }, Mark::Withdrawn);
         }
     }

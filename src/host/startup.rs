@@ -99,14 +99,13 @@ pub struct Probe {
 impl Probe {
     /// Returns a probe that runs every second, and every 100 ms in the first ten seconds until it succeeds.
     pub fn new(command: Vec<String>) -> Probe {
-        let (start_period, start_interval) = (seconds(10), milliseconds(100));
         Probe {
             command,
             interval: seconds(1),
             timeout: seconds(30),
             retries: 3,
-            start_period,
-            start_interval,
+            start_period: seconds(10),
+            start_interval: milliseconds(100),
             is_strict: false,
         }
     }
@@ -131,19 +130,19 @@ pub(crate) struct Readiness {
     pub(crate) sign: Option<Ready>,
     /// Whether a strict probe has found it unhealthy before it was ever ready.
     pub(crate) was_late: bool,
-    life: Life,
+    pub(crate) life: Life,
 }
 
 /// The state of one start of the program. Times are on the monotonic clock.
 #[derive(Clone, Debug, Default)]
-struct Life {
+pub(crate) struct Life {
     started: Time,
     /// The true time of the last sign, while the program is ready.
     seen: Option<Time>,
-    health: Health,
+    pub(crate) health: Health,
     /// The true time of the last change of `health`.
-    changed: Time,
-    relapse: Option<Relapse>,
+    pub(crate) changed: Time,
+    pub(crate) relapse: Option<Relapse>,
     /// When the next probe starts, or the running one is killed.
     due: Option<Time>,
     /// The start of the running probe.
@@ -175,15 +174,6 @@ impl Readiness {
             Some(sign) => format!("{sign}{}", self.life.failure),
             None => "does not run".to_string(),
         })
-    }
-
-    /// Returns the health, and the true time of its last change.
-    pub(crate) fn health(&self) -> (Health, Time) {
-        (self.life.health, self.life.changed)
-    }
-
-    pub(crate) fn last_relapse(&self) -> Option<Relapse> {
-        self.life.relapse
     }
 
     pub(crate) fn is_strict(&self) -> bool {

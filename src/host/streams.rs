@@ -13,7 +13,7 @@ pub(crate) const SETUP: &str = "c0";
 const SHOWN: usize = 200;
 
 /// What a program is told first, and what has to wait for its answers.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Streams {
     /// The lines that it gets before anybody else speaks to it: `init` and perhaps `topology`, with the ids 1 and 2.
     opening: Arc<[String]>,
@@ -23,22 +23,20 @@ pub(crate) struct Streams {
     /// It has sent a message to another node since it started, so it may need an answer to finish the opening.
     has_asked: bool,
     /// It has answered the whole opening once. After a restart, it is told again.
-    has_opened: bool,
+    pub(crate) has_opened: bool,
     /// What is wrong with the first line that breaks the protocol.
-    flaw: Option<String>,
+    pub(crate) flaw: Option<String>,
     /// The most messages that it may send to nodes and services in one second.
     max_rate: u64,
     /// The last second in which it has sent such messages, and their number.
     sent: (u64, u64),
     /// The message that was one too many.
-    flood: Option<String>,
+    pub(crate) flood: Option<String>,
 }
 
 impl Streams {
     pub(crate) fn new(opening: Vec<String>, max_rate: u64) -> Streams {
-        let (told, answered, waiting, has_opened, flaw) = (0, 0, VecDeque::new(), false, None);
-        let (opening, has_asked, sent, flood) = (opening.into(), false, (0, 0), None);
-        Streams { opening, told, answered, waiting, has_asked, has_opened, flaw, max_rate, sent, flood }
+        Streams { opening: opening.into(), max_rate, ..Streams::default() }
     }
 
     /// Forgets what an earlier process of the node was told.
@@ -107,26 +105,13 @@ impl Streams {
         self.flood.is_none()
     }
 
-    pub(crate) fn flood(&self) -> Option<&str> {
-        self.flood.as_deref()
-    }
-
     fn is_open(&self) -> bool {
         self.answered == self.opening.len()
-    }
-
-    /// Returns whether the program has answered the opening, perhaps before a restart.
-    pub(crate) fn has_opened(&self) -> bool {
-        self.has_opened
     }
 
     /// Records that a line breaks the protocol.
     pub(crate) fn object(&mut self, flaw: String) {
         self.flaw.get_or_insert(flaw);
-    }
-
-    pub(crate) fn flaw(&self) -> Option<&str> {
-        self.flaw.as_deref()
     }
 }
 

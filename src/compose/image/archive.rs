@@ -41,11 +41,8 @@ impl<R: Read> Hashed<R> {
     /// Reads the rest, and compares the digest.
     pub(super) fn verify(mut self, expected: &str) -> Result<()> {
         io::copy(&mut self, &mut io::sink())?;
-        let digits = digits(self.1);
-        ensure!(
-            expected == format!("sha256:{digits}"),
-            "it is damaged: its digest is sha256:{digits}, expected {expected}"
-        );
+        let actual = format!("sha256:{}", digits(self.1));
+        ensure!(actual == expected, "it is damaged: its digest is {actual}, expected {expected}");
         Ok(())
     }
 }
@@ -93,11 +90,8 @@ impl Store {
         let mut images = Vec::new();
         for descriptor in manifests(&index) {
             let keys = ["io.containerd.image.name", "org.opencontainers.image.ref.name"];
-            let mut names: Vec<String> = keys
-                .iter()
-                .filter_map(|key| descriptor["annotations"][key].as_str())
-                .map(str::to_string)
-                .collect();
+            let annotated = keys.iter().filter_map(|key| descriptor["annotations"][key].as_str());
+            let mut names: Vec<String> = annotated.map(str::to_string).collect();
             // The name may be only a tag.
             let stem = self.path.file_stem().unwrap_or_default().to_string_lossy();
             names.extend(names.last().map(|tag| format!("{stem}:{tag}")));

@@ -24,10 +24,8 @@ fn directory() -> Result<PathBuf> {
 /// Returns the file of an id such as `sha256:12ab`.
 pub(super) fn path(id: &str) -> Result<PathBuf> {
     let digits = id.strip_prefix("sha256:").unwrap_or(id);
-    ensure!(
-        digits.len() == 64 && digits.bytes().all(|byte| byte.is_ascii_hexdigit()),
-        "{id:?} is not the id of an image"
-    );
+    let is_digest = digits.len() == 64 && digits.bytes().all(|byte| byte.is_ascii_hexdigit());
+    ensure!(is_digest, "{id:?} is not the id of an image");
     Ok(directory()?.join(digits))
 }
 
@@ -106,12 +104,8 @@ const LIST_VERSION: u32 = 2;
 fn path_of_list(archive: &Path) -> Option<PathBuf> {
     let file = File::open(archive).ok()?;
     let metadata = file.metadata().ok()?;
-    let identity = format!(
-        "{LIST_VERSION} {:?} {} {:?}",
-        archive.file_name()?,
-        metadata.len(),
-        metadata.modified().ok()?
-    );
+    let modified = metadata.modified().ok()?;
+    let identity = format!("{LIST_VERSION} {:?} {} {modified:?}", archive.file_name()?, metadata.len());
     let end = read(&file, metadata.len().saturating_sub(1 << 16)..metadata.len())?;
     let name = digits(Sha256::new().chain_update(identity).chain_update(end));
     Some(directory().ok()?.join(name).with_extension("list"))
@@ -164,10 +158,8 @@ fn flatten(store: &Store, image: &Listed) -> Result<Image> {
         "the image is for {os}/{architecture}, and this machine runs only linux/{ARCHITECTURE}; pull or build it with --platform linux/{ARCHITECTURE}"
     );
     let digests = texts(&config["rootfs"]["diff_ids"]);
-    ensure!(
-        digests.len() == image.layers.len(),
-        "its config and its manifest have different numbers of layers"
-    );
+    let has_all_layers = digests.len() == image.layers.len();
+    ensure!(has_all_layers, "its config and its manifest have different numbers of layers");
 
     let (mut tree, mut data) = (Tree::new(), BufWriter::with_capacity(1 << 18, Scratch::new("partial")?));
     for (name, digest) in image.layers.iter().zip(&digests) {

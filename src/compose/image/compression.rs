@@ -1,6 +1,7 @@
 //! Decodes gzip and zstd, which are told by their first bytes.
 
-use ruzstd::decoding::errors::{FrameDecoderError, ReadFrameHeaderError};
+use ruzstd::decoding::errors::FrameDecoderError;
+use ruzstd::decoding::errors::ReadFrameHeaderError::SkipFrame;
 use ruzstd::decoding::{BlockDecodingStrategy, FrameDecoder};
 use std::io::{self, BufRead, BufReader, Read};
 
@@ -12,17 +13,13 @@ impl<R: BufRead> Read for Zstd<R> {
         let Zstd(source, frame) = self;
         while frame.can_collect() == 0 {
             if !frame.is_finished() {
-                frame
-                    .decode_blocks(&mut *source, BlockDecodingStrategy::UptoBlocks(1))
-                    .map_err(io::Error::other)?;
+                let one_block = BlockDecodingStrategy::UptoBlocks(1);
+                frame.decode_blocks(&mut *source, one_block).map_err(io::Error::other)?;
             } else if source.fill_buf()?.is_empty() {
                 return Ok(0);
             } else {
                 match frame.reset(&mut *source) {
-                    Err(FrameDecoderError::ReadFrameHeaderError(ReadFrameHeaderError::SkipFrame {
-                        length,
-                        ..
-                    })) => {
+                    Err(FrameDecoderError::ReadFrameHeaderError(SkipFrame { length, .. })) => {
                         io::copy(&mut source.take(length.into()), &mut io::sink())?;
                     }
                     result => result.map_err(io::Error::other)?,

@@ -66,11 +66,8 @@ impl Tree {
             };
             let owner = [header.uid(), header.gid()].map(|id| id.unwrap_or(0) as u32);
             let (permissions, modified) = (header.mode()? & 0o7777, header.mtime().unwrap_or(0));
-            added.push((
-                path,
-                header.entry_type().is_hard_link(),
-                RootFile { permissions, owner, modified, kind },
-            ));
+            let file = RootFile { permissions, owner, modified, kind };
+            added.push((path, header.entry_type().is_hard_link(), file));
         }
         added.into_iter().try_for_each(|(path, is_hard_link, file)| {
             self.add(&path, is_hard_link, file)

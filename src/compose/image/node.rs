@@ -116,17 +116,13 @@ pub(super) fn volume(scenario: &Scenario, mount: &Mount<'_>) -> Result<Volume> {
 
 /// Returns a real file or directory, with those of its files that the scenario contains.
 fn copy(scenario: &Scenario, name: &str) -> Result<Source> {
-    let below = |file: &str| Some(Path::new(file).strip_prefix(name).ok()?.to_path_buf());
-    let files: Vec<_> = (scenario.content.files.iter())
-        .filter_map(|file| {
-            Some((below(&file.name)?, file.permissions.unwrap_or(0o644), file.text.clone().into()))
-        })
-        .collect();
+    let below = scenario.content.files.iter().filter_map(|file| {
+        let path = Path::new(&file.name).strip_prefix(name).ok()?;
+        Some((path.to_path_buf(), file.permissions.unwrap_or(0o644), file.text.clone().into()))
+    });
+    let files: Vec<_> = below.collect();
     let real = scenario.directory.join(name);
-    ensure!(
-        real.is_file() || real.is_dir() || !files.is_empty(),
-        "{}: no such file or directory",
-        real.display()
-    );
+    let exists = real.is_file() || real.is_dir() || !files.is_empty();
+    ensure!(exists, "{}: no such file or directory", real.display());
     Ok(Source::Copy(real, files))
 }

@@ -128,18 +128,15 @@ impl TestCommands {
     /// Returns the client. An `eventually_` or `finally_` command is due `driving` after the
     /// [start-up](Harness::end_start_up), when all faults must be repaired.
     pub fn new(harness: Harness, driving: Duration) -> TestCommands {
-        let commands = Vec::new();
-        let running = Map::new();
-        let last = (0, Time::ZERO);
         TestCommands {
             harness,
             driving,
             duration: None,
             phase: Phase::SetUp,
             seed: 0,
-            commands,
-            running,
-            last,
+            commands: Vec::new(),
+            running: Map::new(),
+            last: (0, Time::ZERO),
             has_driven: false,
             has_lost_command: false,
             lost_last: None,
@@ -207,14 +204,11 @@ impl TestCommands {
             ctx.caveat(Caveat::NotSimulated, format_args!("{path}, which {flaw}"));
         }
         templates.retain(|name, commands| {
-            let has_work = commands
-                .iter()
-                .any(|command| !matches!(command.role, Role::First | Role::Eventually | Role::Finally));
+            let has_work =
+                commands.iter().any(|it| !matches!(it.role, Role::First | Role::Eventually | Role::Finally));
             if !has_work {
-                ctx.caveat(
-                    Caveat::NotSimulated,
-                    format_args!("the template {name}, which has no driver and no anytime_ command"),
-                );
+                let flaw = "has no driver and no anytime_ command";
+                ctx.caveat(Caveat::NotSimulated, format_args!("the template {name}, which {flaw}"));
             }
             has_work
         });
@@ -309,9 +303,9 @@ impl TestCommands {
         match self.phase {
             Phase::SetUp if state.is_set_up && state.found.values().all(Option::is_some) => {
                 self.choose_template(state, ctx);
-                self.pick(FIRST, &[Role::First])
-                    .into_iter()
-                    .for_each(|first| self.start(FIRST, first, state, ctx));
+                if let Some(first) = self.pick(FIRST, &[Role::First]) {
+                    self.start(FIRST, first, state, ctx);
+                }
                 self.phase = if self.commands.is_empty() { Phase::Over } else { Phase::First };
             }
             Phase::First if state.has_begun => {

@@ -10,7 +10,7 @@ const PAUSE: Duration = Duration::from_millis(500);
 /// The time for which a load outlives the measured part of a run, so that the kill fails no request that counts.
 const GRACE: Duration = Duration::from_secs(1);
 
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub(crate) struct Load {
     command: Vec<String>,
     /// For how long after the start-up it starts in any case, and for how long it may run.
@@ -29,17 +29,7 @@ pub(crate) struct Load {
 impl Load {
     pub(crate) fn new(command: Vec<String>, starting: Duration, duration: Duration) -> Load {
         let due = Some(Time::ZERO);
-        Load {
-            command,
-            starting,
-            duration,
-            due,
-            runs: 0,
-            is_measured: true,
-            is_over: false,
-            was_answered: false,
-            last_success: None,
-        }
+        Load { command, starting, duration, due, is_measured: true, ..Load::default() }
     }
 
     /// Returns the start or the kill, if one is due in a run whose start-up has ended at `ready`.

@@ -25,7 +25,7 @@ const QUOTED_CHARS: usize = 300;
 pub(crate) struct Member {
     pub(crate) harness: Harness,
     /// The directory of its test templates.
-    templates: Option<String>,
+    pub(crate) templates: Option<String>,
     pub(crate) load: Option<Load>,
     pub(crate) final_check: Option<FinalCheck>,
     running: Map<u64, Started>,
@@ -77,10 +77,6 @@ impl Started {
 impl Member {
     pub(crate) fn new(harness: Harness, templates: Option<String>) -> Member {
         Member { harness, templates, load: None, final_check: None, running: Map::new(), has_ended: false }
-    }
-
-    pub(crate) fn has_templates(&self) -> bool {
-        self.templates.is_some()
     }
 
     /// Gives a program the variables and the script through which it reports.

@@ -154,10 +154,8 @@ impl Harness {
         let state = self.lock();
         let checked = state.checked.iter().map(|name| {
             let has_passed = state.results.keys().any(|(_, known)| known == name);
-            (
-                (Kind::Reachable, format!("there is an assertion {name:?}")),
-                Results { has_passed, has_failed: false },
-            )
+            let key = (Kind::Reachable, format!("there is an assertion {name:?}"));
+            (key, Results { has_passed, has_failed: false })
         });
         state.results.clone().into_iter().chain(checked).collect()
     }

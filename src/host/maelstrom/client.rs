@@ -37,7 +37,7 @@ pub(super) struct Client {
     /// The token of the lock, if it believes that it holds it.
     token: Option<u64>,
     /// What is wrong with the first answer that is not as documented.
-    flaw: Option<String>,
+    pub(super) flaw: Option<String>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -63,21 +63,14 @@ impl Client {
         }
     }
 
-    pub(super) fn flaw(&self) -> Option<&str> {
-        self.flaw.as_deref()
-    }
-
     fn schedule(&mut self, ctx: &mut Context<Self>) {
         let after = match NextOperation::from(self.operation + 1, ctx) {
-            NextOperation::Stop => return,
             NextOperation::Invoke(next, after) => {
                 self.operation = next - 1;
                 after
             }
-            NextOperation::Unrestricted => match self.pause(ctx) {
-                Some(after) => after,
-                None => return,
-            },
+            NextOperation::Unrestricted if let Some(after) = self.pause(ctx) => after,
+            NextOperation::Unrestricted | NextOperation::Stop => return,
         };
         ctx.set_timer(ClientTimer::Next, after);
     }
@@ -219,10 +212,8 @@ impl Process for Client {
 /// Prints the number of the latest request.
 impl Debug for Client {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Client")
-            .field("requests", &self.operation)
-            .field("waits", &self.open.is_some())
-            .finish()
+        let waits = self.open.is_some();
+        f.debug_struct("Client").field("requests", &self.operation).field("waits", &waits).finish()
     }
 }
 

@@ -82,13 +82,9 @@ fn one_leader(seen: &Seen<'_>) -> Verdict {
         let (other, named) = leaders.entry(term).or_insert((index, leader.to_string()));
         if named != leader {
             let first = &seen.all[*other];
-            let sentence = format!(
-                "{} names {leader} as the leader of term {term} at {}, but {} had named {named} at {}",
-                seen.server(asked),
-                at(asked),
-                seen.server(first),
-                at(first)
-            );
+            let earlier = format!("{} had named {named} at {}", seen.server(first), at(first));
+            let claim = format!("{} names {leader} as the leader of term {term}", seen.server(asked));
+            let sentence = format!("{claim} at {}, but {earlier}", at(asked));
             return seen.violated(sentence, &[*other], index);
         }
     }
@@ -102,24 +98,19 @@ fn echo(seen: &Seen<'_>) -> Verdict {
     }
 
     let wrong = seen.done("echo").find(|(_, asked, answer)| asked.operation.value() != *answer);
-    wrong.map_or(Verdict::Holds, |(index, asked, answer)| {
-        let (node, expected) = (seen.server(asked), asked.operation.value());
-        seen.violated(format!("{node} answers {answer} to {expected}"), &[], index)
-    })
+    let Some((index, asked, answer)) = wrong else { return Verdict::Holds };
+    let sentence = format!("{} answers {answer} to {}", seen.server(asked), asked.operation.value());
+    seen.violated(sentence, &[], index)
 }
 
 fn unique_ids(seen: &Seen<'_>) -> Verdict {
     let mut owners = LargeMap::new();
     for (index, asked, id) in seen.done("generate") {
         if let Some(other) = owners.insert(id.to_string(), index) {
-            let (first, second) = (&seen.all[other], asked);
-            let sentence = format!(
-                "{} makes the id {id} at {}, which {} had made at {}",
-                seen.server(second),
-                at(second),
-                seen.server(first),
-                at(first)
-            );
+            let first = &seen.all[other];
+            let earlier = format!("{} had made at {}", seen.server(first), at(first));
+            let sentence =
+                format!("{} makes the id {id} at {}, which {earlier}", seen.server(asked), at(asked));
             return seen.violated(sentence, &[other], index);
         }
     }
@@ -138,12 +129,9 @@ fn everything(seen: &Seen<'_>) -> Verdict {
                 0 => String::new(),
                 more => format!(" (and {more} more)"),
             };
-            let (node, first) = (seen.server(asked), seen.server(accepted));
-            let sentence = format!(
-                "the last read of {node}, at {}, lacks {element}{more}, which {first} had accepted at {}",
-                at(asked),
-                at(accepted)
-            );
+            let last = format!("the last read of {}, at {}", seen.server(asked), at(asked));
+            let earlier = format!("{} had accepted at {}", seen.server(accepted), at(accepted));
+            let sentence = format!("{last}, lacks {element}{more}, which {earlier}");
             return seen.violated(sentence, &[*add], read);
         }
     }
@@ -173,29 +161,24 @@ fn sum(seen: &Seen<'_>) -> Verdict {
     let known: i64 = seen.done("add").filter_map(|(_, _, delta)| delta.as_i64()).sum();
     let mut possible = LargeSet::from_iter([known]);
     // Each addition without an answer may have taken place.
-    for asked in
-        seen.all.iter().filter(|asked| asked.operation.f() == "add" && asked.outcome == Outcome::Unknown)
-    {
+    for (_, asked) in seen.possible("add").filter(|(_, asked)| asked.outcome == Outcome::Unknown) {
         let delta = asked.operation.value().as_i64().unwrap_or(0);
         possible.extend(possible.iter().map(|sum| sum + delta).collect::<Vec<_>>());
     }
     let wrong =
         seen.last_reads().find(|(_, _, value)| !value.as_i64().is_some_and(|sum| possible.contains(&sum)));
-    wrong.map_or(Verdict::Holds, |(read, asked, value)| {
-        let additions: Vec<usize> = seen.done("add").map(|(index, ..)| index).collect();
-        let unknown = match (possible.first(), possible.last()) {
-            (Some(least), Some(most)) if least < most => {
-                format!(", and {least} to {most} with those that got no answer")
-            }
-            _ => String::new(),
-        };
-        let (node, time) = (seen.server(asked), at(asked));
-        let sentence = format!(
-            "the last read of {node}, at {time}, is {value}, but the accepted additions make {known}{unknown}"
-        );
-        // A drawing with more would show nothing.
-        seen.violated(sentence, &additions[additions.len().saturating_sub(8)..], read)
-    })
+    let Some((read, asked, value)) = wrong else { return Verdict::Holds };
+    let additions: Vec<usize> = seen.done("add").map(|(index, ..)| index).collect();
+    let unknown = match (possible.first(), possible.last()) {
+        (Some(least), Some(most)) if least < most => {
+            format!(", and {least} to {most} with those that got no answer")
+        }
+        _ => String::new(),
+    };
+    let last = format!("the last read of {}, at {}", seen.server(asked), at(asked));
+    let sentence = format!("{last}, is {value}, but the accepted additions make {known}{unknown}");
+    // A drawing with more would show nothing.
+    seen.violated(sentence, &additions[additions.len().saturating_sub(8)..], read)
 }
 
 /// A system that answers nothing breaks no other promise.
@@ -238,25 +221,23 @@ fn last_reads_succeed(seen: &Seen<'_>) -> Verdict {
         last().filter(|(_, asked)| !seen.is_unserved(asked)).map(|(_, asked)| seen.server(asked)).collect();
 
     let unserved = last().find(|(_, asked)| !serving.contains(&seen.server(asked)));
-    unserved.map_or(Verdict::Holds, |(index, asked)| {
-        let (node, f, time) = (seen.server(asked), asked.operation.f(), at(asked));
-        seen.violated(format!("{node} does not complete its last {f}, at {time}"), &[], index)
-    })
+    let Some((index, asked)) = unserved else { return Verdict::Holds };
+    let node = seen.server(asked);
+    let sentence = format!("{node} does not complete its last {}, at {}", asked.operation.f(), at(asked));
+    seen.violated(sentence, &[], index)
 }
 
 fn available(seen: &Seen<'_>) -> Verdict {
-    let succeeds = |asked: &&Asked| asked.outcome == Outcome::Ok;
-    let (count, expected) =
-        (seen.all.iter().filter(succeeds).count() as u64, seen.test.availability.millionths());
-    let failed = seen.all.iter().position(|asked| !succeeds(&asked));
-    match failed.filter(|_| count * 1_000_000 < expected * seen.all.len() as u64) {
-        Some(first) => {
-            let (node, all) = (seen.server(&seen.all[first]), seen.all.len());
-            let f = seen.all[first].operation.f();
-            let sentence =
-                format!("{count} of {all} requests succeed; the first that does not is \"{f}\" to {node}");
-            seen.violated(sentence, &[], first)
-        }
-        None => Verdict::Holds,
+    let all = seen.all.len();
+    let count = seen.all.iter().filter(|asked| asked.outcome == Outcome::Ok).count();
+    if count as u64 * 1_000_000 >= seen.test.availability.millionths() * all as u64 {
+        return Verdict::Holds;
     }
+
+    let failed = seen.all.iter().position(|asked| asked.outcome != Outcome::Ok);
+    let Some(first) = failed else { return Verdict::Holds };
+    let node = seen.server(&seen.all[first]);
+    let f = seen.all[first].operation.f();
+    let sentence = format!("{count} of {all} requests succeed; the first that does not is \"{f}\" to {node}");
+    seen.violated(sentence, &[], first)
 }

@@ -12,8 +12,7 @@ type Log = Map<u64, (String, usize)>;
 pub(super) fn logs(seen: &Seen<'_>) -> Verdict {
     let checks = [known, polls, sends, commits, invented, unseen];
     let mut logs = Map::new();
-    let verdicts = checks.iter().map(|check| check(seen, &mut logs));
-    verdicts.into_iter().flatten().next().unwrap_or(Verdict::Holds)
+    checks.iter().find_map(|check| check(seen, &mut logs)).unwrap_or(Verdict::Holds)
 }
 
 /// Returns the pairs of an offset and a message in an answer to `poll`, by log.
@@ -64,11 +63,8 @@ fn polls(seen: &Seen<'_>, logs: &mut Map<String, Log>) -> Option<Verdict> {
             let Some(begin) = from[key].as_u64() else { continue };
             let offsets: Vec<u64> = log.iter().map(|(offset, _)| *offset).collect();
             let wrong = |what: String, others: &[usize]| {
-                Some(seen.violated(
-                    format!("the poll of log {key} on {node} at {time} {what}"),
-                    others,
-                    index,
-                ))
+                let sentence = format!("the poll of log {key} on {node} at {time} {what}");
+                Some(seen.violated(sentence, others, index))
             };
             if let Some(pair) = offsets.windows(2).find(|pair| pair[0] >= pair[1]) {
                 return wrong(format!("has offset {} after {}", pair[1], pair[0]), &[]);
@@ -78,10 +74,8 @@ fn polls(seen: &Seen<'_>, logs: &mut Map<String, Log>) -> Option<Verdict> {
                 return wrong(format!("begins at offset {first}, and not at {begin}"), &[]);
             }
             let returned: Set<&u64> = offsets.iter().collect();
-            let known = logs.get(key).into_iter().flat_map(|log| log.range(begin..*last));
-            if let Some((offset, (message, shown))) =
-                known.into_iter().find(|(offset, _)| !returned.contains(offset))
-            {
+            let mut known = logs.get(key).into_iter().flat_map(|log| log.range(begin..*last));
+            if let Some((offset, (message, shown))) = known.find(|(offset, _)| !returned.contains(offset)) {
                 return wrong(format!("loses {message}: it skips offset {offset}"), &[*shown]);
             }
         }
@@ -108,11 +102,9 @@ fn sends(seen: &Seen<'_>, _: &mut Map<String, Log>) -> Option<Verdict> {
 /// Nobody is told to go on after messages that no client has processed.
 fn commits(seen: &Seen<'_>, _: &mut Map<String, Log>) -> Option<Verdict> {
     let committed = |key: &str, before: u64| {
-        let all = seen
-            .all
-            .iter()
-            .filter(|asked| asked.operation.f() == "commit_offsets" && asked.invoked.order < before);
-        all.filter_map(|asked| asked.operation.value()[key].as_u64()).max()
+        let all = seen.all.iter().filter(|asked| asked.operation.f() == "commit_offsets");
+        let earlier = all.filter(|asked| asked.invoked.order < before);
+        earlier.filter_map(|asked| asked.operation.value()[key].as_u64()).max()
     };
     for (index, asked, answer) in seen.done("list_committed_offsets") {
         let order = asked.responded.map_or(u64::MAX, |moment| moment.order);

@@ -30,16 +30,10 @@ pub(super) fn tokens_grow(seen: &Seen<'_>) -> Verdict {
     let found = pair(&done(seen, "acquire"), |(_, first, old), (_, second, new)| {
         new == old || (new < old && ended(first) < Some(began(second)))
     });
-    found.map_or(Verdict::Holds, |[(other, first, old), (index, second, new)]| {
-        let sentence = format!(
-            "{} grants the token {new} at {}, but {} had granted {old} at {}",
-            seen.server(second),
-            at(second),
-            seen.server(first),
-            at(first)
-        );
-        seen.violated(sentence, &[other], index)
-    })
+    let Some([(other, first, old), (index, second, new)]) = found else { return Verdict::Holds };
+    let earlier = format!("{} had granted {old} at {}", seen.server(first), at(first));
+    let sentence = format!("{} grants the token {new} at {}, but {earlier}", seen.server(second), at(second));
+    seen.violated(sentence, &[other], index)
 }
 
 /// A lease lasts at least from the request, since the client does not know when it was granted.
@@ -49,15 +43,11 @@ pub(super) fn one_holder(seen: &Seen<'_>) -> Verdict {
         ended(next) < Some(began(holder) + seen.test.lease)
             && !releases(seen, token).any(|release| Some(began(release)) < ended(next))
     });
-    found.map_or(Verdict::Holds, |[(other, first, old), (index, second, new)]| {
-        let sentence = format!(
-            "the tokens {old} and {new} are granted at {} and {}, within a lease of {} and without a release",
-            at(first),
-            at(second),
-            format_span(seen.test.lease)
-        );
-        seen.violated(sentence, &[other], index)
-    })
+    let Some([(other, first, old), (index, second, new)]) = found else { return Verdict::Holds };
+    let grants = format!("the tokens {old} and {new} are granted at {} and {}", at(first), at(second));
+    let lease = format_span(seen.test.lease);
+    let sentence = format!("{grants}, within a lease of {lease} and without a release");
+    seen.violated(sentence, &[other], index)
 }
 
 pub(super) fn fenced(seen: &Seen<'_>) -> Verdict {
@@ -72,15 +62,11 @@ pub(super) fn fenced(seen: &Seen<'_>) -> Verdict {
             Some([*granted.iter().find(is_newer)?, release])
         })
     });
-    found.map_or(Verdict::Holds, |[(other, first, newer), (index, second, older)]| {
-        let how = if second.operation.f() == "use" { "accepted" } else { "released" };
-        let sentence = format!(
-            "the token {older} is {how} at {}, after the newer token {newer} at {}",
-            at(second),
-            at(first)
-        );
-        seen.violated(sentence, &[other], index)
-    })
+    let Some([(other, first, newer), (index, second, older)]) = found else { return Verdict::Holds };
+    let how = if second.operation.f() == "use" { "accepted" } else { "released" };
+    let earlier = format!("the newer token {newer} at {}", at(first));
+    let sentence = format!("the token {older} is {how} at {}, after {earlier}", at(second));
+    seen.violated(sentence, &[other], index)
 }
 
 /// Returns whether the token of a request certainly has half of its lease left.

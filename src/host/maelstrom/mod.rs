@@ -140,14 +140,6 @@ impl Default for Test {
     }
 }
 
-impl Workload {
-    /// Returns whether clients read everything when all has been quiet for a while.
-    fn reads_last(self) -> bool {
-        use Workload::{Broadcast, GCounter, GSet, Kafka, PnCounter};
-        matches!(self, Broadcast | GSet | GCounter | PnCounter | Kafka)
-    }
-}
-
 impl Test {
     /// Returns how long a run takes.
     pub fn duration(&self) -> Duration {
@@ -242,37 +234,32 @@ impl Test {
         let without = |flaw: fn(&Streams) -> Option<&str>| {
             move |world: &World| {
                 let flaw = world.ids().find_map(|node| {
-                    let flaw = flaw(world.get::<Host>(node)?.streams()?)?;
+                    let flaw = flaw(world.get::<Host>(node)?.streams.as_ref()?)?;
                     Some(format!("{} {flaw}", world.name(node)))
                 });
                 flaw.map_or(Ok(()), Err)
             }
         };
-        let answers = |client: &Client| client.flaw().map_or(Ok(()), |flaw| Err(flaw.to_string()));
+        let answers = |client: &Client| client.flaw.clone().map_or(Ok(()), Err);
         vec![
             Property::blaming(When::Always, "no node ends", (), |(), world| {
                 let ended = world.ids().find_map(|node| Some((node, world.get::<Host>(node)?.read_exit()?)));
                 let Some((node, exit)) = ended else { return Ok(()) };
                 Err((exit.origin, format!("{} {}", world.name(node), exit.text)))
             }),
-            Property::always("nodes print messages only", without(Streams::flaw)),
-            Property::always("no node floods the network", without(Streams::flood)),
+            Property::always("nodes print messages only", without(|streams| streams.flaw.as_deref())),
+            Property::always("no node floods the network", without(|streams| streams.flood.as_deref())),
             Property::always_of_each("answers are as documented", answers),
             Property::always("nodes answer the first message", |world: &World| {
                 if world.now() < Time::ZERO + OPENING {
                     return Ok(());
                 }
                 let silent = world.ids().find(|node| {
-                    let streams = world.get::<Host>(*node).and_then(Host::streams);
-                    streams.is_some_and(|streams| !streams.has_opened())
+                    let streams = world.get::<Host>(*node).and_then(|host| host.streams.as_ref());
+                    streams.is_some_and(|streams| !streams.has_opened)
                 });
-                silent.map_or(Ok(()), |node| {
-                    Err(format!(
-                        "{} has not answered \"init\" after {} s",
-                        world.name(node),
-                        OPENING.as_secs()
-                    ))
-                })
+                let Some(node) = silent else { return Ok(()) };
+                Err(format!("{} has not answered \"init\" after {} s", world.name(node), OPENING.as_secs()))
             }),
         ]
     }

@@ -66,18 +66,12 @@ impl Seen<'_> {
             let (client, invoked, responded) = (*client, *invoked, *responded);
             Bar { client, label, invoked, responded, place: None, impossible: *index == wrong }
         };
-        let (bars, order, responses) =
-            (operations.iter().map(bar).collect(), others.to_vec(), self.all.len());
-        let (impossible, prefix) = (wrong, None);
-        Verdict::Violated(Box::new(Witness {
-            sentence,
-            operations,
-            impossible,
-            order,
-            prefix,
-            responses,
-            bars,
-        }))
+        let bars = operations.iter().map(bar).collect();
+        let order = others.to_vec();
+        let responses = self.all.len();
+        let witness =
+            Witness { sentence, operations, impossible: wrong, order, prefix: None, responses, bars };
+        Verdict::Violated(Box::new(witness))
     }
 }
 

@@ -41,11 +41,9 @@ const REPLICAS: usize = 5;
 impl Service {
     pub(super) fn new(name: &str) -> Service {
         match name {
-            "seq-kv" => Service::Sequential {
-                states: VecDeque::from([Store::default()]),
-                before: 0,
-                seen: Map::new(),
-            },
+            "seq-kv" => {
+                Service::Sequential { states: [Store::default()].into(), before: 0, seen: Map::new() }
+            }
             "lww-kv" => Service::LastWriteWins(vec![Store::default(); REPLICAS]),
             "lin-tso" => Service::Timestamps(0),
             _ => Service::Linearizable(Store::default()),

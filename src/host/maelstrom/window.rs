@@ -50,11 +50,8 @@ impl Window {
             let node = seen.server(asked);
             if asked.outcome != Outcome::Ok && self.is_due(seen, index) {
                 let what = if asked.outcome == Outcome::Failed { "refuses" } else { "does not complete" };
-                let sentence = format!(
-                    "{node} {what} `{:?}` at {}, but {nodes} must answer from {from} to {until}",
-                    asked.operation,
-                    at(asked)
-                );
+                let failure = format!("{node} {what} `{:?}` at {}", asked.operation, at(asked));
+                let sentence = format!("{failure}, but {nodes} must answer from {from} to {until}");
                 return Some(seen.violated(sentence, &[], index));
             }
             let Some(answer) = asked.response.as_ref().filter(|answer| answer.f() == "leader") else {
@@ -69,10 +66,8 @@ impl Window {
                 }
                 true => continue,
             };
-            let sentence = format!(
-                "{node} names the leader {leader} at {}, but {problem} from {from} to {until}",
-                at(asked)
-            );
+            let claim = format!("{node} names the leader {leader} at {}", at(asked));
+            let sentence = format!("{claim}, but {problem} from {from} to {until}");
             return Some(seen.violated(sentence, &others, index));
         }
         self.shares_nothing(seen)

@@ -40,6 +40,12 @@ pub enum Workload {
 }
 
 impl Workload {
+    /// Returns whether clients read everything when all has been quiet for a while.
+    pub(super) fn reads_last(self) -> bool {
+        use Workload::{Broadcast, GCounter, GSet, Kafka, PnCounter};
+        matches!(self, Broadcast | GSet | GCounter | PnCounter | Kafka)
+    }
+
     /// Returns whether clients read, write and compare registers.
     pub(super) fn has_registers(self) -> bool {
         matches!(self, Workload::LinKv | Workload::ShardedKv)

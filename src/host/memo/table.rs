@@ -80,12 +80,8 @@ struct Table {
 
 impl Table {
     const fn new(max_bytes: usize) -> Table {
-        Table {
-            young: LargeMap::new(),
-            old: LargeMap::new(),
-            young_bytes: 0,
-            generation_bytes: max_bytes / 2,
-        }
+        let generation_bytes = max_bytes / 2;
+        Table { young: LargeMap::new(), old: LargeMap::new(), young_bytes: 0, generation_bytes }
     }
 
     fn get(&mut self, key: u128) -> Option<&mut Entry> {

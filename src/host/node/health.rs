@@ -1,24 +1,13 @@
-//! The health of a program, and the check that those for which others wait become healthy in time.
+//! The check that the programs for which others wait become healthy in time.
 
 use super::Host;
 use super::checks::hosts;
 use crate::startup::{Health, Stage};
 use netsplit::check::shrink::{Origin, ViolationKind};
 use netsplit::check::{Property, When};
-use netsplit::simulation::time::Time;
 use netsplit::simulation::{NodeId, World};
 
 impl Host {
-    /// Returns the health of the current start of the program.
-    pub(super) fn health(&self) -> Health {
-        self.readiness.health().0
-    }
-
-    /// Returns the true time of the last change of its [health](Self::health).
-    pub(super) fn health_since(&self) -> Time {
-        self.readiness.health().1
-    }
-
     /// Returns whether it waits for a node to become ready. Like Compose, it looks only once all its dependencies have started.
     fn watches(&self, dependency: NodeId) -> bool {
         let (after, startup) = (&self.readiness.after, &self.readiness.startup);
@@ -60,7 +49,7 @@ fn none_is_excused(world: &World) -> Result<(), String> {
 }
 
 fn why_given_up(world: &World, node: NodeId, host: &Host) -> Option<String> {
-    let state = match host.health() {
+    let state = match host.readiness.life.health {
         _ if !host.readiness.is_strict() || host.program.call_time > 0 => return None,
         Health::Unhealthy => "is unhealthy",
         Health::Stopped if host.supervisor.is_finished => "has stopped",
@@ -69,9 +58,6 @@ fn why_given_up(world: &World, node: NodeId, host: &Host) -> Option<String> {
 
     let (waiting, _) = hosts(world).find(|(_, other)| other.watches(node))?;
     let missing = host.last_ready().err()?;
-    Some(format!(
-        "{} {state}, so Compose would not start {}: it {missing}",
-        world.name(node),
-        world.name(waiting)
-    ))
+    let name = world.name(node);
+    Some(format!("{name} {state}, so Compose would not start {}: it {missing}", world.name(waiting)))
 }

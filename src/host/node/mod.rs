@@ -2,7 +2,6 @@
 
 mod account;
 pub mod checks;
-mod defaults;
 mod deployment;
 mod health;
 mod ip_faults;
@@ -57,7 +56,7 @@ pub struct Host {
     wipes: u32,
     running: Option<Running>,
     /// Its standard streams, if they carry messages.
-    streams: Option<Streams>,
+    pub(crate) streams: Option<Streams>,
     /// Its part in a harness of assertions and test commands.
     member: Option<Member>,
     aborts_loops: bool,
@@ -92,23 +91,8 @@ impl Debug for Runs {
 impl Host {
     /// Returns a node that runs a program. A name without a slash is looked up in the directories of `PATH`.
     pub fn program(name: impl Into<String>) -> Host {
-        Host::of(Program { name: name.into(), ..Program::default() })
-    }
-
-    /// Returns a node that calls a function of this program as if it were `main`: a client in a test, for example. It runs in a new process,
-    /// so it shares nothing with the test but its code. A panic is the exit status 101.
-    ///
-    /// # Panics
-    /// Panics if the file of this program is unknown.
-    pub fn function<T: Termination>(function: fn() -> T) -> Host {
-        let program = std::env::current_exe().expect("this program has a file");
-        let (name, value) = variable_for(function);
-        Host::program(program.display().to_string()).env(name, value)
-    }
-
-    fn of(program: Program) -> Host {
         Host {
-            program: Arc::new(program),
+            program: Arc::new(Program { name: name.into(), ..Program::default() }),
             machine: None,
             wipes: 0,
             running: None,
@@ -134,13 +118,20 @@ impl Host {
         }
     }
 
+    /// Returns a node that calls a function of this program as if it were `main`: a client in a test, for example. It runs in a new process,
+    /// so it shares nothing with the test but its code. A panic is the exit status 101.
+    ///
+    /// # Panics
+    /// Panics if the file of this program is unknown.
+    pub fn function<T: Termination>(function: fn() -> T) -> Host {
+        let program = std::env::current_exe().expect("this program has a file");
+        let (name, value) = variable_for(function);
+        Host::program(program.display().to_string()).env(name, value)
+    }
+
     /// Lets the program speak with other nodes over its standard streams.
     pub(crate) fn speaking(self, streams: Streams) -> Host {
         Host { streams: Some(streams), ..self }
-    }
-
-    pub(crate) fn streams(&self) -> Option<&Streams> {
-        self.streams.as_ref()
     }
 
     /// Starts the program.
@@ -232,7 +223,7 @@ impl Host {
     }
 
     fn has_test_commands(&self) -> bool {
-        self.member.as_ref().is_some_and(Member::has_templates)
+        self.member.as_ref().is_some_and(|member| member.templates.is_some())
     }
 
     /// Ends the run with a failure of the simulator, which is an error and never a verdict on the program.
@@ -348,7 +339,7 @@ impl Process for Host {
             report_contacts: true,
             nondeterminism: "a program must not read a mounted file that changes, use the CPU's random numbers, or compute for \
                 seconds without a system call; see `netsplit guide limits`",
-            checks: defaults::checks,
+            checks: checks::defaults,
             assertions: checks::assertions,
             not_checked: unchecked::at_end,
             is_finished_job: |world, node| world.get::<Host>(node).is_some_and(Host::is_finished_job),
@@ -413,13 +404,7 @@ impl Debug for Host {
 impl Hash for Host {
     fn hash<H: Hasher>(&self, state: &mut H) {
         // Lines are never changed.
-        (
-            self.running.is_some(),
-            self.seen.heard,
-            self.seen.lines.len(),
-            self.seen.lines.last(),
-            self.exit_status(),
-        )
-            .hash(state);
+        let Seen { heard, lines, .. } = &self.seen;
+        (self.running.is_some(), heard, lines.len(), lines.last(), self.exit_status()).hash(state);
     }
 }

@@ -59,13 +59,9 @@ impl Host {
         }
         self.executable()?;
         let brought = self.program.copied.iter().map(|path| self.program.directory.join(path));
-        match brought.chain(self.program.mounted.iter().cloned()).find(|path| !path.exists()) {
-            Some(path) => Err(io::Error::new(
-                io::ErrorKind::NotFound,
-                format!("{}: no such file or directory", path.display()),
-            )),
-            None => Ok(()),
-        }
+        let missing = brought.chain(self.program.mounted.iter().cloned()).find(|path| !path.exists());
+        let Some(path) = missing else { return Ok(()) };
+        Err(io::Error::new(io::ErrorKind::NotFound, format!("{}: no such file or directory", path.display())))
     }
 
     /// Returns the real file of the program, and that of its interpreter if it is a script.

@@ -53,7 +53,8 @@ pub fn all_ready_since(world: &World) -> Option<Time> {
     let mut serving =
         world.each::<Host>().filter(|host| host.readiness.sign.is_some() && !host.has_finished());
     serving.try_fold(Time::ZERO, |since, host| {
-        (host.health() == Health::Healthy).then(|| since.max(host.health_since()))
+        let life = &host.readiness.life;
+        (life.health == Health::Healthy).then(|| since.max(life.changed))
     })
 }
 
@@ -112,14 +113,15 @@ impl Host {
     }
 
     pub(super) fn stays_healthy(&self, node: NodeId, world: &World, quiet: Quiet) -> Result<(), Unmet> {
+        let life = &self.readiness.life;
         let listens = |port: u16| self.running.as_ref().is_some_and(|running| running.is_listening(port));
         // A program that has become unhealthy without a fault may flap, so it must get further than it did then.
-        let relapse = self.readiness.last_relapse().filter(|relapse| relapse.last_passed > quiet.since);
+        let relapse = life.relapse.filter(|relapse| relapse.last_passed > quiet.since);
         let needed = CONFIRMATION + relapse.map(|relapse| relapse.healthy_for).unwrap_or_default();
 
         let missing = match (self.last_ready(), &self.readiness.sign) {
             // This needs no deadline: the next probes either pass, or make the program unhealthy.
-            (Ok(passed), Some(Ready::Probe(_))) if passed < quiet.end.max(self.health_since() + needed) => {
+            (Ok(passed), Some(Ready::Probe(_))) if passed < quiet.end.max(life.changed + needed) => {
                 return Err(Unmet::Pending);
             }
             (Ok(_), Some(sign @ Ready::Port(port))) if !listens(*port) => sign.to_string(),

@@ -36,7 +36,7 @@ impl Host {
         }
 
         // The requests of a final check in the same node are neither measured, nor evidence of a load.
-        let is_answered = self.last_success().is_some() || self.wire.contact().reach == Reach::Answered;
+        let is_answered = self.last_success().is_some() || self.wire.contact.reach == Reach::Answered;
         if let Some(load) = self.member.as_mut().and_then(|member| member.load.as_mut()) {
             self.operations.derives &= load.is_measured;
             if !load.is_over {
@@ -59,19 +59,16 @@ fn have_commands_ended(world: &World, quiet: Quiet) -> Result<(), Unmet> {
         Ok(format!("{what}; {waited}; `within` gives it more time"))
     };
 
-    Err(match ending {
+    let why = match ending {
         Ending::Last(node, path) => {
-            Unmet::overdue(node, after_waiting(format!("{path} on {} has not ended", world.name(node)))?)
+            let how = after_waiting(format!("{path} on {} has not ended", world.name(node)))?;
+            return Err(Unmet::overdue(node, how));
         }
-        Ending::Driver(path) => {
-            Unmet::Inconclusive(Lack::Time, after_waiting(format!("{path} has not ended"))?)
-        }
-        Ending::Due => Unmet::Inconclusive(Lack::Time, after_waiting("it has not started".to_string())?),
-        Ending::Lost(path) => Unmet::Inconclusive(
-            Lack::Time,
-            format!("{path} has met a fault, or the end of its node's program"),
-        ),
-    })
+        Ending::Driver(path) => after_waiting(format!("{path} has not ended"))?,
+        Ending::Due => after_waiting("it has not started".to_string())?,
+        Ending::Lost(path) => format!("{path} has met a fault, or the end of its node's program"),
+    };
+    Err(Unmet::Inconclusive(Lack::Time, why))
 }
 
 /// Returns the check that the final check succeeds in each node of a role. Only a check sees all nodes, so it also gives the start.
@@ -103,10 +100,8 @@ pub fn passes_final_check(role: &str) -> Property<'static> {
         // Most checks hold in a system that has done nothing.
         let idle = hosts(world).find(|(_, host)| host.load().is_some_and(|load| !load.was_answered));
         let Some((node, _)) = idle else { return Ok(()) };
-        Err(Unmet::Inconclusive(
-            Lack::Operations,
-            format!("no request of the load on {} succeeds", world.name(node)),
-        ))
+        let why = format!("no request of the load on {} succeeds", world.name(node));
+        Err(Unmet::Inconclusive(Lack::Operations, why))
     })
 }
 

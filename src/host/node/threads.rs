@@ -94,10 +94,8 @@ fn say_spin(node: &str, position: &Position) {
     if !said.iter().any(|known| known == node) {
         said.push(node.to_string());
         let place = describe(position);
-        eprintln!(
-            "netsplit: {} spins without a syscall in {place}; its run goes on in real time",
-            node.escape_debug()
-        );
+        let node = node.escape_debug();
+        eprintln!("netsplit: {node} spins without a syscall in {place}; its run goes on in real time");
     }
 }
 

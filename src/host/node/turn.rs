@@ -70,40 +70,20 @@ impl Host {
         }
         self.report_lookups(&mut turn, ctx);
         turn.threads.drain(..).for_each(|event| self.threads.follow(event, ctx));
-        let Turn {
-            lines,
-            unfinished,
-            packets,
-            closed,
-            received,
-            wake,
-            exit_status,
-            overrun,
-            guesses,
-            notes,
-            disk,
-            calls,
-            ..
-        } = turn;
-        disk.into_iter().for_each(|used| ctx.report_disk(disk_event(used)));
-        calls.iter().for_each(|call| ctx.note(call));
-        for line in lines {
-            if self.streams.is_some() && !line.is_error {
-                self.send_line(line.text, ctx);
+        turn.disk.into_iter().for_each(|used| ctx.report_disk(disk_event(used)));
+        turn.calls.iter().for_each(|call| ctx.note(call));
+        for netsplit_linux::Line { text, is_error, .. } in turn.lines {
+            if self.streams.is_some() && !is_error {
+                self.send_line(text, ctx);
                 continue;
             }
-            self.record_line(&line.text, line.is_error, ctx);
-            self.seen.lines.push(Line {
-                time: now,
-                true_time: ctx.true_time(),
-                is_error: line.is_error,
-                text: line.text,
-            });
+            self.record_line(&text, is_error, ctx);
+            self.seen.lines.push(Line { time: now, true_time: ctx.true_time(), is_error, text });
         }
-        if let Some(unfinished) = unfinished {
+        if let Some(unfinished) = turn.unfinished {
             self.seen.unfinished = unfinished;
         }
-        for note in notes {
+        for note in turn.notes {
             match note {
                 netsplit_linux::Note::Unsupported(what) => {
                     Note::NotSimulated(what.to_string()).record(ctx);
@@ -112,37 +92,33 @@ impl Host {
                 netsplit_linux::Note::Unrepeatable(what) => ctx.caveat(Caveat::MayDiffer, what),
             }
         }
-        if let Some(status) = exit_status {
+        if let Some(status) = turn.exit_status {
             Note::Exits(status).record(ctx);
         }
         // Any way of obeying the stop signal is a part of the fault. Another fatal signal is not.
         let obeys = |status: i32| status <= 128 || status == 128 + self.stop_signal.0;
-        if let Some(status) = exit_status.filter(|status| !self.seen.is_terminated || !obeys(*status)) {
+        if let Some(status) = turn.exit_status.filter(|status| !self.seen.is_terminated || !obeys(*status)) {
             self.exit(status, ctx);
         }
-        self.seen.overrun = self.seen.overrun.or(overrun.map(|limit| (limit, ctx.true_time())));
-        self.seen.heard = received;
-        self.seen.guesses += guesses;
-        if guesses > 0 {
+        self.seen.overrun = self.seen.overrun.or(turn.overrun.map(|limit| (limit, ctx.true_time())));
+        self.seen.heard = turn.received;
+        self.seen.guesses += turn.guesses;
+        if turn.guesses > 0 {
             Note::Preempted.record(ctx);
             ctx.caveat(Caveat::MayDiffer, "a thread computes for seconds without a system call");
             static SAID: Once = Once::new();
             SAID.call_once(|| eprintln!("netsplit: {}", Note::Preempted));
         }
-        let is_at_rest = wake.is_none_or(|wake| wake > now.as_nanoseconds() + self.max_lead() + BUSY);
+        let is_at_rest = turn.wake.is_none_or(|wake| wake > now.as_nanoseconds() + self.max_lead() + BUSY);
         if is_at_rest {
             self.report_unfinished_event(ctx);
         }
-        self.transmit(packets, closed, is_at_rest, ctx);
-        let look = self
-            .member
-            .as_ref()
-            .and_then(|member| member.patience(ctx.id(), ctx.true_time()))
-            .map(|span| now + span);
+        self.transmit(turn.packets, turn.closed, is_at_rest, ctx);
+        let patience = self.member.as_ref().and_then(|member| member.patience(ctx.id(), ctx.true_time()));
+        let look = patience.map(|span| now + span);
         let due =
             self.supervisor.due.into_iter().chain(self.shaper.due()).chain(look).map(Time::as_nanoseconds);
-        let wake = wake.into_iter().chain(due).min();
-        match wake {
+        match turn.wake.into_iter().chain(due).min() {
             Some(wake) => ctx.set_timer(Runs, nanoseconds(wake.saturating_sub(now.as_nanoseconds()))),
             None => ctx.cancel_timer(&Runs),
         }
@@ -193,7 +169,7 @@ impl Host {
 
     fn record_derived(&mut self, ctx: &mut Context<Self>) {
         self.wire.take_derived().into_iter().for_each(|event| self.operations.record_derived(event, ctx));
-        self.operations.report_traffic(self.wire.contact(), ctx);
+        self.operations.report_traffic(&self.wire.contact, ctx);
     }
 
     /// Sends a packet to the node at its address, if there is one, or to all others.
@@ -206,11 +182,11 @@ impl Host {
         let Some(packet) = Packet::from_kernel(packet) else { return };
         match receiver {
             Some(node) if !self.lets_pass([sender, node], &packet, label.as_ref(), ctx) => {}
-            Some(node) => self
-                .shaper
-                .hold(node, (packet, label), ctx.monotonic())
-                .into_iter()
-                .for_each(|packet| send_to(node, packet, ctx)),
+            Some(node) => {
+                if let Some(packet) = self.shaper.hold(node, (packet, label), ctx.monotonic()) {
+                    send_to(node, packet, ctx);
+                }
+            }
             None if is_for_many => {
                 ctx.nodes().filter(|node| *node != sender).for_each(|node| ctx.send(node, packet.clone()))
             }
@@ -235,16 +211,10 @@ fn send_to(node: NodeId, (packet, label): (Packet, Option<Label>), ctx: &mut Con
     }
 }
 
-fn disk_state(
-    Disk { sync_latency, ignores_syncs, fails_writes, fails_syncs, is_full, .. }: Disk,
-) -> DiskState {
-    DiskState {
-        sync_latency: nanoseconds_of(sync_latency),
-        ignores_syncs,
-        fails_writes,
-        fails_syncs,
-        is_full,
-    }
+fn disk_state(disk: Disk) -> DiskState {
+    let Disk { ignores_syncs, fails_writes, fails_syncs, is_full, .. } = disk;
+    let sync_latency = nanoseconds_of(disk.sync_latency);
+    DiskState { sync_latency, ignores_syncs, fails_writes, fails_syncs, is_full }
 }
 
 fn disk_event(used: DiskUse) -> DiskEvent {

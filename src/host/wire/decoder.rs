@@ -28,31 +28,35 @@ pub(super) enum Decoder {
     Upgraded,
 }
 
-impl Decoder {
-    pub(super) fn new(port: u16) -> Decoder {
-        Decoder::Unknown(port, Vec::new())
-    }
+/// The reason why a connection can no longer be decoded.
+pub(super) enum End {
+    Invalid,
+    Encrypted,
+    Upgraded,
+}
 
+impl Decoder {
     /// Reads the next bytes that one side has sent.
     pub(super) fn read(&mut self, from: Side, mut bytes: &[u8], dialogue: &mut Dialogue) {
         while !bytes.is_empty() {
             let before = bytes;
-            // Each step reads at most one message, and returns `Err` with the decoder for the rest.
+            // Each step reads at most one message.
             let step = match self {
-                _ if dialogue.waiting() > MAX_WAITING && !matches!(self, Decoder::Other) => {
-                    Err(Decoder::Other)
-                }
+                _ if dialogue.waiting() > MAX_WAITING && !matches!(self, Decoder::Other) => Err(End::Invalid),
                 Decoder::Unknown(..) => return self.recognise(from, bytes, dialogue),
-                Decoder::Http(http) => http.step(from, &mut bytes, dialogue).map_err(Decoder::from),
-                Decoder::Resp(resp) => resp.step(from, &mut bytes, dialogue).ok_or(Decoder::Other),
-                Decoder::Postgres(postgres) => {
-                    postgres.step(from, &mut bytes, dialogue).map_err(Decoder::from)
-                }
+                Decoder::Http(http) => http.step(from, &mut bytes, dialogue),
+                Decoder::Resp(resp) => resp.step(from, &mut bytes, dialogue).ok_or(End::Invalid),
+                Decoder::Postgres(postgres) => postgres.step(from, &mut bytes, dialogue),
                 Decoder::Other | Decoder::Tls | Decoder::Upgraded => return self.pass(from, bytes, dialogue),
             };
-            if let Err(next) = step {
-                bytes = if matches!(next, Decoder::Other) { before } else { bytes };
-                *self = next;
+            match step {
+                Ok(()) => {}
+                Err(End::Invalid) => {
+                    *self = Decoder::Other;
+                    bytes = before;
+                }
+                Err(End::Encrypted) => *self = Decoder::Tls,
+                Err(End::Upgraded) => *self = Decoder::Upgraded,
             }
         }
     }
@@ -126,24 +130,6 @@ impl Decoder {
             Decoder::Unknown(_, first) => first.is_empty(),
             Decoder::Resp(resp) => resp.is_between_requests(),
             _ => true,
-        }
-    }
-}
-
-impl From<http::End> for Decoder {
-    fn from(end: http::End) -> Decoder {
-        match end {
-            http::End::Invalid => Decoder::Other,
-            http::End::Upgraded => Decoder::Upgraded,
-        }
-    }
-}
-
-impl From<postgres::End> for Decoder {
-    fn from(end: postgres::End) -> Decoder {
-        match end {
-            postgres::End::Invalid => Decoder::Other,
-            postgres::End::Encrypted => Decoder::Tls,
         }
     }
 }

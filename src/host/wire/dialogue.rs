@@ -11,8 +11,9 @@ use netsplit::process::Mark;
 use std::collections::VecDeque;
 use std::fmt;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum Side {
+    #[default]
     Client,
     Server,
 }
@@ -75,8 +76,9 @@ impl fmt::Display for Response {
     }
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Dialogue {
+    /// The side of this node.
     pub(super) side: Side,
     /// The last operation.
     pub(super) last: Id,
@@ -97,18 +99,7 @@ pub(super) struct Dialogue {
 
 impl Dialogue {
     pub(super) fn new(connection: u64, side: Side) -> Dialogue {
-        Dialogue {
-            side,
-            last: (connection, 0),
-            connecting: None,
-            first_request: None,
-            transaction: None,
-            polls: false,
-            refusal: None,
-            waiting: VecDeque::new(),
-            label: None,
-            derived: Vec::new(),
-        }
+        Dialogue { side, last: (connection, 0), ..Dialogue::default() }
     }
 
     /// Adds a message to the label of the current segment.
@@ -118,13 +109,9 @@ impl Dialogue {
 
     /// Adds a body to the last message, or shows it alone if that was in an earlier segment.
     pub(super) fn show_body(&mut self, body: &str) {
-        self.label = Some(
-            self.label
-                .take()
-                .filter(|label| !is_minor(label))
-                .unwrap_or_else(|| Label::new("Body").about(Topic::Body))
-                .with(body),
-        );
+        let last = self.label.take().filter(|label| !is_minor(label));
+        let label = last.unwrap_or_else(|| Label::new("Body").about(Topic::Body));
+        self.label = Some(label.with(body));
     }
 
     pub(super) fn take_label(&mut self) -> Option<Label> {
@@ -284,9 +271,7 @@ impl Dialogue {
         }
 
         let has_only_read = self.transaction.as_ref().is_some_and(Transaction::has_only_read);
-        self.finish_transaction(
-            is_orderly && has_only_read,
-            if is_orderly { "closed without a commit" } else { reason },
-        );
+        let text = if is_orderly { "closed without a commit" } else { reason };
+        self.finish_transaction(is_orderly && has_only_read, text);
     }
 }

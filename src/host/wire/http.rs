@@ -1,5 +1,6 @@
 //! HTTP/1.0 and HTTP/1.1 (RFC 9112).
 
+use super::decoder::End;
 use super::dialogue::{Dialogue, Role, Side};
 use super::label::Label;
 use super::text::{Head, KEPT, advance, first_line, number, plain, size};
@@ -16,12 +17,6 @@ pub(super) fn begins(bytes: &[u8]) -> bool {
         }
         None => METHODS.iter().any(|method| bytes.starts_with(format!("{method} /").as_bytes())),
     }
-}
-
-/// The reason why a connection no longer speaks HTTP.
-pub(super) enum End {
-    Invalid,
-    Upgraded,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -93,11 +88,8 @@ impl Http {
             let code = number(rest.as_bytes().get(..3)?).filter(|_| first.starts_with("HTTP/1."))?;
             self.response.status = (code, rest.to_string());
             let text = format!("{} {rest}", if is_served(code) { "Reply" } else { "Error" });
-            dialogue.show(if code == 100 {
-                Label::minor(format!("Interim {rest}"))
-            } else {
-                Label::new(text)
-            });
+            let label = if code == 100 { Label::minor(format!("Interim {rest}")) } else { Label::new(text) };
+            dialogue.show(label);
             return Some(Part::Headers);
         }
         first.bytes().all(|byte| byte.is_ascii_uppercase() || byte == b'-').then_some(())?;

@@ -7,7 +7,7 @@ use std::hash::{Hash, Hasher};
 const FULL: usize = 100;
 
 /// The messages that begin in a segment.
-#[derive(Clone, PartialEq, Eq)]
+#[derive(Clone, Default, PartialEq, Eq)]
 pub(crate) struct Label {
     text: String,
     left_out: usize,
@@ -17,8 +17,9 @@ pub(crate) struct Label {
 }
 
 /// The content with which a segment begins.
-#[derive(Clone, PartialEq, Eq)]
+#[derive(Clone, Default, PartialEq, Eq)]
 pub(crate) enum Topic {
+    #[default]
     Message,
     /// The body of a message that began in an earlier segment.
     Body,
@@ -28,13 +29,7 @@ pub(crate) enum Topic {
 
 impl Label {
     pub(super) fn new(text: impl Into<String>) -> Label {
-        Label {
-            text: text.into(),
-            left_out: 0,
-            is_minor: false,
-            is_retransmitted: false,
-            topic: Topic::Message,
-        }
+        Label { text: text.into(), ..Label::default() }
     }
 
     /// Returns a label that drawings [fold away](netsplit::observe::record::is_minor).

@@ -48,13 +48,12 @@ pub(crate) struct Wire {
     opened: u64,
     lookups: Lookups,
     derived: Vec<Derived>,
-    contact: Contact,
+    /// The furthest that the node has got with any other.
+    pub(crate) contact: Contact,
 }
 
 #[derive(Clone, Debug)]
 struct Connection {
-    /// The side of this node.
-    side: Side,
     outgoing: Stream,
     /// `None` until the peer's SYN arrives.
     incoming: Option<Stream>,
@@ -179,11 +178,6 @@ impl Wire {
         }
     }
 
-    /// Returns the furthest that the node has got with any other.
-    pub(crate) fn contact(&self) -> &Contact {
-        &self.contact
-    }
-
     /// Returns what has happened to operations since the last call.
     pub(crate) fn take_derived(&mut self) -> Vec<Derived> {
         std::mem::take(&mut self.derived)
@@ -193,12 +187,11 @@ impl Wire {
 impl Connection {
     /// Returns the connection that a SYN or a SYN-ACK of this node opens.
     fn new(dialogue: Dialogue, syn: &Segment, (local, remote): Key) -> Connection {
-        let side = dialogue.side;
+        let port = if dialogue.side == Side::Client { remote.port() } else { local.port() };
         Connection {
-            side,
             outgoing: Stream::new(syn.end()),
             incoming: syn.ack.map(Stream::new),
-            decoder: Decoder::new(if side == Side::Client { remote.port() } else { local.port() }),
+            decoder: Decoder::Unknown(port, Vec::new()),
             dialogue,
             attempt: None,
             labels: BTreeMap::new(),
@@ -237,8 +230,8 @@ impl Connection {
         if !bytes.is_empty() && !self.dialogue.is_waiting() {
             self.attempt.iter_mut().for_each(Attempt::receive_push);
         }
-        self.decoder.read(self.side.other(), &bytes, &mut self.dialogue);
-        if ends && self.side == Side::Client {
+        self.decoder.read(self.dialogue.side.other(), &bytes, &mut self.dialogue);
+        if ends && self.dialogue.side == Side::Client {
             self.decoder.close(Side::Server, &mut self.dialogue);
             self.dialogue.end("the server closed the connection", false);
         }
@@ -254,7 +247,7 @@ impl Connection {
         let end = segment.seq.saturating_add(segment.data.len() as u64);
         let mut again =
             self.labels.range(segment.seq..end).map(|(_, label)| label.clone()).reduce(Label::and);
-        self.decoder.read(self.side, &bytes, &mut self.dialogue);
+        self.decoder.read(self.dialogue.side, &bytes, &mut self.dialogue);
         self.has_sent |= !bytes.is_empty();
         let new =
             self.dialogue.take_label().or_else(|| self.label_of_fin().filter(|_| ends && bytes.is_empty()));
@@ -269,7 +262,7 @@ impl Connection {
 
     /// Labels a FIN that is news: it neither follows the peer's nor ends an exchange.
     fn label_of_fin(&self) -> Option<Label> {
-        let text = match (self.side, self.dialogue.unanswered(), self.has_sent) {
+        let text = match (self.dialogue.side, self.dialogue.unanswered(), self.has_sent) {
             _ if self.incoming.as_ref().is_some_and(Stream::has_ended) => return None,
             (Side::Client, Some(request), false) if !self.has_received => {
                 format!("Disconnect before the response to {request}")

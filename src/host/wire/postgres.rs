@@ -1,5 +1,6 @@
 //! The protocol of PostgreSQL, in version 3. A request is all that a client sends for one `ReadyForQuery`.
 
+use super::decoder::End;
 use super::dialogue::{Dialogue, Role, Side};
 use super::label::Label;
 use super::text::{Head, shortened, shown};
@@ -16,12 +17,6 @@ const READS: [&str; 7] = ["BEGIN", "START", "SELECT", "SHOW", "SET", "DECLARE", 
 /// Returns whether these bytes begin a `StartupMessage`, or a request for encryption or for a cancellation.
 pub(super) fn begins(bytes: &[u8]) -> bool {
     matches!(bytes, [0, 0, _, _, 0, 3, 0, _, ..] | [0, 0, _, _, 4, 210, 22, 46..=48, ..])
-}
-
-/// The reason why a connection can no longer be decoded.
-pub(super) enum End {
-    Invalid,
-    Encrypted,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -81,11 +76,8 @@ impl Postgres {
             message.into_iter().for_each(|(kind, body)| self.request(kind, &body, dialogue));
         } else if std::mem::take(&mut self.is_negotiating) && bytes.first() != Some(&b'E') {
             let is_refused = bytes.split_off_first() == Some(&b'N');
-            dialogue.show(Label::minor(if is_refused {
-                "Encryption refused"
-            } else {
-                "Encryption accepted"
-            }));
+            let text = if is_refused { "Encryption refused" } else { "Encryption accepted" };
+            dialogue.show(Label::minor(text));
             dialogue.respond("", true);
             return if is_refused { Ok(()) } else { Err(End::Encrypted) };
         } else if let Some((kind, body)) = self.backend.read(bytes, true)? {

@@ -136,11 +136,8 @@ impl Resp {
         let (is_array, is_push) = (value.kind == b'*', value.kind == b'>');
         if self.is_replica && is_array {
             let is_heartbeat = first.eq_ignore_ascii_case("ping");
-            return dialogue.show(if is_heartbeat {
-                Label::minor("PING")
-            } else {
-                Label::new(value.command())
-            });
+            let label = if is_heartbeat { Label::minor("PING") } else { Label::new(value.command()) };
+            return dialogue.show(label);
         }
         let command = self.waiting.front().copied();
         let is_awaited = command == Some(Command::Subscription);

@@ -106,28 +106,22 @@ impl Account<'_> {
             Fault::Pause(node) => {
                 let held =
                     self.events.delivered.iter().filter(|it| it.to == *node && Some(it.at) == repaired);
-                (
-                    format!("PAUSE (frozen); {}", lasting("resumes")),
-                    Vec::from_iter(self.summary("holds up", held)),
-                )
+                let details = Vec::from_iter(self.summary("holds up", held));
+                (format!("PAUSE (frozen); {}", lasting("resumes")), details)
             }
             Fault::Partition(links) => {
                 let between = self.between(links);
                 let word = if links.one_way { "ONE-WAY PARTITION" } else { "PARTITION" };
                 let cuts = |from, to| links.from.contains(&from) && links.to.contains(&to);
                 let is_cut = |it: &Message| cuts(it.from, it.to) || !links.one_way && cuts(it.to, it.from);
-                let details = dropped(DropReason::Partition, &is_cut);
-                (
-                    format!("{word}: nothing gets through {between}; {}", lasting("heals")),
-                    Vec::from_iter(details),
-                )
+                let details = Vec::from_iter(dropped(DropReason::Partition, &is_cut));
+                (format!("{word}: nothing gets through {between}; {}", lasting("heals")), details)
             }
             Fault::SlowLinks { links, by } => {
                 let (by, between) = (by.as_secs_f64() * 1e3, self.between(links));
-                (
-                    format!("SLOW LINKS: messages {between} take {by:.1}ms longer; {}", lasting("ends")),
-                    Vec::new(),
-                )
+                let text =
+                    format!("SLOW LINKS: messages {between} take {by:.1}ms longer; {}", lasting("ends"));
+                (text, Vec::new())
             }
             _ => (format!("FAULT: {}; {}", Names::of(self.world).show(fault), lasting("ends")), Vec::new()),
         };
@@ -152,16 +146,14 @@ impl Account<'_> {
     /// Returns the first lookup or packet that a fault has hit at each node, beginning with the subject.
     fn suffered(&self, fault: &Fault, at: Time, until: Time) -> Vec<String> {
         let mut nodes = Map::new();
-        for (_, line) in
-            self.events.suffered.iter().filter(|(it, line)| it == fault && (at..=until).contains(&line.at))
-        {
+        let hits = self.events.suffered.iter().filter(|(it, _)| it == fault);
+        for (_, line) in hits.filter(|(_, line)| (at..=until).contains(&line.at)) {
             nodes.entry((self.subject != Some(line.node), line.node)).or_insert((line, 0)).1 += 1;
         }
 
         let describe = |(first, count): (&Line, usize)| {
             let (name, text) = (self.world.name(first.node), shortened(&first.text, 2 * LONGEST));
-            let others = if count > 1 { format!(" (and {} more)", count - 1) } else { String::new() };
-            format!("at {}, {name} {text}{others}", clock(first.at))
+            format!("at {}, {name} {text}{}", clock(first.at), and_more(count - 1))
         };
         nodes.into_values().map(describe).collect()
     }
@@ -185,12 +177,7 @@ impl Account<'_> {
         let connections =
             parts.into_iter().flatten().reduce(|closes, refuses| format!("{closes}; {refuses}"));
         let unanswered = unanswered.first().map(|(peer, request)| {
-            let others = if unanswered.len() > 1 {
-                format!(" (and {} more)", unanswered.len() - 1)
-            } else {
-                String::new()
-            };
-            format!("never answers {}: {request}{others}", self.world.name(*peer))
+            format!("never answers {}: {request}{}", self.world.name(*peer), and_more(unanswered.len() - 1))
         });
         connections.into_iter().chain(unanswered).collect()
     }
@@ -203,10 +190,8 @@ impl Account<'_> {
         let (all, noun) = if data.is_empty() { (attempts, "connection attempt") } else { (data, "message") };
         let Message { from, to, text, .. } = all.first()?;
         let (from, to, count) = (self.world.name(*from), self.world.name(*to), all.len());
-        Some(format!(
-            "{verb} {count} {noun}{} {from} > {to}: {text}",
-            if count == 1 { "," } else { "s, first" }
-        ))
+        let ending = if count == 1 { "," } else { "s, first" };
+        Some(format!("{verb} {count} {noun}{ending} {from} > {to}: {text}"))
     }
 
     fn between(&self, links: &Links) -> String {
@@ -217,6 +202,10 @@ impl Account<'_> {
     fn list(&self, nodes: impl Iterator<Item = NodeId>) -> String {
         Set::from_iter(nodes).into_iter().map(|node| self.world.name(node)).collect::<Vec<_>>().join(", ")
     }
+}
+
+fn and_more(others: usize) -> String {
+    if others > 0 { format!(" (and {others} more)") } else { String::new() }
 }
 
 fn describe_dns(fault: DnsFault) -> String {

@@ -55,15 +55,9 @@ impl Exchanges {
                 let server = self.servers.get(&(client, id.0)).cloned().unwrap_or_default();
                 self.open.insert((client, *id), self.all.len());
                 let request = text.clone();
-                self.all.push(Exchange {
-                    at,
-                    client,
-                    server,
-                    request,
-                    is_sent: false,
-                    end: None,
-                    is_minor: false,
-                });
+                let exchange =
+                    Exchange { at, client, server, request, is_sent: false, end: None, is_minor: false };
+                self.all.push(exchange);
             }
             Derived::Request(id, text) => {
                 let Some(&index) = self.open.get(&(client, *id)) else { return };

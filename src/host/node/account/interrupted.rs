@@ -51,21 +51,15 @@ impl Account<'_> {
         let is_struck = |it: &Interrupted<'_>| {
             it.request.is_sent && it.calls.iter().chain([&it.request]).any(|it| self.strikes(fault, it))
         };
-        failed
-            .map(|it| self.with_calls(self.served_during(it).unwrap_or(it)))
-            .filter(is_struck)
-            .min_by_key(Interrupted::rank)
+        let requests = failed.map(|it| self.with_calls(self.served_during(it).unwrap_or(it)));
+        requests.filter(is_struck).min_by_key(Interrupted::rank)
     }
 
     /// Returns whether an exchange lasts until `time`. One without an outcome ends with a crash of its client.
     fn is_open(&self, exchange: &Exchange, time: Time) -> bool {
         let crash = Fault::Crash(exchange.client);
-        !exchange.has_ended_before(time)
-            && !self
-                .events
-                .faults
-                .iter()
-                .any(|(at, fault)| *fault == crash && (exchange.at..time).contains(at))
+        let mut crashes = self.events.faults.iter().filter(|(_, fault)| *fault == crash);
+        !exchange.has_ended_before(time) && !crashes.any(|(at, _)| (exchange.at..time).contains(at))
     }
 
     fn strikes(&self, fault: &Fault, exchange: &Exchange) -> bool {
@@ -102,21 +96,14 @@ impl Account<'_> {
         let mut entry = self.event(request.at, request.client, text);
 
         for call in calls.iter().take(MAX_CALLS) {
-            entry.details.push(format!(
-                "meanwhile {} > {}: {}",
-                request.server,
-                call.server,
-                self.exchange(call)
-            ));
+            let text = format!("meanwhile {} > {}: {}", request.server, call.server, self.exchange(call));
+            entry.details.push(text);
         }
         let shown = calls.iter().take(MAX_CALLS);
         if let Some(again) = [request].into_iter().chain(shown).find_map(|it| self.retry_of(it)) {
             let (client, at) = (self.world.name(again.client), clock(again.at));
-            entry.details.push(format!(
-                "AGAIN at {at}, {client} > {}: {}",
-                again.server,
-                self.exchange(again)
-            ));
+            let text = format!("AGAIN at {at}, {client} > {}: {}", again.server, self.exchange(again));
+            entry.details.push(text);
         }
         entry
     }

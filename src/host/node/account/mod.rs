@@ -64,12 +64,6 @@ pub(super) fn account(&Violated { world, observer, check, subject, .. }: &Violat
     let mut entries = account.faults();
     entries.extend(account.stalls());
     entries.extend(account.spins());
-    let mut last = Entry::new(
-        account.end,
-        EntryKind::Violation,
-        "",
-        format!("VIOLATES `{}`: {}", check.name, account.how),
-    );
     entries.extend(account.operations(&breach.moments));
     entries.extend(account.failures());
     let may_hang = |node: &NodeId| !world.get::<Host>(*node).is_some_and(Host::has_failed_final_check);
@@ -92,8 +86,9 @@ pub(super) fn account(&Violated { world, observer, check, subject, .. }: &Violat
     entries.extend(account.new_lines(room(&entries).max(MIN_ROWS), last_line.map(|line| line.at)));
 
     entries.sort_by_key(|entry| entry.at);
-    last.node = subject.map(|node| world.name(node).to_string()).unwrap_or_default();
-    entries.push(last);
+    let node = subject.map_or("", |node| world.name(node));
+    let text = format!("VIOLATES `{}`: {}", check.name, account.how);
+    entries.push(Entry::new(account.end, EntryKind::Violation, node, text));
     entries
 }
 
@@ -201,9 +196,8 @@ impl Account<'_> {
         }
         let sent = self.events.sent.iter().rfind(|it| it.from == node).map(|it| it.at);
         if let Some(at) = sent.filter(|at| self.end.since(*at) > self.end.since(self.first_fault()) / 2) {
-            entry
-                .details
-                .insert(0, format!("has sent nothing, and tried no connection, since {}", clock(at)));
+            let silence = format!("has sent nothing, and tried no connection, since {}", clock(at));
+            entry.details.insert(0, silence);
         }
         Some(entry)
     }

@@ -167,11 +167,8 @@ pub(super) fn quote(line: &str) -> String {
     let is_time = |word: &&str| {
         word.matches(':').count() >= 2 && word.chars().filter(char::is_ascii_digit).count() >= 6
     };
-    let time = words
-        .iter()
-        .take(5)
-        .position(is_time)
-        .filter(|time| time + 1 < words.len() && !line.starts_with('{'));
+    let time = words.iter().take(5).position(is_time);
+    let time = time.filter(|time| time + 1 < words.len() && !line.starts_with('{'));
     let letters: Vec<char> = words[time.map_or(0, |time| time + 1)..].join(" ").trim().chars().collect();
     if letters.len() <= LONGEST {
         return String::from_iter(letters);
