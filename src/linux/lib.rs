@@ -14,45 +14,36 @@ mod threads;
 mod turn;
 mod volumes;
 
-#[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
-mod arch;
-#[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
-mod container;
-#[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
-mod disk;
-#[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
-mod errno;
-#[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
-mod kernel;
-#[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
-mod machine;
-#[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
-mod net;
-#[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
-mod sys;
-#[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
-mod syscall;
-#[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
-mod tracees;
-#[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
-mod tracer;
-#[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
-pub use {
-    container::installation::{find_executable, find_program},
-    container::native::native_command,
-    container::real_files::real_files,
-    disk::SharedDisks,
-    machine::{Machine, Running},
-    net::stack::TcpStack,
-    sys::function::variable_for,
-};
-
-#[cfg(not(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64"))))]
-mod elsewhere;
-#[cfg(not(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64"))))]
-pub use elsewhere::{
-    Machine, Running, SharedDisks, find_executable, find_program, native_command, real_files, variable_for,
-};
+cfg_select! {
+    all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")) => {
+        mod arch;
+        mod container;
+        mod disk;
+        mod errno;
+        mod kernel;
+        mod machine;
+        mod net;
+        mod sys;
+        mod syscall;
+        mod tracees;
+        mod tracer;
+        pub use {
+            container::installation::{find_executable, find_program},
+            container::native::native_command,
+            container::real_files::real_files,
+            disk::SharedDisks,
+            machine::{Machine, Running},
+            net::stack::TcpStack,
+            sys::function::variable_for,
+        };
+    }
+    _ => {
+        mod elsewhere;
+        pub use elsewhere::{
+            Machine, Running, SharedDisks, find_executable, find_program, native_command, real_files, variable_for,
+        };
+    }
+}
 
 pub use cancel::{cancel, is_cancelled};
 pub use packet::{Packet, Payload, Segment};

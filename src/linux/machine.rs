@@ -1,7 +1,7 @@
 //! A machine across its boots, and one boot of it.
 
 use crate::container::Container;
-use crate::kernel::SharedKernel;
+use crate::kernel::{Remains, SharedKernel};
 use crate::random::Random;
 use crate::tracer::TracerThread;
 use crate::{Event, Hosts, Input, Program, Snapshot, Turn};
@@ -31,11 +31,8 @@ impl Machine {
     /// # Errors
     /// Fails if the program or one of its files cannot be read.
     pub fn new(program: &Program, hosts: Hosts) -> io::Result<Machine> {
-        Ok(Machine {
-            container: Arc::new(Container::new(program, hosts)?),
-            kernel: None,
-            aborts_loops: false,
-        })
+        let container = Arc::new(Container::new(program, hosts)?);
+        Ok(Machine { container, kernel: None, aborts_loops: false })
     }
 
     /// Sends `SIGABRT` to a thread that exceeds [`BUSY_SECONDS`](crate::limits::BUSY_SECONDS), instead of letting time pass.
@@ -86,7 +83,7 @@ impl Machine {
         let mut random = Random::new(seed);
         let mut remains = match &self.kernel {
             Some(kernel) => kernel.lock().remains(&mut random)?,
-            None => self.container.image()?.into(),
+            None => Remains { disk: self.container.image()?.into(), net: None },
         };
         let losses = std::mem::take(&mut remains.disk.losses);
         let (tracer, kernel) =

@@ -1,7 +1,7 @@
 //! Where a program lies in the real system, and which files belong to it.
 
 use super::libraries::Libraries;
-use super::{shims, system};
+use super::{named, shims, system};
 use crate::Program;
 use crate::disk::normalized;
 use std::fs::{self, File};
@@ -38,19 +38,13 @@ pub fn find_executable(program: &Program) -> io::Result<(PathBuf, Option<PathBuf
 /// Returns the file of a command. The commands that come with libraries take precedence over `PATH`.
 fn find_with(command: &str, libraries: &Libraries) -> io::Result<PathBuf> {
     if command.contains('/') {
-        return resolve(Path::new(command))
-            .map_err(|error| io::Error::new(error.kind(), format!("{command}: {error}")));
+        return resolve(Path::new(command)).map_err(|error| named(Path::new(command), &error));
     }
     // A version manager runs outside the node, so only the user's own `PATH` may name one.
     let installed = files_in(user_path(), command).filter_map(shims::behind);
-    files_in(libraries.on("PATH").map(PathBuf::from).collect(), command).chain(installed).next().ok_or_else(
-        || {
-            io::Error::new(
-                io::ErrorKind::NotFound,
-                format!("{command}: there is no such program in the directories of PATH"),
-            )
-        },
-    )
+    let mut files = files_in(libraries.on("PATH").map(PathBuf::from).collect(), command).chain(installed);
+    let problem = format!("{command}: there is no such program in the directories of PATH");
+    files.next().ok_or_else(|| io::Error::new(io::ErrorKind::NotFound, problem))
 }
 
 /// Returns the file of a command that the user has installed. Entries of `PATH` such as `.` do not count.

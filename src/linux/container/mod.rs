@@ -81,23 +81,15 @@ impl Container {
             let target = mount_target(path)?;
             let source = CString::new([b"../", ROOT.to_bytes(), path.as_os_str().as_bytes()].concat())?;
             let source = (mount.file_system != FileSystem::Proc).then_some(source);
-            container.start.mounts.push(Mount {
-                source,
-                target,
-                is_optional: false,
-                is_read_only: mount.is_read_only,
-            });
+            let is_read_only = mount.is_read_only;
+            container.start.mounts.push(Mount { source, target, is_optional: false, is_read_only });
         }
         for (path, _) in container.shown.iter().filter(|(_, shown)| !matches!(shown, Shown::Link(_))) {
             let target = c_string(path.strip_prefix("/").expect("it is absolute"))?;
             // A package manager that runs meanwhile has temporary files in `/etc`.
             let is_optional = path.starts_with("/etc");
-            container.start.mounts.push(Mount {
-                source: Some(c_string(path)?),
-                target,
-                is_optional,
-                is_read_only: true,
-            });
+            let source = Some(c_string(path)?);
+            container.start.mounts.push(Mount { source, target, is_optional, is_read_only: true });
         }
         Ok(container)
     }
@@ -149,10 +141,8 @@ impl Container {
     fn show(&mut self, path: &Path) -> io::Result<()> {
         let path = normalized(path);
         let Ok(metadata) = path.symlink_metadata() else { return Ok(()) };
-        let is_own =
-            OWN.iter().any(|own| Path::new("/").join(own).starts_with(&path)) || path.starts_with("/proc");
         let is_taken = self.files.iter().any(|(file, _)| *file == path);
-        if is_own || is_taken || path.ancestors().any(|above| self.shown.contains_key(above)) {
+        if is_reserved(&path) || is_taken || path.ancestors().any(|above| self.shown.contains_key(above)) {
             return Ok(());
         }
         if self.files.iter().any(|(file, _)| file.starts_with(&path)) {
@@ -247,21 +237,20 @@ fn search_path(name: &str, file: &Path, interpreters: &[PathBuf]) -> String {
 /// Returns the absolute path in the node of a file that a scenario names. Links of the system, such as `/lib`, are resolved.
 fn path_in_node(name: &str) -> io::Result<PathBuf> {
     let path = normalized(&Path::new(HOME).join(name));
-    let is_reserved = OWN.iter().any(|own| Path::new("/").join(own).starts_with(&path));
-    if is_reserved
-        || path.starts_with("/proc")
-        || system::DIRECTORIES.iter().any(|own| path == Path::new(own))
-    {
-        return Err(io::Error::other(format!(
-            "cannot create the file {name:?}: a node needs {} for itself",
-            path.display()
-        )));
+    if is_reserved(&path) || system::DIRECTORIES.iter().any(|own| path == Path::new(own)) {
+        let problem = format!("cannot create the file {name:?}: a node needs {} for itself", path.display());
+        return Err(io::Error::other(problem));
     }
     let linked = system::DIRECTORIES.iter().find_map(|directory| {
         let target = fs::read_link(directory).ok()?;
         Some(normalized(&target).join(path.strip_prefix(directory).ok()?))
     });
     Ok(linked.unwrap_or(path))
+}
+
+/// Returns whether a node needs an absolute path for itself.
+fn is_reserved(path: &Path) -> bool {
+    OWN.iter().any(|own| Path::new("/").join(own).starts_with(path)) || path.starts_with("/proc")
 }
 
 /// Returns the [`Mount::target`] for an absolute path in the node.

@@ -53,11 +53,8 @@ pub(super) static STATE_DIRECTORIES: LazyLock<Vec<PathBuf>> = LazyLock::new(|| {
     for rules in fs::read_dir("/usr/lib/tmpfiles.d").into_iter().flatten().flatten() {
         for rule in fs::read_to_string(rules.path()).unwrap_or_default().lines() {
             if let ["d" | "D", path, ..] = rule.split_whitespace().collect::<Vec<_>>()[..] {
-                paths.extend(
-                    path.trim_start_matches("/var")
-                        .strip_prefix("/run/")
-                        .map(|name| Path::new("/run").join(name)),
-                );
+                let name = path.trim_start_matches("/var").strip_prefix("/run/");
+                paths.extend(name.map(|name| Path::new("/run").join(name)));
             }
         }
     }

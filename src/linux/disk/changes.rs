@@ -212,10 +212,8 @@ enum Style {
 impl Luck<'_> {
     fn new(random: &mut Random) -> Luck<'_> {
         use Style::{Everything, Independent, NewestSectors, Nothing};
-        Luck {
-            style: [Nothing, Everything, NewestSectors, Independent, Independent][random.below(5)],
-            random,
-        }
+        let style = [Nothing, Everything, NewestSectors, Independent, Independent][random.below(5)];
+        Luck { style, random }
     }
 
     /// Returns how many of `count` changes in a row reach the disk.
@@ -253,14 +251,8 @@ mod tests {
             self.2 += 1;
             self.1.overwrite(self.2, start as u64, old.get(start..end.min(old.len())).unwrap_or_default());
             if end > old.len() {
-                self.1.push(
-                    self.2,
-                    Change::Grow {
-                        from: old.len() as u64,
-                        to: end as u64,
-                        written: (end - old.len()) as u64,
-                    },
-                );
+                let written = (end - old.len()) as u64;
+                self.1.push(self.2, Change::Grow { from: old.len() as u64, to: end as u64, written });
                 self.0.resize(end as u64);
             }
             self.0.write(start as u64, &expand(text));

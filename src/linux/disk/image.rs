@@ -217,9 +217,8 @@ impl Image {
         let kind = match metadata.mode() & libc::S_IFMT {
             libc::S_IFDIR => {
                 let mut entries = LargeMap::new();
-                let mut names = fs::read_dir(path)?
-                    .map(|entry| Ok(entry?.file_name()))
-                    .collect::<io::Result<Vec<_>>>()?;
+                let names = fs::read_dir(path)?.map(|entry| Ok(entry?.file_name()));
+                let mut names = names.collect::<io::Result<Vec<_>>>()?;
                 names.sort();
                 for name in names {
                     let path = path.join(&name);

@@ -13,7 +13,6 @@ mod losses;
 mod mounts;
 mod names;
 mod overlay;
-mod owners;
 mod shared;
 mod write_back;
 
@@ -33,6 +32,7 @@ use changes::{Change, Changes};
 use journal::Journal;
 use losses::Losses;
 use netsplit::process::sorted::{LargeMap, Map};
+use std::cmp::{Ordering, Reverse};
 use std::fs::{self, File, Permissions};
 use std::io;
 use std::ops::Range;
@@ -52,7 +52,7 @@ impl Ino {
 }
 
 /// The times of a file, in nanoseconds since 1970.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Times {
     pub(crate) accessed: i128,
     pub(crate) modified: i128,
@@ -66,6 +66,7 @@ impl Times {
 }
 
 /// The state of an inode that the volume does not have.
+#[derive(Default)]
 struct Tracked {
     times: Times,
     changes: Changes,
@@ -78,20 +79,6 @@ struct Tracked {
     /// The number of syncs that have failed, and of those that some program has learnt of.
     failed_syncs: u64,
     reported_syncs: u64,
-}
-
-impl Tracked {
-    fn new(times: Times) -> Tracked {
-        Tracked {
-            times,
-            changes: Changes::default(),
-            shadow: None,
-            is_kept: false,
-            is_memory: false,
-            failed_syncs: 0,
-            reported_syncs: 0,
-        }
-    }
 }
 
 /// The changes that one sync makes durable.
@@ -164,7 +151,7 @@ impl Disk {
         let root = path_of(&volume).join(image::root());
         let mut created = Vec::from_iter(created);
         // A directory gets its permissions last, since they may lock the simulator out.
-        created.sort_by_key(|(_, path)| std::cmp::Reverse(path.as_os_str().len()));
+        created.sort_by_key(|(_, path)| Reverse(path.as_os_str().len()));
         for (ino, path) in created {
             let (metadata, inode) = (path.symlink_metadata()?, &image.inodes[&ino]);
             numbers.insert((metadata.dev(), metadata.ino()), ino);
@@ -339,10 +326,8 @@ impl Disk {
             tracked.changes.overwrite(seq, range.start, &old);
         }
         if range.end > size {
-            tracked.changes.push(
-                seq,
-                Change::Grow { from: size, to: range.end, written: range.end - range.start.max(size) },
-            );
+            let written = range.end - range.start.max(size);
+            tracked.changes.push(seq, Change::Grow { from: size, to: range.end, written });
         }
         Ok(())
     }
@@ -357,19 +342,12 @@ impl Disk {
 
         let from = before.st_size as u64;
         self.find_stores(ino, to.min(from)..from)?;
-        if to >= from {
-            return Ok(Resize {
-                ino,
-                to,
-                change: (to > from).then_some(Change::Grow { from, to, written: 0 }),
-            });
-        }
-
-        Ok(Resize {
-            ino,
-            to,
-            change: Some(Change::Truncate { to, old: Content::read(&reader_of(file)?, to..from)? }),
-        })
+        let change = match to.cmp(&from) {
+            Ordering::Less => Some(Change::Truncate { to, old: Content::read(&reader_of(file)?, to..from)? }),
+            Ordering::Equal => None,
+            Ordering::Greater => Some(Change::Grow { from, to, written: 0 }),
+        };
+        Ok(Resize { ino, to, change })
     }
 
     pub(crate) fn after_resize(&mut self, Resize { ino, to, change }: Resize, now: u64) {
@@ -451,6 +429,10 @@ impl Disk {
 }
 
 impl Tracked {
+    fn new(times: Times) -> Tracked {
+        Tracked { times, ..Tracked::default() }
+    }
+
     /// Logs how `range` of a file differs from its shadow. Appended bytes, which are in `tail`, are logged already.
     fn compare(&mut self, tail: &Content, new: Content, range: Range<u64>, seq: Seq) {
         let Some(shadow) = &mut self.shadow else { return };

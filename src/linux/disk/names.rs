@@ -44,18 +44,18 @@ fn is_directory(stat: &libc::stat) -> bool {
 }
 
 impl Disk {
+    /// Returns the inode of an entry's directory, and its name.
+    pub(crate) fn identify(&mut self, entry: &Entry) -> Option<(Ino, OsString)> {
+        Some((self.ino(&stat(&entry.directory).ok()?), entry.name.clone()))
+    }
+
     /// Prepares for a call that may create, remove or replace the last of `entries`, and move the others.
     pub(crate) fn before_name_change(&mut self, entries: &[Entry]) -> Before {
         let stats: Vec<Option<libc::stat>> = entries.iter().map(Entry::stat).collect();
-        let victim = stats
-            .last()
-            .copied()
-            .flatten()
-            .filter(|old| self.holds(old) && (is_directory(old) || self.links(old) == 1));
-        let kept = entries
-            .last()
-            .zip(victim.filter(|old| !is_directory(old)))
-            .and_then(|(entry, old)| self.keep(entry, &old));
+        let last = stats.last().copied().flatten();
+        let victim = last.filter(|old| self.holds(old) && (is_directory(old) || self.links(old) == 1));
+        let file = victim.filter(|old| !is_directory(old));
+        let kept = entries.last().zip(file).and_then(|(entry, old)| self.keep(entry, &old));
         Before { stats, victim, kept }
     }
 

@@ -1,4 +1,4 @@
-//! The files of a container image, or of a bind mount, on a node's disk.
+//! The files of a container image, or of a bind mount, on a node's disk, and their owners.
 //!
 //! A directory of the image stays empty until a path leads into it, and a file stays a hole until it is opened. From then on, they are
 //! ordinary durable files, so the crash model needs to know nothing about images. Linux's overlayfs would show the inodes and the order
@@ -220,6 +220,30 @@ impl Disk {
             let file = next.and_then(|path| self.load_path(&directory.join(path)));
             next = file.and_then(|file| interpreter(&reader_at(&file).ok()?));
         }
+    }
+
+    /// Returns `None` for a file whose permissions are left to the real kernel. There, all files belong to the user who runs
+    /// the simulator.
+    pub(crate) fn ownership(&mut self, stat: &libc::stat) -> Option<Ownership> {
+        (self.has_image() && self.holds(stat)).then(|| {
+            let ino = self.ino(stat);
+            self.home_of(ino).overlay.owners.get(&ino).copied().unwrap_or_default()
+        })
+    }
+
+    pub(crate) fn set_ownership(&mut self, stat: &libc::stat, ownership: Ownership) {
+        let ino = self.ino(stat);
+        self.home_of(ino).overlay.owners.insert(ino, ownership);
+    }
+
+    /// Records the owner of a file whose mode a program has just set. `path` is the simulator's.
+    pub(crate) fn own(&mut self, path: &Path, stat: &libc::stat, ids: [u32; 2]) -> io::Result<()> {
+        let ownership = Ownership::new(ids, stat.st_mode, stat.st_mode & libc::S_IFMT == libc::S_IFDIR);
+        self.set_ownership(stat, ownership);
+        if ownership.hidden_bits != 0 {
+            fs::set_permissions(path, Permissions::from_mode(stat.st_mode | ownership.hidden_bits))?;
+        }
+        Ok(())
     }
 }
 

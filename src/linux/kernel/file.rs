@@ -8,7 +8,7 @@ use super::timer::TimerFd;
 use crate::disk::Ino;
 use crate::errno::Result;
 use crate::net::options::Options;
-use crate::net::{SocketId, when};
+use crate::net::when;
 use libc::{EPOLLIN, EPOLLOUT, EPOLLRDNORM, EPOLLWRNORM};
 use std::collections::VecDeque;
 use std::ffi::OsString;
@@ -63,10 +63,6 @@ impl Kernel {
 
     pub(crate) fn object(&self, id: FileId) -> &Object {
         &self.files[&id].object
-    }
-
-    pub(crate) fn file_of_socket(&self, socket: SocketId) -> Option<FileId> {
-        self.socket_files.get(&socket).copied()
     }
 
     /// Returns the file of an fd, or `None` if that is closed or left to the real kernel.
@@ -152,9 +148,7 @@ impl Kernel {
             Object::EventFd { count, .. } => {
                 return when(*count > 0, EPOLLIN) | when(*count < u64::MAX - 1, EPOLLOUT);
             }
-            Object::TimerFd(timer) => {
-                return when(timer.is_readable(self.now), EPOLLIN);
-            }
+            Object::TimerFd(timer) => return when(timer.is_readable(self.now), EPOLLIN),
             Object::SignalFd { mask, pending, .. } => return when(mask & pending != 0, EPOLLIN),
             Object::Inotify(inotify) => when(inotify.has_events(), EPOLLIN),
             Object::PidFd(pid) => when(!self.processes.contains_key(pid), EPOLLIN),

@@ -14,7 +14,7 @@ pub(crate) mod unix;
 mod waits;
 mod wall_clock;
 
-use crate::disk::{Disk, Image, Ino, Stored};
+use crate::disk::{Disk, Ino, Stored};
 use crate::net::{Network, SocketId};
 use crate::random::Random;
 use crate::sys::start::USER;
@@ -101,13 +101,6 @@ impl Signal {
     }
 }
 
-/// An [`Event`] that only the tracer can apply.
-pub(crate) enum Request {
-    List(String),
-    Spawn { id: u64, command: Vec<String>, environment: Vec<(String, String)> },
-    Signal { process: Option<u64>, signal: i32 },
-}
-
 pub(crate) struct Kernel {
     /// The monotonic clock, in nanoseconds.
     pub(crate) now: u64,
@@ -127,7 +120,8 @@ pub(crate) struct Kernel {
     pub(crate) thread_faults: ThreadFaults,
     /// Signals for the tracer to send.
     pub(crate) signals: Vec<Signal>,
-    pub(crate) request: Option<Request>,
+    /// An event that only the tracer can apply.
+    pub(crate) request: Option<Event>,
     timers: Set<(u64, Timer)>,
     /// Counts up, for ids and for the order of waiters.
     counter: u64,
@@ -136,7 +130,7 @@ pub(crate) struct Kernel {
     pipes: Map<pipe::PipeId, pipe::Pipe>,
     fifos: Map<Ino, pipe::PipeId>,
     unix_names: Map<unix::Key, FileId>,
-    socket_files: Map<SocketId, FileId>,
+    pub(crate) socket_files: Map<SocketId, FileId>,
     inotifiers: Set<FileId>,
     pub(crate) net: Network,
     /// Whether this boot has taken the other hosts out of `/etc/hosts`.
@@ -172,12 +166,6 @@ impl SharedKernel {
 pub(crate) struct Remains {
     pub(crate) disk: Stored,
     pub(crate) net: Option<Network>,
-}
-
-impl From<Image> for Remains {
-    fn from(image: Image) -> Remains {
-        Remains { disk: image.into(), net: None }
-    }
 }
 
 impl Kernel {
@@ -293,11 +281,9 @@ impl Kernel {
             Event::Line(line) => self.type_line(&line),
             Event::Kill => self.was_killed = true,
             Event::Reset => self.net.reset_connections(),
-            Event::Spawn { id, command, environment } => {
-                self.request = Some(Request::Spawn { id, command, environment })
+            event @ (Event::Spawn { .. } | Event::List(_) | Event::Signal { .. }) => {
+                self.request = Some(event)
             }
-            Event::List(directory) => self.request = Some(Request::List(directory)),
-            Event::Signal { process, signal } => self.request = Some(Request::Signal { process, signal }),
         }
         self.expire();
         self.has_work()

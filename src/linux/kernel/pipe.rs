@@ -13,6 +13,7 @@ pub(crate) struct PipeId(pub(crate) u64);
 /// The pipe of the node's stdin. The simulator writes to it, so it never ends.
 const STDIN: PipeId = PipeId(0);
 
+#[derive(Default)]
 pub(crate) struct Pipe {
     pub(crate) bytes: VecDeque<u8>,
     pub(crate) capacity: usize,
@@ -32,16 +33,6 @@ pub(crate) struct PipeEnd {
 }
 
 impl Pipe {
-    fn new() -> Pipe {
-        Pipe {
-            bytes: VecDeque::new(),
-            capacity: 1 << 16,
-            readers: Vec::new(),
-            writers: Vec::new(),
-            opens: [0; 2],
-        }
-    }
-
     fn ends(&self) -> Vec<FileId> {
         [&self.readers[..], &self.writers].concat()
     }
@@ -69,7 +60,7 @@ impl Pipe {
 
 impl Kernel {
     pub(crate) fn pipe(&mut self, id: PipeId) -> &mut Pipe {
-        self.pipes.entry(id).or_insert_with(Pipe::new)
+        self.pipes.entry(id).or_insert_with(|| Pipe { capacity: 1 << 16, ..Pipe::default() })
     }
 
     pub(crate) fn new_pipe(&mut self) -> PipeId {
@@ -116,12 +107,9 @@ impl Kernel {
         pipe.writers.extend(writes.then_some(file));
         pipe.opens = [pipe.opens[0] + u64::from(reads), pipe.opens[1] + u64::from(writes)];
         // Those who open a FIFO wait for the first of the other end.
-        let others = if reads && pipe.readers.len() == 1 || writes && pipe.writers.len() == 1 {
-            pipe.ends()
-        } else {
-            Vec::new()
-        };
-        others.into_iter().for_each(|end| self.notify(end, 0));
+        if reads && pipe.readers.len() == 1 || writes && pipe.writers.len() == 1 {
+            self.notify_ends(id, 0);
+        }
         file
     }
 

@@ -12,6 +12,7 @@ pub(crate) type Limit = [u64; 2];
 
 const UNLIMITED: u64 = libc::RLIM_INFINITY;
 
+#[derive(Default)]
 pub(crate) struct Process {
     /// 0 if it was started from outside.
     pub(crate) parent: Pid,
@@ -54,28 +55,11 @@ impl Process {
             limits[resource as usize] =
                 [soft, if resource == libc::RLIMIT_NOFILE { soft } else { UNLIMITED }];
         }
-        Process {
-            parent: 0,
-            origin: None,
-            fds: Map::new(),
-            timers: Map::new(),
-            next_timer: 0,
-            limits,
-            nice: 0,
-            user: crate::User::default(),
-            keeps_privileges: false,
-            next_ids: None,
-            is_dumpable: true,
-            cpu_time: 0,
-            stopped_by: None,
-            unreported: None,
-            may_have_signals: false,
-            vfork_parent: None,
-            waits_for_lock_of: None,
-        }
+        Process { limits, is_dumpable: true, ..Process::default() }
     }
 }
 
+#[derive(Default)]
 pub(crate) struct Thread {
     pub(crate) pid: Pid,
     /// `None` if it is ready or running.
@@ -154,21 +138,7 @@ impl Kernel {
     }
 
     pub(crate) fn add_thread(&mut self, tid: Tid, pid: Pid) {
-        let (wait, deadline, last_nap, policy) = (None, None, None, libc::SCHED_OTHER);
-        self.threads.insert(
-            tid,
-            Thread {
-                pid,
-                wait,
-                deadline,
-                wall_deadline: None,
-                blocked_at: 0,
-                waiting_since: 0,
-                is_woken: false,
-                last_nap,
-                policy,
-            },
-        );
+        self.threads.insert(tid, Thread { pid, policy: libc::SCHED_OTHER, ..Thread::default() });
         self.ready.push(tid);
     }
 
@@ -220,7 +190,9 @@ impl Kernel {
         let timers = self.process(pid).timers.keys().copied().filter(|id| *id != TimerId::Alarm);
         timers.collect::<Vec<_>>().into_iter().for_each(|id| self.delete_timer(pid, id));
         self.wake_lock_waiters();
-        self.release_vfork_parent(pid);
+        if let Some(parent) = self.process(pid).vfork_parent.take() {
+            self.wake(parent);
+        }
     }
 
     /// Removes a process whose threads have ended.
@@ -237,12 +209,6 @@ impl Kernel {
             self.files.iter().filter(|(_, file)| matches!(file.object, Object::PidFd(of) if of == pid));
         pidfds.map(|(id, _)| *id).collect::<Vec<_>>().into_iter().for_each(|id| self.notify(id, !0));
         self.wake_if(|thread| thread.wait == Some(Wait::Child));
-    }
-
-    fn release_vfork_parent(&mut self, pid: Pid) {
-        if let Some(parent) = self.process(pid).vfork_parent.take() {
-            self.wake(parent);
-        }
     }
 
     /// Makes a thread wait that is not in [`ready`](Kernel::ready).

@@ -58,6 +58,7 @@ impl Countdown {
     }
 }
 
+#[derive(Default)]
 pub(crate) struct ProcessTimer {
     pub(crate) countdown: Countdown,
     pub(crate) is_wall_clock: bool,
@@ -138,11 +139,8 @@ impl Kernel {
 
     /// Completes the description of a signal that a process takes, if it comes from a timer.
     pub(crate) fn count_overrun(&mut self, pid: Pid, info: &mut Siginfo) {
-        if let Some(timer) = self
-            .process(pid)
-            .timers
-            .get_mut(&TimerId::Posix(info.pid))
-            .filter(|_| info.code == libc::SI_TIMER)
+        if info.code == libc::SI_TIMER
+            && let Some(timer) = self.process(pid).timers.get_mut(&TimerId::Posix(info.pid))
         {
             timer.overrun =
                 std::mem::take(&mut timer.expirations).saturating_sub(1).min(i32::MAX as u64) as u32;

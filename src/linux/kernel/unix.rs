@@ -1,6 +1,7 @@
 //! Unix sockets: streams, datagrams and sequenced packets.
 
 use super::io::{Address, Incoming, Outgoing, Passed};
+use super::process::Wait;
 use super::{FileId, Kernel, Object, Pid};
 use crate::disk::Ino;
 use crate::errno::{
@@ -185,11 +186,8 @@ impl Kernel {
         if kind != SOCK_STREAM {
             socket.error.take().map_or(Ok(()), Err)?;
         }
-        let target = outgoing.to_unix.or(peer).ok_or(if kind == SOCK_DGRAM && socket.is_write_shut {
-            EPIPE
-        } else {
-            ENOTCONN
-        })?;
+        let without_target = if kind == SOCK_DGRAM && socket.is_write_shut { EPIPE } else { ENOTCONN };
+        let target = outgoing.to_unix.or(peer).ok_or(without_target)?;
         ensure(kind == SOCK_STREAM || outgoing.data.len() <= capacity - 32, EMSGSIZE)?;
         ensure(!socket.is_write_shut, EPIPE)?;
         if kind == SOCK_STREAM && outgoing.data.is_empty() {
@@ -207,11 +205,8 @@ impl Kernel {
             receiver.senders.push(id);
         }
         ensure(receiver.inbox_weight < capacity, EAGAIN)?;
-        let count = if kind == SOCK_STREAM {
-            outgoing.data.len().min(capacity - receiver.inbox_weight)
-        } else {
-            outgoing.data.len()
-        };
+        let room = if kind == SOCK_STREAM { capacity - receiver.inbox_weight } else { usize::MAX };
+        let count = outgoing.data.len().min(room);
         let (data, passed) = (outgoing.data[..count].to_vec(), std::mem::take(&mut outgoing.passed));
         let files: Vec<FileId> = passed.iter().filter_map(|passed| passed.file).collect();
         receiver.inbox_weight += count + OVERHEAD;
@@ -223,10 +218,8 @@ impl Kernel {
 
     pub(super) fn peek_unix(&mut self, id: FileId, max: usize, blocks: bool) -> Result<Incoming> {
         let socket = self.unix(id);
-        ensure(
-            socket.kind == SOCK_DGRAM || socket.peer.is_some(),
-            if socket.kind == SOCK_STREAM { EINVAL } else { ENOTCONN },
-        )?;
+        let without_peer = if socket.kind == SOCK_STREAM { EINVAL } else { ENOTCONN };
+        ensure(socket.kind == SOCK_DGRAM || socket.peer.is_some(), without_peer)?;
         if socket.kind != SOCK_STREAM || socket.inbox.is_empty() {
             socket.error.take().map_or(Ok(()), Err)?;
         }
@@ -281,20 +274,19 @@ impl Kernel {
     }
 
     pub(crate) fn shut_down_unix(&mut self, id: FileId, reads: bool, writes: bool) {
+        self.hang_up(id, reads, writes, None);
         let socket = self.unix(id);
-        (socket.is_read_shut, socket.is_write_shut) =
-            (socket.is_read_shut | reads, socket.is_write_shut | writes);
-        let peer = socket.peer.as_ref().map(|peer| peer.file).filter(|_| socket.kind != SOCK_DGRAM);
-        self.notify(id, !0);
-        if let Some(peer) = peer {
-            self.hang_up(peer, writes, reads, None);
+        if socket.kind != SOCK_DGRAM
+            && let Some(Peer { file, .. }) = socket.peer
+        {
+            self.hang_up(file, writes, reads, None);
         }
     }
 
     fn hang_up(&mut self, id: FileId, reads: bool, writes: bool, error: Option<Errno>) {
         let Some(socket) = self.find_unix(id) else { return };
-        (socket.is_read_shut, socket.is_write_shut) =
-            (socket.is_read_shut | reads, socket.is_write_shut | writes);
+        socket.is_read_shut |= reads;
+        socket.is_write_shut |= writes;
         socket.error = error.or(socket.error);
         self.notify(id, !0);
     }
@@ -323,8 +315,6 @@ impl Kernel {
         self.release_passed(socket.inbox.into_iter().flat_map(|message| message.passed));
         socket.senders.into_iter().for_each(|sender| self.notify(sender, EPOLLOUT));
         // Threads in `connect` wait for the listener.
-        self.wake_if(
-            |thread| matches!(&thread.wait, Some(super::process::Wait::Files(files)) if files.contains(&id)),
-        );
+        self.wake_if(|thread| matches!(&thread.wait, Some(Wait::Files(files)) if files.contains(&id)));
     }
 }

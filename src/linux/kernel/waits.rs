@@ -26,12 +26,8 @@ impl Kernel {
         };
         let mut sentences: Vec<String> = groups.into_iter().map(sentence).collect();
         let is_connection = |id: &FileId| matches!(self.object(*id), Object::Inet(socket) if self.net.get(*socket).has_peer());
-        let unwatched: Set<FileId> = self
-            .socket_files
-            .values()
-            .copied()
-            .filter(|id| is_connection(id) && !watched.contains(id))
-            .collect();
+        let connections = self.socket_files.values().copied().filter(is_connection);
+        let unwatched: Set<FileId> = connections.filter(|id| !watched.contains(id)).collect();
         if !unwatched.is_empty() {
             sentences.push(format!("open, but watched by no thread: {}", self.describe_files(&unwatched)));
         }
@@ -53,11 +49,8 @@ impl Kernel {
             Some(Wait::Files(_)) if files.is_empty() => "in a poll of nothing".to_string(),
             Some(Wait::Files(_)) => {
                 let has_socket = files.iter().any(|id| matches!(self.object(*id), Object::Inet(_)));
-                format!(
-                    "on {}{}",
-                    self.describe_files(files),
-                    if has_socket { "" } else { " (not on the network)" }
-                )
+                let remark = if has_socket { "" } else { " (not on the network)" };
+                format!("on {}{remark}", self.describe_files(files))
             }
             Some(Wait::Futex { .. }) => "on a futex (a lock or a condition)".to_string(),
             Some(Wait::Child | Wait::Vfork) => "for a child process".to_string(),

@@ -16,7 +16,7 @@ pub(super) struct Acks {
     /// The program has sent data soon after it received some. `TCP_QUICKACK` is the opposite.
     pub(super) is_interactive: bool,
     is_urgent: bool,
-    delayed_until: Option<u64>,
+    pub(super) delayed_until: Option<u64>,
     last_data: Option<u64>,
     largest_segment: usize,
     /// The bytes and the segments that wait for an ACK.
@@ -28,10 +28,6 @@ impl Acks {
     /// Returns whether an ACK must be sent now.
     pub(super) fn is_due(&self) -> bool {
         self.is_urgent || self.delayed_until.is_some() && !self.is_interactive
-    }
-
-    pub(super) fn deadline(&self) -> Option<u64> {
-        self.delayed_until
     }
 
     pub(super) fn demand(&mut self) {

@@ -17,16 +17,17 @@ const MAX_RTO: u64 = 120 * SECOND;
 const LINGER: u64 = 60 * SECOND;
 
 /// FIN-WAIT, CLOSE-WAIT and the like are `Established`, and follow from the flags of a [`Connection`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum State {
     SynSent,
     SynReceived,
     Established,
     TimeWait,
+    #[default]
     Closed,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Connection {
     pub(super) state: State,
     pub(super) error: Option<Errno>,
@@ -74,32 +75,16 @@ impl Connection {
     pub(super) fn new(isn: u64, syn: Option<&Segment>, tuning: Tuning, now: u64) -> Connection {
         Connection {
             state: if syn.is_some() { State::SynReceived } else { State::SynSent },
-            error: None,
-            is_orphan: false,
             tuning,
-            incoming: VecDeque::new(),
-            fin_received: false,
-            out_of_order: Map::new(),
             rcv_nxt: syn.map_or(0, |syn| syn.seq.saturating_add(1)),
-            advertised: 0,
-            acks: Acks::default(),
-            outgoing: VecDeque::new(),
-            fin_queued: false,
-            fin_acked: false,
-            closed_first: false,
             snd_una: isn,
             snd_nxt: isn,
             snd_max: isn,
             snd_limit: isn + 1,
             nagle: Nagle::new(isn + 1),
-            retransmit_at: None,
-            retransmissions: 0,
-            is_backing_off: false,
-            rtt: 0,
-            timed: None,
             waiting_since: now,
             last_heard: now,
-            probes: (0, 0),
+            ..Connection::default()
         }
     }
 
@@ -211,11 +196,8 @@ impl Connection {
     fn segment(&mut self, segment: Segment) -> Segment {
         self.advertised = self.rcv_nxt + self.window();
         self.acks.on_sent();
-        Segment {
-            ack: (self.state != State::SynSent).then_some(self.rcv_nxt),
-            window: self.window() as u32,
-            ..segment
-        }
+        let ack = if self.state == State::SynSent { None } else { Some(self.rcv_nxt) };
+        Segment { ack, window: self.window() as u32, ..segment }
     }
 
     /// Returns the segments that are due. With `wire`, data is cut as a network card and its peer might do it, so that reads can be short.
@@ -289,7 +271,7 @@ impl Connection {
 
     /// Returns when [`expire`](Self::expire) is due.
     pub(super) fn deadline(&self, options: &Options) -> Option<u64> {
-        [self.timeout(options), self.acks.deadline(), self.nagle.deadline].into_iter().flatten().min()
+        [self.timeout(options), self.acks.delayed_until, self.nagle.deadline].into_iter().flatten().min()
     }
 
     /// Returns until when the connection waits for its peer.

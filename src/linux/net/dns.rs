@@ -112,10 +112,9 @@ impl Network {
         // With the flag TC, a resolver would ask again over TCP, and the lookup would fail.
         if query.kind == A && records.len() > query.room {
             let name = query.name.escape_debug();
-            self.dns.unsupported.push(format!(
-                "DNS over TCP, so the name {name} resolves to only {} of its nodes",
-                query.room
-            ));
+            let what =
+                format!("DNS over TCP, so the name {name} resolves to only {} of its nodes", query.room);
+            self.dns.unsupported.push(what);
         }
 
         let end = if records.is_empty() { LookupEvent::Fails } else { LookupEvent::Resolves };

@@ -62,7 +62,7 @@ enum Kind {
     Udp(udp::Udp),
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Network {
     pub(crate) now: u64,
     pub(crate) hosts: Hosts,
@@ -192,31 +192,15 @@ fn on_port(sockets: &Set<(u16, SocketId)>, port: u16) -> impl Iterator<Item = So
 
 impl Network {
     pub(crate) fn new(hosts: Hosts, random: Random) -> Network {
-        Network {
-            now: 0,
-            hosts,
-            dns: dns::NameServer::default(),
-            random,
-            sockets: LargeMap::new(),
-            next_id: 0,
-            bound: Set::new(),
-            receivers: Set::new(),
-            connections: Map::new(),
-            timers: Set::new(),
-            delayed: Set::new(),
-            loopback: VecDeque::new(),
-            outbox: Vec::new(),
-            changed: Vec::new(),
-            closed: Vec::new(),
-            received: 0,
-        }
+        Network { hosts, random, ..Network::default() }
     }
 
     pub(crate) fn create(&mut self, is_tcp: bool, is_v6: bool) -> SocketId {
         let ip = if is_v6 { Ipv6Addr::UNSPECIFIED.into() } else { IpAddr::from(Ipv4Addr::UNSPECIFIED) };
         let kind = if is_tcp { Kind::Unconnected } else { Kind::Udp(udp::Udp::default()) };
-        let (local, options) = (SocketAddr::new(ip, 0), Options::default());
-        self.insert(Socket {
+        let local = SocketAddr::new(ip, 0);
+        let options = Options::default();
+        let socket = Socket {
             is_v6,
             options,
             local,
@@ -225,10 +209,7 @@ impl Network {
             is_read_shut: false,
             kind,
             timer: None,
-        })
-    }
-
-    fn insert(&mut self, socket: Socket) -> SocketId {
+        };
         self.next_id += 1;
         self.sockets.insert(SocketId(self.next_id), socket);
         SocketId(self.next_id)
@@ -284,25 +265,21 @@ impl Network {
 
     /// Gives a socket that has no port an address. Port 0 stands for any that is free.
     fn take_port(&mut self, id: SocketId, mut address: SocketAddr) -> Result<()> {
-        let mut candidate = Socket { local: address, ..self.get(id).clone() };
         if address.port() == 0 {
             let is_free = |net: &Network, port| on_port(&net.bound, port).next().is_none();
             address.set_port(self.ephemeral_port(is_free).ok_or(EADDRINUSE)?);
         }
-        candidate.local = address;
-        ensure(
-            !on_port(&self.bound, address.port()).any(|other| candidate.conflicts_with(self.get(other))),
-            EADDRINUSE,
-        )?;
+        let candidate = Socket { local: address, ..self.get(id).clone() };
+        let conflicts = |other| candidate.conflicts_with(self.get(other));
+        ensure(!on_port(&self.bound, address.port()).any(conflicts), EADDRINUSE)?;
         self.set_local(id, address);
         Ok(())
     }
 
     fn ephemeral_port(&mut self, is_free: impl Fn(&Network, u16) -> bool) -> Option<u16> {
         let first = EPHEMERAL_PORTS.start() + self.random.below(EPHEMERAL_PORTS.len()) as u16;
-        (first..=*EPHEMERAL_PORTS.end())
-            .chain(*EPHEMERAL_PORTS.start()..first)
-            .find(|port| is_free(self, *port))
+        let mut ports = (first..=*EPHEMERAL_PORTS.end()).chain(*EPHEMERAL_PORTS.start()..first);
+        ports.find(|port| is_free(self, *port))
     }
 
     fn set_local(&mut self, id: SocketId, address: SocketAddr) {
@@ -442,12 +419,11 @@ impl Network {
 
     pub(crate) fn rows(&self, is_tcp: bool, is_v6: bool) -> impl Iterator<Item = Row> {
         let ids = self.bound.iter().map(|(_, id)| *id);
-        let rows = ids
-            .filter(move |id| self.get(*id).is_tcp() == is_tcp && self.get(*id).is_v6 == is_v6)
-            .map(|id| {
-                let socket = self.get(id);
-                Row { id, local: socket.local, remote: socket.remote, state: socket.state() }
-            });
+        let ids = ids.filter(move |id| self.get(*id).is_tcp() == is_tcp && self.get(*id).is_v6 == is_v6);
+        let rows = ids.map(|id| {
+            let socket = self.get(id);
+            Row { id, local: socket.local, remote: socket.remote, state: socket.state() }
+        });
         rows.filter(move |row| !is_tcp || row.state != tcp::CLOSE)
     }
 }

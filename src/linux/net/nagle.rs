@@ -3,7 +3,7 @@
 use super::tuning::Tuning;
 use std::ops::Range;
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Nagle {
     /// The sequence number up to which data may be sent.
     pub(super) released: u64,

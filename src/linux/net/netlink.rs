@@ -2,6 +2,7 @@
 
 use crate::arch::layout::{Pod, bytes};
 use crate::errno::{ENODEV, EOPNOTSUPP, Errno};
+use libc::{AF_INET, RT_TABLE_MAIN, RTN_UNICAST, RTPROT_BOOT};
 use std::net::{Ipv4Addr, Ipv6Addr};
 
 const HEADER: usize = 16;
@@ -91,7 +92,7 @@ fn addresses(interfaces: &[Interface; 2]) -> Vec<Vec<u8>> {
         let scope =
             if interface.address.is_loopback() { libc::RT_SCOPE_HOST } else { libc::RT_SCOPE_UNIVERSE };
         [
-            bytes![libc::AF_INET as u8, interface.prefix, permanent, scope, interface.index],
+            bytes![AF_INET as u8, interface.prefix, permanent, scope, interface.index],
             attribute(libc::IFA_ADDRESS, &interface.address.octets()),
             attribute(libc::IFA_LOCAL, &interface.address.octets()),
             interface
@@ -110,16 +111,7 @@ fn addresses(interfaces: &[Interface; 2]) -> Vec<Vec<u8>> {
 
 fn routes(eth0: &Interface) -> Vec<Vec<u8>> {
     let route = |prefix: u8, scope: u8, target: Vec<u8>| {
-        let header = [
-            libc::AF_INET as u8,
-            prefix,
-            0,
-            0,
-            libc::RT_TABLE_MAIN,
-            libc::RTPROT_BOOT,
-            scope,
-            libc::RTN_UNICAST,
-        ];
+        let header = [AF_INET as u8, prefix, 0, 0, RT_TABLE_MAIN, RTPROT_BOOT, scope, RTN_UNICAST];
         let source = attribute(libc::RTA_PREFSRC, &eth0.address.octets());
         [&header[..], &[0; 4], &target, &source, &attribute(libc::RTA_OIF, &bytes![eth0.index])].concat()
     };
@@ -140,11 +132,8 @@ pub(crate) fn answer(request: &[u8], port: u32, address: Ipv4Addr) -> (Vec<Vec<u
         [&bytes![(HEADER + body.len()) as u32, kind, flags as u16, seq, port], body].concat()
     };
     let status = |Errno(error)| {
-        message(
-            libc::NLMSG_ERROR as u16,
-            0,
-            &[&bytes![-error], &<[u8; HEADER]>::from_bytes(request)[..]].concat(),
-        )
+        let body = [&bytes![-error], &<[u8; HEADER]>::from_bytes(request)[..]].concat();
+        message(libc::NLMSG_ERROR as u16, 0, &body)
     };
     let interfaces = interfaces(address);
     let mut bodies = match (kind, is_dump) {
@@ -155,10 +144,8 @@ pub(crate) fn answer(request: &[u8], port: u32, address: Ipv4Addr) -> (Vec<Vec<u
             let is_asked =
                 |one: &&Interface| one.index == i32::from_bytes(field(HEADER + 4)) || has_name(one.name);
             let found = interfaces.iter().find(is_asked);
-            return (
-                vec![found.map_or(status(ENODEV), |found| message(libc::RTM_NEWLINK, 0, &link(found)))],
-                None,
-            );
+            let reply = found.map_or(status(ENODEV), |found| message(libc::RTM_NEWLINK, 0, &link(found)));
+            return (vec![reply], None);
         }
         (libc::RTM_GETADDR, true) => addresses(&interfaces),
         (libc::RTM_GETROUTE, true) => routes(&interfaces[1]),

@@ -134,10 +134,8 @@ impl Network {
         };
         let local = SocketAddr::new(source, port);
         if let Some(old) = self.connections.get(&(local, to)).copied() {
-            ensure(
-                self.socket(old).connection().is_some_and(|old| old.state == State::TimeWait),
-                EADDRNOTAVAIL,
-            )?;
+            let is_over = self.socket(old).connection().is_some_and(|old| old.state == State::TimeWait);
+            ensure(is_over, EADDRNOTAVAIL)?;
             self.abort(old, false);
         }
         self.open(id, (local, to), None);

@@ -11,7 +11,7 @@ pub(super) const MSS: usize = 1_448;
 /// The payload of a packet on loopback. Linux reaches it once the window has grown.
 const LOOPBACK_MSS: usize = 65_483;
 
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Tuning {
     pub(super) mss: usize,
     pub(super) receive_buffer: usize,

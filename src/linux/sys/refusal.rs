@@ -120,11 +120,8 @@ impl System<'_> {
 
     fn too_few_namespaces(&self) -> String {
         let names = ["user", "mnt", "pid", "uts", "ipc"].map(|kind| format!("user.max_{kind}_namespaces"));
-        match names
-            .iter()
-            .filter_map(|name| Some((self.setting(name)?, name)))
-            .min_by_key(|(limit, _)| *limit)
-        {
+        let limits = names.iter().filter_map(|name| Some((self.setting(name)?, name)));
+        match limits.min_by_key(|(limit, _)| *limit) {
             Some((limit, name)) if limit < ENOUGH_NAMESPACES => {
                 format!("{name} is {limit}. {}", self.sysctl(name, ENOUGH_NAMESPACES))
             }
@@ -219,10 +216,8 @@ impl System<'_> {
     fn profile(&self) -> Option<String> {
         let label = (self.0)("/proc/thread-self/attr/current")?;
         let label = label.trim_end_matches(['\n', '\0']);
-        label
-            .strip_suffix(" (enforce)")
-            .or(label.contains(":container_t:").then_some(label))
-            .map(String::from)
+        let enforced = label.strip_suffix(" (enforce)");
+        enforced.or(label.contains(":container_t:").then_some(label)).map(String::from)
     }
 
     /// Returns the mount points that hide a part of `/proc`. Linux refuses a new `/proc` then, which would reveal it.
@@ -230,10 +225,8 @@ impl System<'_> {
         const ALWAYS_EMPTY: [&str; 2] = ["/proc/sys/fs/binfmt_misc", "/proc/fs/nfsd"];
         let mounts = (self.0)("/proc/thread-self/mountinfo").unwrap_or_default();
         let points = mounts.lines().filter_map(|line| line.split(' ').nth(4));
-        points
-            .filter(|point| point.starts_with("/proc/") && !ALWAYS_EMPTY.contains(point))
-            .map(String::from)
-            .collect()
+        let covering = points.filter(|point| point.starts_with("/proc/") && !ALWAYS_EMPTY.contains(point));
+        covering.map(String::from).collect()
     }
 }
 

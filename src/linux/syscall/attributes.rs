@@ -21,14 +21,10 @@ pub(super) fn changes_acl(call: &Call<'_>, syscall: &str) -> bool {
 pub(super) fn report(call: &mut Call<'_>, file: &Real, event: u32) {
     if call.kernel.has_inotifiers() {
         let entry = std::fs::read_link(path_of(&file.file)).ok().and_then(|path| call.entry(AT_FDCWD, &path));
-        let entry =
-            entry.and_then(|entry| Some((call.kernel.disk.ino(&stat(&entry.directory).ok()?), entry.name)));
+        let entry = entry.and_then(|entry| call.kernel.disk.identify(&entry));
         let ino = call.kernel.disk.ino(&file.stat);
-        call.kernel.report_file(
-            ino,
-            entry.as_ref(),
-            event | if file.kind() == libc::S_IFDIR { libc::IN_ISDIR } else { 0 },
-        );
+        let kind = if file.kind() == libc::S_IFDIR { libc::IN_ISDIR } else { 0 };
+        call.kernel.report_file(ino, entry.as_ref(), event | kind);
     }
 }
 
@@ -125,9 +121,8 @@ pub(super) fn futimesat(
     path: PathPtr,
     times: Ptr<[libc::timeval; 2]>,
 ) -> Result<Reply> {
-    let times = times
-        .read_if_given(call)?
-        .map(|times| times.map(|time| (time.tv_sec, time.tv_usec.saturating_mul(1_000))));
+    let times = times.read_if_given(call)?;
+    let times = times.map(|times| times.map(|time| (time.tv_sec, time.tv_usec.saturating_mul(1_000))));
     set_times(call, from, path, times, 0)
 }
 

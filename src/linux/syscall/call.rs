@@ -187,10 +187,8 @@ impl Call<'_> {
 
     /// Waits for a file that is not ready, as long as its flags and its timeout for reading or writing allow.
     pub(super) fn wait_for(&mut self, id: FileId, writes: bool) -> Result<Reply> {
-        let timeout = self
-            .kernel
-            .options(id)
-            .and_then(|options| if writes { options.send_timeout } else { options.receive_timeout });
+        let options = self.kernel.options(id);
+        let timeout = options.and_then(|it| if writes { it.send_timeout } else { it.receive_timeout });
         if !self.is_blocking(id) || self.times_out(timeout) {
             return Err(EAGAIN);
         }

@@ -195,9 +195,8 @@ pub(super) fn copy_file_range(
     }
     let from = End::new(call, from, from_offset, libc::O_WRONLY)?;
     let to = End::new(call, to, to_offset, libc::O_RDONLY).map_err(|_| EBADF)?;
-    ensure(
-        from.inode(call)? != to.inode(call)? || from.offset(call)?.abs_diff(to.offset(call)?) >= count as u64,
-        EINVAL,
-    )?;
+    if from.inode(call)? == to.inode(call)? {
+        ensure(from.offset(call)?.abs_diff(to.offset(call)?) >= count as u64, EINVAL)?;
+    }
     copy(call, &from, &to, count, libc::SPLICE_F_NONBLOCK)
 }

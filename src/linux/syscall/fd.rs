@@ -148,9 +148,8 @@ pub(super) fn install_pair(
 ) -> Result<()> {
     files.iter().for_each(|file| call.kernel.hold(*file));
     let kind = libc::SOCK_STREAM | flags & O_CLOEXEC;
-    let fds = call
-        .syscall(libc::SYS_socketpair, [libc::AF_UNIX as u64, kind as u64, 0, to.0])
-        .and_then(|_| to.read(call));
+    let created = call.syscall(libc::SYS_socketpair, [libc::AF_UNIX as u64, kind as u64, 0, to.0]);
+    let fds = created.and_then(|_| to.read(call));
     for (index, file) in files.into_iter().enumerate() {
         fds.iter().for_each(|fds| call.kernel.install(call.pid, fds[index], file, flags & O_CLOEXEC != 0));
         call.kernel.release(file);
@@ -176,8 +175,6 @@ pub(super) fn eventfd(call: &mut Call<'_>, count: u32) -> Result<Fd> {
 
 pub(super) fn eventfd2(call: &mut Call<'_>, count: u32, flags: i32) -> Result<Fd> {
     call.check_flags(flags, O_CLOEXEC | O_NONBLOCK | libc::EFD_SEMAPHORE)?;
-    call.create(flags, |_| Object::EventFd {
-        count: count.into(),
-        is_semaphore: flags & libc::EFD_SEMAPHORE != 0,
-    })
+    let is_semaphore = flags & libc::EFD_SEMAPHORE != 0;
+    call.create(flags, |_| Object::EventFd { count: count.into(), is_semaphore })
 }

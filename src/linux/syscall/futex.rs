@@ -36,13 +36,8 @@ impl Futex {
     /// Returns the waiters that have a bit of `bits`, the first to arrive first.
     fn waiters(self, call: &Call<'_>, bits: u32) -> Vec<Tid> {
         let waits_here = |wait: &Option<Wait>| matches!(wait, Some(Wait::Futex { key, mask, .. }) if *key == self.key && mask & bits != 0);
-        let mut waiters: Vec<Tid> = call
-            .kernel
-            .threads
-            .iter()
-            .filter(|(_, thread)| waits_here(&thread.wait))
-            .map(|(tid, _)| *tid)
-            .collect();
+        let threads = call.kernel.threads.iter().filter(|(_, thread)| waits_here(&thread.wait));
+        let mut waiters: Vec<Tid> = threads.map(|(tid, _)| *tid).collect();
         waiters.sort_by_key(|tid| call.kernel.threads[tid].waiting_since);
         waiters
     }
@@ -71,11 +66,8 @@ pub(super) fn futex(call: &mut Call<'_>, word: Ptr<u32>, operation: i32, value: 
         return Ok(0.into());
     }
     let futex = Futex::new(call, word, operation)?;
-    let clock = if operation & libc::FUTEX_CLOCK_REALTIME != 0 || command == libc::FUTEX_LOCK_PI {
-        Clock::Wall
-    } else {
-        Clock::Monotonic
-    };
+    let is_wall_clock = operation & libc::FUTEX_CLOCK_REALTIME != 0 || command == libc::FUTEX_LOCK_PI;
+    let clock = if is_wall_clock { Clock::Wall } else { Clock::Monotonic };
     let timeout = |call: &mut Call<'_>| -> Result<Option<u64>> {
         let time = TimePtr(Ptr::new(fourth)).read(call)?;
         Ok(time.map(|time| if command == libc::FUTEX_WAIT { time } else { call.timeout_at(clock, time) }))
@@ -141,10 +133,8 @@ fn lock(call: &mut Call<'_>, futex: Futex, timeout: Option<Option<u64>>) -> Resu
             ensure(call.kernel.threads.contains_key(&owner), ESRCH)?;
             ensure(!call.times_out(timeout.ok_or(EAGAIN)?), ETIMEDOUT)?;
             futex.word.write(call, &(word | FUTEX_WAITERS))?;
-            call.block(
-                Futex { is_shared: true, ..futex }.wait(word | FUTEX_WAITERS, !0),
-                crate::errno::ERESTARTNOINTR,
-            )
+            let wait = Futex { is_shared: true, ..futex }.wait(word | FUTEX_WAITERS, !0);
+            call.block(wait, crate::errno::ERESTARTNOINTR)
         }
     }
 }

@@ -39,9 +39,8 @@ fn wanted(call: &mut Call<'_>, id: FileId, flags: i32) -> usize {
     } else if flags & MSG_WAITALL != 0 || matches!(call.kernel.object(id), Object::Random) {
         usize::MAX
     } else {
-        call.kernel
-            .options(id)
-            .map_or(0, |options| options.get((libc::SOL_SOCKET, libc::SO_RCVLOWAT)) as usize)
+        let options = call.kernel.options(id);
+        options.map_or(0, |options| options.get((libc::SOL_SOCKET, libc::SO_RCVLOWAT)) as usize)
     }
 }
 
@@ -105,10 +104,8 @@ pub(super) fn send(
         };
         let passed = std::mem::take(&mut outgoing.passed);
         let expects_more = outgoing.expects_more || call.progress.moved + data.len() < buffers.length();
-        match call
-            .kernel
-            .write(id, &mut Outgoing { data: &data, pid: call.pid, passed, expects_more, ..outgoing })
-        {
+        let mut chunk = Outgoing { data: &data, pid: call.pid, passed, expects_more, ..outgoing };
+        match call.kernel.write(id, &mut chunk) {
             Ok(count) => call.progress.moved += count,
             Err(EAGAIN) if flags & MSG_DONTWAIT == 0 => {
                 let result = call.wait_for(id, true);
@@ -203,13 +200,8 @@ fn write_from(
         return storage::write(call, (fd, id), offset, buffers.length(), flags);
     }
     ensure(offset.is_none(), ESPIPE)?;
-    send(
-        call,
-        id,
-        &buffers,
-        if flags & libc::RWF_NOWAIT != 0 { MSG_DONTWAIT } else { 0 },
-        Outgoing::default(),
-    )
+    let flags = if flags & libc::RWF_NOWAIT != 0 { MSG_DONTWAIT } else { 0 };
+    send(call, id, &buffers, flags, Outgoing::default())
 }
 
 pub(super) fn write(call: &mut Call<'_>, fd: Fd, buffer: Ptr<u8>, count: usize) -> Result<Reply> {
@@ -257,7 +249,6 @@ pub(super) fn pwritev2(
 ) -> Result<Reply> {
     let known = libc::RWF_HIPRI | libc::RWF_DSYNC | libc::RWF_SYNC | libc::RWF_NOWAIT | libc::RWF_APPEND;
     call.check_flags(flags, known).map_err(|_| EOPNOTSUPP)?;
-    write_from(call, fd, Some(offset).filter(|offset| *offset != -1), flags, |call| {
-        Buffers::read(call, iov.0, count as usize)
-    })
+    let offset = if offset == -1 { None } else { Some(offset) };
+    write_from(call, fd, offset, flags, |call| Buffers::read(call, iov.0, count as usize))
 }

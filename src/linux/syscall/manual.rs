@@ -20,12 +20,8 @@ fn tables() -> String {
                 Action::NoEffect => "Without effect",
                 Action::Unsupported(_) => "Unsupported",
             };
-            let names = list(
-                syscalls
-                    .iter()
-                    .filter(|syscall| label_of(&syscall.action) == label)
-                    .map(|syscall| syscall.name()),
-            );
+            let labelled = syscalls.iter().filter(|syscall| label_of(&syscall.action) == label);
+            let names = list(labelled.map(|syscall| syscall.name()));
             if !names.is_empty() {
                 page += &format!("- **{label}**: {names}\n");
             }

@@ -108,11 +108,8 @@ fn read_control(call: &mut Call<'_>, id: FileId, header: &Msghdr) -> Result<Vec<
             (SOL_SOCKET, libc::SCM_RIGHTS, Object::Unix(_)) => {
                 ensure(passed.len() + data.len() / 4 <= MAX_PASSED, EINVAL)?;
                 for fd in data.chunks_exact(4).map(Fd::from_bytes) {
-                    let real = call
-                        .simulated(fd)
-                        .is_none()
-                        .then(|| call.duplicate(fd).map_err(|_| EBADF))
-                        .transpose()?;
+                    let is_real = call.simulated(fd).is_none();
+                    let real = if is_real { Some(call.duplicate(fd).map_err(|_| EBADF)?) } else { None };
                     passed.push(Passed { file: call.kernel.lookup(call.pid, fd), real });
                 }
             }
@@ -172,11 +169,8 @@ pub(super) fn recvmsg(call: &mut Call<'_>, fd: Fd, at: Ptr<Msghdr>, flags: i32) 
         Received::Done { count, is_cut, incoming, passed } => (count, is_cut, incoming, passed),
         Received::Blocked(reply) => return Ok(reply),
     };
-    let mut control = Control {
-        bytes: Vec::new(),
-        room: if header.control == 0 { 0 } else { header.control_length },
-        is_cut: false,
-    };
+    let room = if header.control == 0 { 0 } else { header.control_length };
+    let mut control = Control { bytes: Vec::new(), room, is_cut: false };
     describe(call, id, &incoming, &mut control);
     let room = control.room.saturating_sub(control.bytes.len() + CONTROL_HEADER) / 4;
     let fds: Vec<Fd> =
@@ -184,11 +178,8 @@ pub(super) fn recvmsg(call: &mut Call<'_>, fd: Fd, at: Ptr<Msghdr>, flags: i32) 
     control.is_cut |= fds.len() < passed.len();
     call.kernel.release_passed(passed);
     if !fds.is_empty() {
-        control.push(
-            SOL_SOCKET,
-            libc::SCM_RIGHTS,
-            &fds.iter().flat_map(|fd| fd.to_ne_bytes()).collect::<Vec<u8>>(),
-        );
+        let rights: Vec<u8> = fds.iter().flat_map(|fd| fd.to_ne_bytes()).collect();
+        control.push(SOL_SOCKET, libc::SCM_RIGHTS, &rights);
     }
     Ptr::new(header.control).write_many(call, &control.bytes)?;
     if let Some(to) = Ptr::new(header.name).given() {
@@ -231,19 +222,13 @@ fn describe(call: &mut Call<'_>, id: FileId, incoming: &Incoming, control: &mut 
     let (Some(to), Some(options)) = (incoming.to, call.kernel.options(id)) else { return };
     let interface: i32 = if to.is_loopback() { 1 } else { 2 };
     if options.is_on((IPPROTO_IPV6, libc::IPV6_RECVPKTINFO)) {
-        control.push(
-            IPPROTO_IPV6,
-            libc::IPV6_PKTINFO,
-            &bytes![address::to_v6(to).to_bits().to_be(), interface],
-        );
+        let info = bytes![address::to_v6(to).to_bits().to_be(), interface];
+        control.push(IPPROTO_IPV6, libc::IPV6_PKTINFO, &info);
     }
     if let (IpAddr::V4(to), true) = (to, options.is_on((IPPROTO_IP, libc::IP_PKTINFO))) {
         let local = if to.is_loopback() { to } else { own };
-        control.push(
-            IPPROTO_IP,
-            libc::IP_PKTINFO,
-            &bytes![interface, local.to_bits().to_be(), to.to_bits().to_be()],
-        );
+        let info = bytes![interface, local.to_bits().to_be(), to.to_bits().to_be()];
+        control.push(IPPROTO_IP, libc::IP_PKTINFO, &info);
     }
 }
 

@@ -2,7 +2,7 @@
 
 use super::args::PathPtr;
 use super::path::{Found, Real};
-use super::{Call, Reply, names, procfs};
+use super::{Call, Reply, names, procfs, storage};
 use crate::disk::{Entry, Times, reader_of};
 use crate::errno::{EACCES, ENOENT, ENOTDIR, ENXIO, ERESTARTSYS, Result, ensure};
 use crate::kernel::file::DiskFile;
@@ -10,7 +10,7 @@ use crate::kernel::output::{Channel, Stream};
 use crate::kernel::pipe::PipeId;
 use crate::kernel::process::Wait;
 use crate::kernel::{Fd, FileId, Object};
-use crate::sys::fs::{path_of, stat};
+use crate::sys::fs::path_of;
 use libc::{
     O_ACCMODE, O_CLOEXEC, O_CREAT, O_EXCL, O_NONBLOCK, O_RDONLY, O_TMPFILE, O_TRUNC, O_WRONLY, R_OK, W_OK,
 };
@@ -96,11 +96,7 @@ fn open_file(call: &mut Call<'_>, from: Fd, pointer: PathPtr, flags: i32, mode: 
             Ok(fd.into())
         }
         (libc::S_IFREG, _) if is_own && writes => {
-            let fd = if flags & O_TRUNC != 0 {
-                super::storage::resize(call, &real, 0, open)?
-            } else {
-                open(call)?
-            };
+            let fd = if flags & O_TRUNC != 0 { storage::resize(call, &real, 0, open)? } else { open(call)? };
             let entry = call.entry(from, &path);
             track(call, fd, entry.as_ref(), flags).map(|_| fd.into())
         }
@@ -154,8 +150,7 @@ fn create(
 fn track(call: &mut Call<'_>, fd: Fd, entry: Option<&Entry>, flags: i32) -> Result<crate::disk::Ino> {
     let file = Real::new(call.duplicate(fd)?)?;
     let ino = call.kernel.disk.ino(&file.stat);
-    let entry = entry
-        .and_then(|entry| Some((call.kernel.disk.ino(&stat(&entry.directory).ok()?), entry.name.clone())));
+    let entry = entry.and_then(|entry| call.kernel.disk.identify(entry));
     call.kernel.report_file(ino, entry.as_ref(), libc::IN_OPEN);
     if flags & O_ACCMODE != O_RDONLY {
         let (reader, reported_syncs) = (reader_of(&file.file)?.into(), call.kernel.disk.reported_syncs(ino));

@@ -115,10 +115,8 @@ impl Call<'_> {
 
         let directory = stat(&entry.directory)?;
         let is_sticky = directory.st_mode & libc::S_ISVTX != 0;
-        ensure(
-            !is_sticky || self.owns(&file) || self.owns(&directory) || self.is_common(&entry.directory),
-            EPERM,
-        )
+        let may_remove = !is_sticky || self.owns(&file) || self.owns(&directory);
+        ensure(may_remove || self.is_common(&entry.directory), EPERM)
     }
 
     pub(super) fn check_rename(&mut self, old: &Entry, new: &Entry) -> Result<()> {

@@ -30,10 +30,8 @@ fn ready(call: &mut Call<'_>, fd: Fd, files: &mut Vec<FileId>) -> Result<i32> {
 }
 
 fn poll_for(call: &mut Call<'_>, at: Ptr<pollfd>, count: u32, timeout: Option<u64>) -> Result<Reply> {
-    ensure(
-        u64::from(count) <= call.kernel.process(call.pid).limits[libc::RLIMIT_NOFILE as usize][0],
-        EINVAL,
-    )?;
+    let [max_fds, _] = call.kernel.process(call.pid).limits[libc::RLIMIT_NOFILE as usize];
+    ensure(u64::from(count) <= max_fds, EINVAL)?;
     let (mut entries, mut files) = (at.read_many(call, count as usize)?, Vec::new());
     for entry in &mut entries {
         entry.revents = match entry.fd {
@@ -86,9 +84,8 @@ pub(super) fn ppoll(
 fn select_for(call: &mut Call<'_>, end: i32, sets: [Ptr<u64>; 3], timeout: Option<u64>) -> Result<Reply> {
     let end = usize::try_from(end).map_err(|_| EINVAL)?.min(1 << 16);
     let (mut files, mut found, mut count) = (Vec::new(), Vec::new(), 0);
-    for (set, wanted) in
-        sets.into_iter().zip([EPOLLIN | EPOLLHUP | EPOLLERR, EPOLLOUT | EPOLLERR, libc::EPOLLPRI])
-    {
+    let events = [EPOLLIN | EPOLLHUP | EPOLLERR, EPOLLOUT | EPOLLERR, libc::EPOLLPRI];
+    for (set, wanted) in sets.into_iter().zip(events) {
         let Some(set) = set.given() else { continue };
         let asked = set.read_many(call, end.div_ceil(64))?;
         let mut words = vec![0; asked.len()];
@@ -116,13 +113,8 @@ pub(super) fn select(
 ) -> Result<Reply> {
     // Unlike other calls, this one takes more than a second of microseconds.
     if let Some(time) = timeout.read_if_given(call)?.filter(|time| time.tv_usec >= 1_000_000) {
-        timeout.write(
-            call,
-            &libc::timeval {
-                tv_sec: time.tv_sec.saturating_add(time.tv_usec / 1_000_000),
-                tv_usec: time.tv_usec % 1_000_000,
-            },
-        )?;
+        let tv_sec = time.tv_sec.saturating_add(time.tv_usec / 1_000_000);
+        timeout.write(call, &libc::timeval { tv_sec, tv_usec: time.tv_usec % 1_000_000 })?;
     }
     with_timeout(call, timeout, |call, timeout| select_for(call, end, [read, write, except], timeout))
 }

@@ -55,11 +55,8 @@ pub(super) fn clone(call: &mut Call<'_>) -> Result<Reply> {
 }
 
 pub(super) fn exit(call: &mut Call<'_>, _status: i32) -> Result<Reply> {
-    Ok(if call.tid == call.pid && call.kernel.threads_of(call.pid).len() > 1 {
-        Reply::Exit
-    } else {
-        Reply::Native
-    })
+    let leaves_threads = call.tid == call.pid && call.kernel.threads_of(call.pid).len() > 1;
+    Ok(if leaves_threads { Reply::Exit } else { Reply::Native })
 }
 
 /// This stops only so that a process ends at a time that the tracer has chosen.
@@ -70,12 +67,8 @@ pub(super) fn exit_group(call: &mut Call<'_>, _status: i32) -> Result<Reply> {
 
 /// Returns a child that has stopped or continued, with its `CLD_*` code and signal. The real kernel does not know of those.
 fn job_change(call: &mut Call<'_>, child: Option<Pid>, options: i32) -> Option<(Pid, i32, i32)> {
-    let parent = call.pid;
-    let mut children = call
-        .kernel
-        .processes
-        .iter_mut()
-        .filter(|(pid, process)| process.parent == parent && child.is_none_or(|child| child == **pid));
+    let children = call.kernel.processes.iter_mut().filter(|(_, process)| process.parent == call.pid);
+    let mut children = children.filter(|(pid, _)| child.is_none_or(|child| child == **pid));
     children.find_map(|(pid, process)| {
         let (code, signal) = process.unreported.filter(|(code, _)| {
             options & if *code == libc::CLD_STOPPED { WSTOPPED } else { WCONTINUED } != 0
@@ -96,10 +89,8 @@ pub(super) fn wait4(
     if child == 0
         && let Some((pid, code, signal)) = job_change(call, Some(pid).filter(|pid| *pid > 0), options)
     {
-        status.write_if_given(
-            call,
-            &if code == libc::CLD_STOPPED { libc::W_STOPCODE(signal) } else { 0xffff },
-        )?;
+        let change = if code == libc::CLD_STOPPED { libc::W_STOPCODE(signal) } else { 0xffff };
+        status.write_if_given(call, &change)?;
         child = pid;
     }
     match child {
@@ -133,11 +124,8 @@ pub(super) fn waitid(
             (libc::SIGCHLD, code, pid, USER, signal as u64);
     }
     if info.pid == 0 && options & WNOHANG == 0 {
-        return if pidfd.is_none_or(|pidfd| call.is_blocking(pidfd)) {
-            call.block(Wait::Child, ERESTARTSYS)
-        } else {
-            Err(EAGAIN)
-        };
+        ensure(pidfd.is_none_or(|pidfd| call.is_blocking(pidfd)), EAGAIN)?;
+        return call.block(Wait::Child, ERESTARTSYS);
     }
     usage.write_if_given(call, &libc::rusage::zeroed())?;
     to.write_if_given(call, &info).map(Reply::from)

@@ -3,6 +3,7 @@
 use super::system::{RELEASE, RESIDENT, VERSION, VIRTUAL};
 use super::time::TICK;
 use super::{Call, Reply, address, stat};
+use crate::arch::layout::Pod;
 use crate::disk::Mounts;
 use crate::errno::{ENOENT, Result};
 use crate::kernel::Tid;
@@ -73,10 +74,8 @@ pub(super) fn open(call: &mut Call<'_>, name: &str, file: &File, flags: i32) -> 
         (None, name) => machine(call, name),
     };
     let Some(text) = text else {
-        call.kernel.note(Note::Unrepeatable(format!(
-            "reads /proc/{}{name}",
-            if tid.is_some() { "PID/" } else { "" }
-        )));
+        let directory = if tid.is_some() { "PID/" } else { "" };
+        call.kernel.note(Note::Unrepeatable(format!("reads /proc/{directory}{name}")));
         return Ok(Reply::Native);
     };
     open_text(call, &text, flags)
@@ -98,14 +97,8 @@ pub(super) fn open_text(call: &mut Call<'_>, text: &str, flags: i32) -> Result<R
 
 fn uuid(bytes: &[u8]) -> String {
     let digits: String = bytes.iter().map(|byte| format!("{byte:02x}")).collect();
-    format!(
-        "{}-{}-4{}-8{}-{}\n",
-        &digits[..8],
-        &digits[8..12],
-        &digits[13..16],
-        &digits[17..20],
-        &digits[20..]
-    )
+    let [a, b, c, d, e] = [0..8, 8..12, 13..16, 17..20, 20..digits.len()].map(|group| &digits[group]);
+    format!("{a}-{b}-4{c}-8{d}-{e}\n")
 }
 
 fn machine(call: &mut Call<'_>, name: &str) -> Option<String> {
@@ -118,21 +111,15 @@ fn machine(call: &mut Call<'_>, name: &str) -> Option<String> {
                 ("MemAvailable", memory / 4 * 3),
                 ("Hugepagesize", 2_048),
             ];
-            let unused = ["Buffers", "Cached", "Active", "Inactive", "Shmem", "SwapTotal", "SwapFree"]
-                .map(|name| (name, 0));
-            sizes
-                .iter()
-                .chain(&unused)
-                .map(|(name, size)| format!("{:<16}{size:>8} kB\n", format!("{name}:")))
-                .collect()
+            let unused = ["Buffers", "Cached", "Active", "Inactive", "Shmem", "SwapTotal", "SwapFree"];
+            let rows = sizes.into_iter().chain(unused.map(|name| (name, 0)));
+            rows.map(|(name, size)| format!("{:<16}{size:>8} kB\n", format!("{name}:"))).collect()
         }
         "stat" => {
             let times = format!("100 0 100 {} 0 0 0 0 0 0", 1_000 + kernel.now / TICK);
             let each: String = (0..kernel.cpus()).map(|cpu| format!("cpu{cpu} {times}\n")).collect();
-            format!(
-                "cpu  {times}\n{each}intr 0\nctxt 0\nbtime {}\nprocesses 1\n",
-                kernel.wall_offset / SECOND
-            )
+            let boot_time = kernel.wall_offset / SECOND;
+            format!("cpu  {times}\n{each}intr 0\nctxt 0\nbtime {boot_time}\nprocesses 1\n")
         }
         "cpuinfo" => {
             let of_cpu = |cpu| crate::arch::CPUINFO.replacen(": 0", &format!(": {cpu}"), 1);
@@ -194,13 +181,8 @@ fn process(call: &Call<'_>, tid: Tid, name: &str) -> Option<String> {
             let rows = names.iter().zip(limits).map(|(name, [soft, hard])| {
                 format!("Max {name:<21} {:<20} {:<20}\n", text(soft), text(hard))
             });
-            format!(
-                "{:<25} {:<20} {:<20} Units\n{}",
-                "Limit",
-                "Soft Limit",
-                "Hard Limit",
-                rows.collect::<String>()
-            )
+            let header = format!("{:<25} {:<20} {:<20} Units\n", "Limit", "Soft Limit", "Hard Limit");
+            header + &rows.collect::<String>()
         }
         _ => return None,
     })
@@ -225,12 +207,8 @@ fn mount_lines(mounts: &Mounts) -> impl Iterator<Item = [String; 2]> {
 }
 
 fn state(call: &Call<'_>, tid: Tid) -> &'static str {
-    match call
-        .kernel
-        .threads
-        .get(&tid)
-        .map(|thread| (&thread.wait, call.kernel.processes[&thread.pid].stopped_by))
-    {
+    let thread = call.kernel.threads.get(&tid);
+    match thread.map(|thread| (&thread.wait, call.kernel.processes[&thread.pid].stopped_by)) {
         None | Some((Some(Wait::Exited), _)) => "Z (zombie)",
         Some((_, Some(_))) => "T (stopped)",
         Some((None, _)) => "R (running)",
@@ -278,10 +256,8 @@ fn process_status(call: &Call<'_>, tid: Tid, real: &str) -> String {
 /// Removes the device and the inode from a line of `maps`.
 fn anonymous_mapping(line: &str) -> String {
     let fields: Vec<&str> = line.splitn(6, ' ').collect();
-    let (file, path) = (
-        if fields[4] == "0" { "00:00 0" } else { "08:02 1" },
-        fields.get(5).map_or("", |path| path.trim_start()),
-    );
+    let file = if fields[4] == "0" { "00:00 0" } else { "08:02 1" };
+    let path = fields.get(5).map_or("", |path| path.trim_start());
     format!("{} {file} {path}\n", fields[..3].join(" "))
 }
 
@@ -317,13 +293,11 @@ fn sockets(call: &Call<'_>, is_tcp: bool, is_v6: bool) -> String {
             Some(IpAddr::V4(ip)) if !is_v6 => ip.octets().into(),
             Some(ip) => address::to_v6(ip).octets().into(),
         };
-        let words = octets
-            .chunks(4)
-            .map(|word| format!("{:08X}", <u32 as crate::arch::layout::Pod>::from_bytes(word)));
+        let words = octets.chunks(4).map(|word| format!("{:08X}", u32::from_bytes(word)));
         format!("{}:{:04X}", words.collect::<String>(), address.map_or(0, |address| address.port()))
     };
     let rows = call.kernel.net.rows(is_tcp, is_v6).enumerate().map(|(index, row)| {
-        let inode = call.kernel.file_of_socket(row.id).map_or(0, |file| stat::identify(call, file).1);
+        let inode = call.kernel.socket_files.get(&row.id).map_or(0, |file| stat::identify(call, *file).1);
         let (local, remote, state) = (text(Some(row.local)), text(row.remote), row.state);
         format!("{index:4}: {local} {remote} {state:02X} 00000000:00000000 00:00000000 00000000 {USER:5}        0 {inode} 1 0000000000000000 100 0 0 10 0\n")
     });

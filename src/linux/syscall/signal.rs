@@ -46,18 +46,14 @@ fn send(call: &mut Call<'_>, target: Option<Pid>, signal: i32) -> Result<i64> {
     Ok(result)
 }
 
-/// Also `rt_sigqueueinfo`.
-pub(super) fn kill(call: &mut Call<'_>, pid: Pid, signal: i32) -> Result<i64> {
-    tkill(call, pid, signal)
-}
-
-pub(super) fn tkill(call: &mut Call<'_>, tid: Tid, signal: i32) -> Result<i64> {
+/// Also `tkill` and `rt_sigqueueinfo`.
+pub(super) fn kill(call: &mut Call<'_>, tid: Tid, signal: i32) -> Result<i64> {
     send(call, call.kernel.threads.get(&tid).map(|thread| thread.pid), signal)
 }
 
 /// Also `rt_tgsigqueueinfo`.
 pub(super) fn tgkill(call: &mut Call<'_>, _pid: Pid, tid: Tid, signal: i32) -> Result<i64> {
-    tkill(call, tid, signal)
+    kill(call, tid, signal)
 }
 
 pub(super) fn pidfd_send_signal(call: &mut Call<'_>, _fd: Fd, signal: i32) -> Result<i64> {
@@ -138,27 +134,12 @@ pub(super) fn read_signalfd(call: &mut Call<'_>, id: FileId, buffers: &Buffers) 
     refresh_signalfd(call, id);
     let Object::SignalFd { mask, .. } = *call.kernel.object(id) else { return Err(EINVAL) };
     while call.progress.moved + RECORD <= buffers.length() {
-        let Ok(info) = dequeue(call, mask) else { break };
-        let (pid, timer) = if info.code == libc::SI_TIMER { (0, info.pid) } else { (info.pid, 0) };
-        let (status, value) = if info.signal == libc::SIGCHLD && info.code > 0 {
-            (info.value as u32, 0)
-        } else {
-            (0, info.value)
-        };
-        let record = bytes![
-            info.signal,
-            info.errno,
-            info.code,
-            pid,
-            info.uid,
-            0_u32,
-            timer,
-            0_u32,
-            0_u64,
-            status,
-            value as u32,
-            value
-        ];
+        let Ok(Siginfo { signal, errno, code, pid, uid, value, .. }) = dequeue(call, mask) else { break };
+        let (pid, timer) = if code == libc::SI_TIMER { (0, pid) } else { (pid, 0) };
+        let (status, value) =
+            if signal == libc::SIGCHLD && code > 0 { (value as u32, 0) } else { (0, value) };
+        let record =
+            bytes![signal, errno, code, pid, uid, 0_u32, timer, 0_u32, 0_u64, status, value as u32, value];
         call.progress.moved +=
             buffers.scatter(call, call.progress.moved, &<[u8; RECORD]>::from_bytes(&record))?;
     }

@@ -2,6 +2,7 @@
 
 use super::args::Ptr;
 use super::{Call, Reply, address, fd, names};
+use crate::Note;
 use crate::errno::{
     EADDRINUSE, EAFNOSUPPORT, EAGAIN, EALREADY, EEXIST, EINPROGRESS, EINVAL, ENOTCONN, ENOTSOCK, EOPNOTSUPP,
     EPERM, EPROTONOSUPPORT, ERESTARTSYS, ESOCKTNOSUPPORT, Result, ensure,
@@ -11,8 +12,10 @@ use crate::kernel::io::Address;
 use crate::kernel::process::Wait;
 use crate::kernel::unix::{Key, Unix};
 use crate::kernel::{Fd, FileId, Object};
+use crate::net::SocketId;
 use libc::{AF_INET, AF_INET6, AF_UNIX, SOCK_CLOEXEC, SOCK_DGRAM, SOCK_NONBLOCK, SOCK_RAW, SOCK_STREAM};
 use std::ffi::OsStr;
+use std::net::SocketAddr;
 use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
 
@@ -60,10 +63,8 @@ pub(super) fn socket(call: &mut Call<'_>, family: i32, kind: i32, protocol: i32)
         (AF_INET | AF_INET6, ..) => ESOCKTNOSUPPORT,
         _ => EAFNOSUPPORT,
     };
-    Err(call.unsupported(
-        format_args!("sockets of family {family}, type {}, protocol {protocol}", kind & TYPE),
-        error,
-    ))
+    let what = format!("sockets of family {family}, type {}, protocol {protocol}", kind & TYPE);
+    Err(call.unsupported(what, error))
 }
 
 pub(super) fn socketpair(
@@ -165,16 +166,14 @@ pub(super) fn accept4(
         }
         _ => Err(EOPNOTSUPP),
     };
-    match accepted {
-        Err(EAGAIN) => call.wait_for(id, false),
-        accepted => {
-            let (new, peer) = accepted?;
-            address
-                .given()
-                .map_or(Ok(()), |to| address::write(call, &address::encode(call, id, &peer), to, length))?;
-            Ok(new.into())
-        }
+    let (new, peer) = match accepted {
+        Err(EAGAIN) => return call.wait_for(id, false),
+        accepted => accepted?,
+    };
+    if let Some(to) = address.given() {
+        address::write(call, &address::encode(call, id, &peer), to, length)?;
     }
+    Ok(new.into())
 }
 
 pub(super) fn connect(call: &mut Call<'_>, fd: Fd, address: Ptr<u8>, length: u32) -> Result<Reply> {
@@ -210,15 +209,9 @@ pub(super) fn connect(call: &mut Call<'_>, fd: Fd, address: Ptr<u8>, length: u32
     result.map(Reply::from)
 }
 
-fn connect_tcp(
-    call: &mut Call<'_>,
-    id: FileId,
-    socket: crate::net::SocketId,
-    to: std::net::SocketAddr,
-) -> Result<Reply> {
+fn connect_tcp(call: &mut Call<'_>, id: FileId, socket: SocketId, to: SocketAddr) -> Result<Reply> {
     if to.is_ipv6() && !to.ip().is_loopback() && !to.ip().is_unspecified() {
-        call.kernel
-            .note(crate::Note::Unsupported(format!("the address {}: IPv6 has only loopback", to.ip())));
+        call.kernel.note(Note::Unsupported(format!("the address {}: IPv6 has only loopback", to.ip())));
     }
 
     let mut result = call.kernel.net.connect_tcp(socket, to);

@@ -11,6 +11,8 @@ use libc::{IPPROTO_IP, IPPROTO_IPV6, IPPROTO_TCP, SOL_SOCKET};
 use std::net::IpAddr;
 
 const CONGESTION: &[u8] = b"cubic";
+const READ_ONLY: [i32; 5] =
+    [libc::SO_TYPE, libc::SO_ERROR, libc::SO_DOMAIN, libc::SO_PROTOCOL, libc::SO_ACCEPTCONN];
 
 /// Returns the family, the type and the protocol of a socket.
 fn kind(call: &Call<'_>, id: FileId) -> (i32, i32, i32) {
@@ -80,24 +82,17 @@ pub(super) fn setsockopt(
             let timeout =
                 time.nanoseconds().map_or(Some(0), |timeout| Some(timeout).filter(|timeout| *timeout > 0));
             let options = options(call, id);
-            *(if name == libc::SO_RCVTIMEO {
-                &mut options.receive_timeout
-            } else {
-                &mut options.send_timeout
-            }) = timeout;
+            match name {
+                libc::SO_RCVTIMEO => options.receive_timeout = timeout,
+                _ => options.send_timeout = timeout,
+            }
         }
         ((SOL_SOCKET, libc::SO_LINGER), _) => {
             let [is_on, seconds] = at_least(8).map(|()| <[i32; 2]>::from_bytes(&bytes))?;
             let linger = &mut options(call, id).linger;
             *linger = (is_on != 0, if is_on != 0 { seconds } else { linger.1 });
         }
-        (
-            (
-                SOL_SOCKET,
-                libc::SO_TYPE | libc::SO_ERROR | libc::SO_DOMAIN | libc::SO_PROTOCOL | libc::SO_ACCEPTCONN,
-            ),
-            _,
-        ) => return Err(ENOPROTOOPT),
+        ((SOL_SOCKET, _), _) if READ_ONLY.contains(&name) => return Err(ENOPROTOOPT),
         ((IPPROTO_IP, libc::IP_ADD_MEMBERSHIP | libc::IP_DROP_MEMBERSHIP), Some(socket)) => {
             let group = at_least(8).map(|()| IpAddr::from(<[u8; 4]>::from_bytes(&bytes)))?;
             call.kernel.net.set_membership(socket, group, name == libc::IP_ADD_MEMBERSHIP)?;
@@ -168,11 +163,11 @@ pub(super) fn getsockopt(
         }
         ((SOL_SOCKET, libc::SO_ERROR | libc::SO_ACCEPTCONN), _) => bytes![0_i32],
         ((SOL_SOCKET, libc::SO_PEERCRED), Object::Unix(socket))
-            if socket.peer.as_ref().is_some_and(|peer| peer.pid != 0) =>
+            if let Some(peer) = &socket.peer
+                && peer.pid != 0 =>
         {
-            let pid = socket.peer.as_ref().map_or(0, |peer| peer.pid);
-            let [uid, gid] = call.kernel.ids_of(pid);
-            bytes![pid, uid, gid]
+            let [uid, gid] = call.kernel.ids_of(peer.pid);
+            bytes![peer.pid, uid, gid]
         }
         ((SOL_SOCKET, libc::SO_PEERCRED), _) => bytes![0_i32, -1_i32, -1_i32],
         // Source routes, which servers check for.

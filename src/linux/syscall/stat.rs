@@ -93,10 +93,8 @@ fn describe(call: &mut Call<'_>, found: &Found) -> libc::stat {
 }
 
 fn describe_at(call: &mut Call<'_>, from: Fd, path: PathPtr, flags: i32) -> Result<libc::stat> {
-    call.check_flags(
-        flags,
-        AT_SYMLINK_NOFOLLOW | AT_EMPTY_PATH | libc::AT_NO_AUTOMOUNT | libc::AT_STATX_SYNC_TYPE,
-    )?;
+    let known = AT_SYMLINK_NOFOLLOW | AT_EMPTY_PATH | libc::AT_NO_AUTOMOUNT | libc::AT_STATX_SYNC_TYPE;
+    call.check_flags(flags, known)?;
     let found = call.find(from, &path.read(call)?, flags)?;
     Ok(describe(call, &found))
 }

@@ -274,12 +274,8 @@ pub(super) fn fallocate(call: &mut Call<'_>, fd: Fd, mode: i32, offset: i64, len
             let (reader, ino, mut at) = (reader_of(&file.file)?, call.kernel.disk.ino(&file.stat), start);
             while let Some(data) = crate::sys::fs::next_data(&reader, at).filter(|data| data.start < end) {
                 at = data.end;
-                call.kernel.disk.before_write(
-                    (ino, &reader),
-                    size,
-                    data.start..data.end.min(end),
-                    call.kernel.wall_clock(),
-                )?;
+                let range = data.start..data.end.min(end);
+                call.kernel.disk.before_write((ino, &reader), size, range, call.kernel.wall_clock())?;
             }
             call.native().map(Reply::from)
         }

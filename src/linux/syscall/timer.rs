@@ -22,11 +22,8 @@ fn read<T: Time>(call: &mut Call<'_>, setting: Setting<T>, absolute: Option<Cloc
         Some(_) => time.into(),
         None => call.kernel.now.saturating_add(time).into(),
     };
-    Ok(Countdown {
-        deadline: (time != 0).then_some(deadline),
-        interval,
-        follows_wall_clock: absolute == Some(Clock::Wall),
-    })
+    let deadline = if time == 0 { None } else { Some(deadline) };
+    Ok(Countdown { deadline, interval, follows_wall_clock: absolute == Some(Clock::Wall) })
 }
 
 fn write<T: Time>(call: &Call<'_>, to: Setting<T>, countdown: Countdown) -> Result<()> {
@@ -39,13 +36,7 @@ fn absolute(flags: i32, is_wall_clock: bool) -> Option<Clock> {
 
 fn alarm_timer<'c>(call: &'c mut Call<'_>) -> &'c mut ProcessTimer {
     let signal = Some(Signal::new(libc::SIGALRM, call.pid));
-    let timer = ProcessTimer {
-        countdown: Countdown::default(),
-        is_wall_clock: false,
-        signal,
-        expirations: 0,
-        overrun: 0,
-    };
+    let timer = ProcessTimer { signal, ..ProcessTimer::default() };
     call.kernel.process(call.pid).timers.entry(TimerId::Alarm).or_insert(timer)
 }
 
@@ -94,16 +85,15 @@ pub(super) fn timer_create(
     let default = Sigevent { value: id as u64, signal: libc::SIGALRM, notify: libc::SIGEV_SIGNAL, tid: 0 };
     let event = event.read_if_given(call)?.unwrap_or(default);
     let tid = (event.notify == libc::SIGEV_THREAD_ID).then_some(event.tid);
-    let mut signal = (event.notify != libc::SIGEV_NONE).then_some(Signal {
-        number: event.signal,
-        pid: call.pid,
-        tid,
-        timer: Some((id, event.value)),
-    });
-    ensure(
-        matches!(event.notify, 0..=2 | 4) && signal.is_none_or(|signal| (1..=64).contains(&signal.number)),
-        EINVAL,
-    )?;
+    let mut signal = match event.notify {
+        libc::SIGEV_NONE => None,
+        libc::SIGEV_SIGNAL | libc::SIGEV_THREAD | libc::SIGEV_THREAD_ID
+            if (1..=64).contains(&event.signal) =>
+        {
+            Some(Signal { number: event.signal, pid: call.pid, tid, timer: Some((id, event.value)) })
+        }
+        _ => return Err(EINVAL),
+    };
     ensure(tid.is_none_or(|tid| call.kernel.threads_of(call.pid).contains(&tid)), EINVAL)?;
     if clock == Clock::Cpu {
         call.unsupported("timers on CPU time, which never expire", EINVAL);
@@ -112,16 +102,8 @@ pub(super) fn timer_create(
     to.write(call, &id)?;
     let process = call.kernel.process(call.pid);
     process.next_timer += 1;
-    process.timers.insert(
-        TimerId::Posix(id),
-        ProcessTimer {
-            countdown: Countdown::default(),
-            is_wall_clock: clock == Clock::Wall,
-            signal,
-            expirations: 0,
-            overrun: 0,
-        },
-    );
+    let timer = ProcessTimer { is_wall_clock: clock == Clock::Wall, signal, ..ProcessTimer::default() };
+    process.timers.insert(TimerId::Posix(id), timer);
     Ok(())
 }
 

@@ -107,9 +107,8 @@ fn goroutine(real: RealThread, g0: u64) -> Option<[u64; 2]> {
     // `runtime.m` begins with `g0`. The offset of its current goroutine varies.
     let mut fields = [0_u64; 40];
     real.read(m, &mut fields).ok().filter(|()| fields[0] == g0)?;
-    fields.into_iter().filter(|g| *g != g0).filter_map(read).find_map(
-        |[low, high, .., thread, stack, instruction]| {
-            (thread == m && (low..high).contains(&stack)).then_some([stack, instruction])
-        },
-    )
+    let mut goroutines = fields.into_iter().filter(|g| *g != g0).filter_map(read);
+    let current =
+        goroutines.find(|&[low, high, .., thread, stack, _]| thread == m && (low..high).contains(&stack));
+    current.map(|[.., stack, instruction]| [stack, instruction])
 }

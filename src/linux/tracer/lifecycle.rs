@@ -34,10 +34,8 @@ impl Tracer {
         }
         kernel.add_thread(new_tid, pid);
         let mut fd = [0];
-        let request = CloneRequest::read(real, &real.registers()).ok();
-        if request
-            .and_then(|request| request.pidfd)
-            .is_some_and(|address| real.read(address, &mut fd).is_ok())
+        if let Ok(CloneRequest { pidfd: Some(address), .. }) = CloneRequest::read(real, &real.registers())
+            && real.read(address, &mut fd).is_ok()
         {
             let pidfd = kernel.create(Object::PidFd(pid), libc::O_RDWR);
             kernel.install(parent, fd[0], pidfd, true);
@@ -202,12 +200,8 @@ impl Tracer {
             let mut word = [*expected];
             real.read(*address, &mut word).is_ok() && word != [*expected]
         };
-        let woken = kernel
-            .threads
-            .iter()
-            .filter(|(tid, thread)| has_changed(**tid, &thread.wait))
-            .map(|(tid, _)| *tid);
-        for tid in woken.collect::<Vec<_>>() {
+        let woken = kernel.threads.iter().filter(|(tid, thread)| has_changed(**tid, &thread.wait));
+        for tid in woken.map(|(tid, _)| *tid).collect::<Vec<_>>() {
             kernel.thread(tid).is_woken = true;
             kernel.wake(tid);
         }
@@ -230,20 +224,12 @@ impl Tracer {
 
     pub(super) fn kill_all(&mut self, kernel: &mut Kernel) {
         self.tracees.kill_all();
-        kernel
-            .threads
-            .keys()
-            .copied()
-            .collect::<Vec<_>>()
-            .into_iter()
-            .for_each(|tid| self.forget(kernel, tid));
-        kernel
-            .processes
-            .keys()
-            .copied()
-            .collect::<Vec<_>>()
-            .into_iter()
-            .for_each(|pid| kernel.exit(pid, 128 + libc::SIGKILL));
+        for tid in kernel.threads.keys().copied().collect::<Vec<_>>() {
+            self.forget(kernel, tid);
+        }
+        for pid in kernel.processes.keys().copied().collect::<Vec<_>>() {
+            kernel.exit(pid, 128 + libc::SIGKILL);
+        }
         kernel.signals.clear();
         self.update_watch(kernel);
     }

@@ -82,12 +82,9 @@ impl TracerThread {
                 }
             }
         })?;
-        let mut tracer = TracerThread {
-            requests: Some(requests),
-            replies: Mutex::new(replies),
-            thread: Some(thread),
-            _processor: processor,
-        };
+        let replies = Mutex::new(replies);
+        let mut tracer =
+            TracerThread { requests: Some(requests), replies, thread: Some(thread), _processor: processor };
         let kernel = start.recv().map_err(|_| tracer.failure())??;
         Ok((tracer, kernel))
     }
@@ -111,10 +108,8 @@ impl TracerThread {
         let message = panic.as_ref().and_then(|panic| {
             panic.downcast_ref::<String>().map(String::as_str).or(panic.downcast_ref::<&str>().copied())
         });
-        io::Error::other(format!(
-            "the simulated kernel has a bug: {}",
-            message.unwrap_or("its thread has ended")
-        ))
+        let message = message.unwrap_or("its thread has ended");
+        io::Error::other(format!("the simulated kernel has a bug: {message}"))
     }
 }
 

@@ -1,11 +1,11 @@
 //! Requests from outside of the node: further processes, signals, and listings.
 
 use super::Tracer;
-use crate::kernel::{INIT, Kernel, Pid, Request};
+use crate::kernel::{INIT, Kernel, Pid};
 use crate::sys::field;
 use crate::sys::fs::{open_path, path_of, stat};
 use crate::sys::start::Start;
-use crate::syscall;
+use crate::{Event, syscall};
 use std::ffi::{CString, OsStr};
 use std::io::{self, ErrorKind};
 use std::os::unix::ffi::OsStrExt;
@@ -15,9 +15,8 @@ impl Tracer {
     /// Carries out the request of this turn. `first` describes the first process.
     pub(super) fn serve(&mut self, kernel: &mut Kernel, first: &Start) {
         match kernel.request.take() {
-            None => {}
-            Some(Request::List(path)) => {
-                let path = Path::new(OsStr::from_bytes(first.directory.as_bytes())).join(path);
+            Some(Event::List(path)) => {
+                let path = first.paths()[0].join(path);
                 kernel.disk.load_path(&path);
                 let below = |name: String| {
                     kernel.disk.load_path(&path.join(&name));
@@ -29,10 +28,10 @@ impl Tracer {
                 let listed = self.entries(&path).into_iter().flat_map(below).collect();
                 kernel.turn.listed = Some(listed);
             }
-            Some(Request::Spawn { id, .. }) if kernel.processes.is_empty() => {
+            Some(Event::Spawn { id, .. }) if kernel.processes.is_empty() => {
                 kernel.fail_to_spawn(id, "netsplit: the node's program has ended", 126)
             }
-            Some(Request::Spawn { id, command, environment }) => {
+            Some(Event::Spawn { id, command, environment }) => {
                 let start = self.describe(kernel, first, &command, &environment);
                 if let Err(error) = start.and_then(|start| self.spawn(kernel, id, &start)) {
                     let name = command.first().map_or("", String::as_str);
@@ -40,7 +39,7 @@ impl Tracer {
                     kernel.fail_to_spawn(id, &format!("netsplit: {name}: {error}"), status);
                 }
             }
-            Some(Request::Signal { process, signal }) => {
+            Some(Event::Signal { process, signal }) => {
                 let is_meant =
                     |pid: Pid, origin| if process.is_some() { origin == process } else { pid == INIT };
                 let meant = kernel.processes.iter().filter(|(pid, process)| is_meant(**pid, process.origin));
@@ -52,6 +51,7 @@ impl Tracer {
                     self.reap_killed(kernel);
                 }
             }
+            _ => {}
         }
     }
 
@@ -68,25 +68,17 @@ impl Tracer {
         let added = added.iter().map(|(name, value)| CString::new(format!("{name}={value}")));
         let environment: Vec<CString> = kept.chain(added).collect::<Result<_, _>>()?;
         let name = command.first().ok_or_else(|| io::Error::other("the command is empty"))?;
-        let directory = Path::new(OsStr::from_bytes(first.directory.as_bytes()));
-        let program = match name.contains('/') {
-            true => name.into(),
-            false => {
-                let path = environment.iter().find_map(|variable| value_of(variable, "PATH"));
-                let mut files =
-                    std::env::split_paths(path.unwrap_or_default()).map(|at| directory.join(at).join(name));
-                files
-                    .find(|file| {
-                        kernel.disk.load_path(file);
-                        self.is_executable(file)
-                    })
-                    .ok_or_else(|| {
-                        io::Error::new(
-                            ErrorKind::NotFound,
-                            "there is no such program in the directories of PATH",
-                        )
-                    })?
-            }
+        let program = if name.contains('/') {
+            name.into()
+        } else {
+            let path = environment.iter().find_map(|variable| value_of(variable, "PATH")).unwrap_or_default();
+            let mut files = std::env::split_paths(path).map(|at| first.paths()[0].join(at).join(name));
+            let found = files.find(|file| {
+                kernel.disk.load_path(file);
+                self.is_executable(file)
+            });
+            let problem = "there is no such program in the directories of PATH";
+            found.ok_or_else(|| io::Error::new(ErrorKind::NotFound, problem))?
         };
         Ok(Start {
             directory: first.directory.clone(),

@@ -223,10 +223,9 @@ impl Tracer {
 
         if !call.progress.is_retry && (self.log.is_some() || self.lists_calls) {
             let text = format!("thread {tid}: {}", syscall::describe(&call));
-            let _ = self
-                .log
-                .as_mut()
-                .map(|log| writeln!(log, "{} {}", call.kernel.now, netsplit::internal::mask::masked(&text)));
+            if let Some(log) = &mut self.log {
+                let _ = writeln!(log, "{} {}", call.kernel.now, netsplit::internal::mask::masked(&text));
+            }
             call.kernel.turn.calls.extend(self.lists_calls.then_some(text));
         }
         let reply = syscall::dispatch(&mut call);
@@ -315,11 +314,8 @@ impl Tracer {
     fn nap(&mut self, kernel: &mut Kernel, tid: Tid) -> Next {
         let spins = self.spins.entry(tid).or_insert(0);
         *spins = (*spins + 1).min(32);
-        kernel.block(
-            tid,
-            Wait::Delay,
-            Some(kernel.now + ((READS_AGAIN * READ_TIME) << *spins).min(LONGEST_NAP)),
-        );
+        let duration = ((READS_AGAIN * READ_TIME) << *spins).min(LONGEST_NAP);
+        kernel.block(tid, Wait::Delay, Some(kernel.now + duration));
         Next::Leave
     }
 }

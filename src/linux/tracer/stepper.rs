@@ -47,12 +47,11 @@ impl<'t> Stepper<'t> {
         loop {
             self.restore_mask();
             self.real.resume(std::mem::take(&mut signal));
-            match self.wait() {
-                Some(status) => return Halt::Stopped(status),
-                None => match self.look_for_spin() {
-                    Ok(()) => {}
-                    Err(halt) => return halt,
-                },
+            if let Some(status) = self.wait() {
+                return Halt::Stopped(status);
+            }
+            if let Err(halt) = self.look_for_spin() {
+                return halt;
             }
         }
     }

@@ -109,8 +109,7 @@ impl Watch {
         self.cpu_time.store(leaders.iter().map(cpu_ticks).sum::<u64>() * TICK, Relaxed);
 
         let sum = |file: &str, fields: [&str; 2]| -> u64 {
-            let texts =
-                leaders.iter().flat_map(|leader| read_to_string(format!("/proc/{}/{file}", leader.0)));
+            let texts = leaders.iter().flat_map(|leader| read_to_string(leader.proc(file)));
             let kibibytes =
                 |text: &str, name| crate::sys::field(text, name)?.trim_end_matches(" kB").parse::<u64>().ok();
             texts.flat_map(|text| fields.map(|name| kibibytes(&text, name).unwrap_or(0) << 10)).sum()

@@ -131,10 +131,8 @@ impl Functions {
         let mut functions = vec![inner.clone().unwrap_or_else(unnamed)];
 
         for (address, callee) in mappings.return_addresses(real, stack..stack.saturating_add(STACK)) {
-            if inner
-                .as_ref()
-                .is_some_and(|name| name == "main" || name.contains("__rust_begin_short_backtrace"))
-            {
+            let is_outermost = |name: &str| name == "main" || name.contains("__rust_begin_short_backtrace");
+            if inner.as_deref().is_some_and(is_outermost) {
                 break;
             }
 

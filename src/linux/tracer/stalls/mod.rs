@@ -202,19 +202,16 @@ impl Stalls {
         }
 
         self.watched.retain(|(stalled, _, left)| *stalled != call.tid && *left > 0);
+        let number = call.site.registers.number();
         // The end of a thread says nothing about its work.
-        let is_minor = is_minor(call) || call.site.registers.number() == libc::SYS_exit;
+        let is_minor = is_minor(call) || number == libc::SYS_exit;
         let now = call.kernel.now;
         for (stalled, _, left) in self.watched.iter_mut().filter(|(_, end, _)| now <= *end) {
             *left -= 1;
-            let (position, text) = (self.functions.position(call.tid, call.real), syscall::describe(call));
-            call.kernel.turn.threads.push(ThreadEvent::Meanwhile {
-                stalled: *stalled,
-                position,
-                number: call.site.registers.number(),
-                call: text,
-                is_minor,
-            });
+            let position = self.functions.position(call.tid, call.real);
+            let text = syscall::describe(call);
+            let event = ThreadEvent::Meanwhile { stalled: *stalled, position, number, call: text, is_minor };
+            call.kernel.turn.threads.push(event);
         }
     }
 }

@@ -32,6 +32,7 @@ const MAX_VISITS: usize = 256;
 /// A syscall in its context: its address, and the depth of the stack, which is equal in the threads of a pool.
 pub(super) type Site = (u64, u64);
 
+#[derive(Default)]
 pub(super) struct Picker {
     random: Random,
     since: u64,
@@ -45,7 +46,7 @@ pub(super) struct Picker {
 }
 
 /// The preferences of a seed. They differ, since all kinds of stalls compete for the same budgets.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Default)]
 struct Style {
     /// The weights of stalls on entry to syscalls, and of those after them.
     at_entry: usize,
@@ -80,16 +81,7 @@ struct Budget {
 impl Picker {
     pub(super) fn new(seed: u64, now: u64) -> Picker {
         let mut random = Random::new(seed);
-        Picker {
-            style: Style::sample(&mut random),
-            random,
-            since: now,
-            sites: Map::new(),
-            threads: Map::new(),
-            last_thread: 0,
-            bonuses: 0,
-            stalled: 0,
-        }
+        Picker { style: Style::sample(&mut random), random, since: now, ..Picker::default() }
     }
 
     /// Returns whether a thread stalls on entry to a syscall. That costs no real time, so hot sites get more of these.
