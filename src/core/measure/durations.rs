@@ -181,10 +181,8 @@ impl Durations {
     pub(crate) fn mean(&self) -> Option<OverSeeds> {
         let count = self.mean.whole();
         let band = self.mean.mean_band(self.mean.value()? * unseen(count));
-        self.mean.estimate(
-            band.map(|[low, high]| [low, if count < BOUNDED_FROM { f64::INFINITY } else { high }]),
-            1.0,
-        )
+        let band = band.map(|[low, high]| [low, if count < BOUNDED_FROM { f64::INFINITY } else { high }]);
+        self.mean.estimate(band, 1.0)
     }
 }
 

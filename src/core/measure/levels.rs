@@ -7,7 +7,7 @@ use crate::observe::metrics::{Area, Gauge, Level, Metrics};
 use std::ops::Range;
 
 /// One gauge over some intervals.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub(super) struct Integral(Vec<(Range<Time>, Area)>);
 
 impl Integral {
@@ -30,7 +30,7 @@ impl Integral {
 }
 
 /// The sum of a gauge over all nodes.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub(super) struct Total {
     pub whole: Integral,
     pub windows: Integral,
@@ -40,6 +40,7 @@ pub(super) struct Total {
     pub rise: Option<Time>,
 }
 
+#[derive(Default)]
 pub(super) struct Levels {
     /// The time that is added so far.
     until: Time,
@@ -53,13 +54,7 @@ pub(super) struct Levels {
 
 impl Levels {
     pub(super) fn new(empty_total: Total, empty_anomaly: Integral) -> Levels {
-        Levels {
-            until: Time::ZERO,
-            empty_total,
-            empty_anomaly,
-            totals: Map::new(),
-            anomaly_gauges: Map::new(),
-        }
+        Levels { empty_total, empty_anomaly, ..Levels::default() }
     }
 
     /// Adds the time before `until`.
@@ -76,9 +71,8 @@ impl Levels {
             *rise = rise.or(above_zero.map(|(time, _)| *time));
         }
 
-        for (key, gauge) in
-            metrics.gauges.iter().filter(|((name, _), _)| metrics.anomaly_gauges.contains(name))
-        {
+        let anomalies = metrics.gauges.iter().filter(|((name, _), _)| metrics.anomaly_gauges.contains(name));
+        for (key, gauge) in anomalies {
             let (integral, is_queue) =
                 self.anomaly_gauges.entry(key).or_insert_with(|| (self.empty_anomaly.clone(), false));
             integral.add(gauge, &part);

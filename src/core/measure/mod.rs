@@ -7,7 +7,6 @@ mod durations;
 pub(crate) mod examples;
 pub(crate) mod fold;
 pub(crate) mod grouping;
-pub(crate) mod groups;
 mod levels;
 pub(crate) mod of_sweep;
 pub(crate) mod pool;

@@ -185,6 +185,7 @@ impl Pool {
         let unit = unit_of(&whole);
         let measures = whole.measures.clone();
         let outages = Ratio::of_run(whole.longest_outage, u64::from(measures.probes > 0));
+        let unfinished_time = u64::try_from(measures.unfinished_time.as_nanos()).unwrap_or(u64::MAX);
         let window_sums = |window: Counted| {
             let unit = unit_of(&window);
             Sums::of_run(window, unit, coarse)
@@ -198,10 +199,7 @@ impl Pool {
             recoveries: Durations::of_run(recovered, rounded),
             downtime: Ratio::of_run(downtime.as_nanos(), results.len() as u64),
             conflicts: Ratio::of_run(measures.conflicts, nanoseconds_of(measures.duration)),
-            unfinished: [
-                measures.unfinished,
-                u64::try_from(measures.unfinished_time.as_nanos()).unwrap_or(u64::MAX),
-            ],
+            unfinished: [measures.unfinished, unfinished_time],
             late_answers: [measures.late_answers.part, measures.late_answers.whole],
         }
     }
@@ -252,11 +250,8 @@ impl Pool {
     ) -> Vec<(u64, OverSeeds, u64)> {
         // The size in a single window is so noisy that the band would look like a signal.
         let sizes = self.windows.iter().map(|sums| sums.latencies.cluster_size());
-        let doubt = Doubt {
-            cluster_size: sizes.sum::<f64>() / self.windows.len() as f64,
-            random_faults,
-            miscount: 3.0,
-        };
+        let cluster_size = sizes.sum::<f64>() / self.windows.len() as f64;
+        let doubt = Doubt { cluster_size, random_faults, miscount: 3.0 };
         let window = |(index, sums): (u64, &Sums)| {
             Some((index, sums.value(measure, doubt)?, sums.ratio(measure)?.runs()))
         };
@@ -284,13 +279,11 @@ impl Pool {
             _ => {
                 let cluster_size = self.whole.latencies.cluster_size();
                 let doubt = Doubt { cluster_size, random_faults, miscount: self.cut_operations() };
-                let value = self.whole.value(measure, doubt)?;
-                let is_open = self.is_lower_bound() && measure.quantity() == "latency";
-                Some(if is_open {
-                    OverSeeds { band: Some((value.range().0, OverSeeds::OPEN)), ..value }
-                } else {
-                    value
-                })
+                let mut value = self.whole.value(measure, doubt)?;
+                if self.is_lower_bound() && measure.quantity() == "latency" {
+                    value.band = Some((value.range().0, OverSeeds::OPEN));
+                }
+                Some(value)
             }
         }
     }

@@ -1,13 +1,12 @@
 //! Everything that is added up over the runs of a setting to estimate its measures.
 
 use super::counts::OverSeeds;
-use super::groups::{Groups, SIDES};
 use super::pool::Pool;
 use super::ratio::Ratio;
 use super::trend::Trend;
 use crate::base::sorted::Map;
 use crate::base::time::{Duration, Time};
-use crate::measure::grouping::{Grouping, LATENCY, STAGES};
+use crate::measure::grouping::{Grouping, Groups, LATENCY, SIDES, STAGES};
 use crate::measure::quantity::Measure;
 use crate::observe::metrics::{Attempts, Metrics};
 
@@ -80,7 +79,6 @@ impl Pooled {
     /// Returns the sums of a run, without its groups and its trends.
     pub(crate) fn of_run(all: Pool, metrics: &Metrics) -> Pooled {
         let anomaly_gauges = metrics.anomaly_gauges.iter().map(|name| name.to_string()).collect();
-        let types = metrics.selected_types().map(<[String]>::to_vec);
         let mut pooled = Pooled {
             runs: 1,
             runs_by_deadline: 1,
@@ -88,7 +86,7 @@ impl Pooled {
                 warm_up: metrics.start() - Time::ZERO,
                 latency: metrics.latency_label().to_string(),
                 latency_includes_processing: metrics.latency_includes_processing,
-                types,
+                types: metrics.selected_types.clone(),
                 anomaly_gauges,
                 shows_overload: metrics.shows_overload,
                 deadline_of_durations: Some(metrics.deadline_of_durations()),
@@ -107,11 +105,8 @@ impl Pooled {
             let per_operation = |count: u64| Ratio::of_run(count, pooled.all.whole.invoked);
             pooled.messages = per_operation(metrics.sent());
             pooled.syncs = per_operation(metrics.syncs());
-            pooled.kinds = metrics
-                .sent_by_kind()
-                .iter()
-                .map(|(kind, sent)| (kind.clone(), per_operation(*sent)))
-                .collect();
+            let kinds = metrics.sent_by_kind().iter();
+            pooled.kinds = kinds.map(|(kind, sent)| (kind.clone(), per_operation(*sent))).collect();
         }
         pooled
     }

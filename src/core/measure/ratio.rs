@@ -41,10 +41,9 @@ impl Ratio {
     pub(crate) fn of_run(part: impl Into<u128>, whole: u64) -> Ratio {
         let (y, x) = (part.into(), u128::from(whole));
         if x == 0 {
-            Ratio::default()
-        } else {
-            Ratio([1, y, x, y.saturating_mul(y), x.saturating_mul(y), x * x])
+            return Ratio::default();
         }
+        Ratio([1, y, x, y.saturating_mul(y), x.saturating_mul(y), x * x])
     }
 
     pub(crate) fn merge(&mut self, others: &Ratio) {

@@ -201,10 +201,9 @@ impl Runs {
         self.availability.merge(&others.availability);
         self.sides.iter_mut().zip(&others.sides).for_each(|(counts, others)| counts.merge(others));
         self.stale.merge(&others.stale);
-        self.percentiles
-            .iter_mut()
-            .zip(&others.percentiles)
-            .for_each(|(counts, others)| counts.merge(others));
+        for (counts, others) in self.percentiles.iter_mut().zip(&others.percentiles) {
+            counts.merge(others);
+        }
         for (name, others) in &others.gauges {
             let levels = self.gauges.entry(name.clone()).or_default();
             levels.mean.merge(&others.mean);
@@ -373,11 +372,8 @@ impl Runs {
             }
             let is_duration = grouping == Grouping::Stage && name != LATENCY && !STAGES.contains(&name);
             let has_clients = !is_duration && (grouping, name) != (Grouping::Stage, STAGES[1]);
-            let deadlines = if is_duration {
-                Some(Deadlines::only(method.deadline_of_durations.unwrap_or(Duration::MAX)))
-            } else {
-                self.deadlines()
-            };
+            let of_durations = Deadlines::only(method.deadline_of_durations.unwrap_or(Duration::MAX));
+            let deadlines = if is_duration { Some(of_durations) } else { self.deadlines };
             if grouping == Grouping::Stage && name != LATENCY {
                 method.latency =
                     if STAGES.contains(&name) { format!("publish to {name}") } else { String::new() };
@@ -386,6 +382,7 @@ impl Runs {
                 // A named duration belongs to no type of operation.
                 method.types = None;
             }
+            let is_all = std::ptr::eq(pool_of_group, all);
             Runs {
                 values: [&self.values[..], &[name.to_string()]].concat(),
                 operations: pool.whole.invoked,
@@ -408,11 +405,7 @@ impl Runs {
                 victims: self.victims.clone(),
                 unlimited: self.unlimited.clone(),
                 variables: self.variables.clone(),
-                theory: if std::ptr::eq(pool_of_group, all) {
-                    self.theory.clone()
-                } else {
-                    self.theory.of(name)
-                },
+                theory: if is_all { self.theory.clone() } else { self.theory.of(name) },
                 is_window_widened: self.is_window_widened,
                 ..Runs::new(&[], self.duration, self.window)
             }
@@ -447,11 +440,8 @@ impl Runs {
         if let Measure::Gauge(name) = measure {
             window = gauge_window(self.window, self.duration);
             if self.is_unset(name) {
-                values.extend(
-                    (0..)
-                        .zip(time_windows(window, Time::ZERO + self.duration))
-                        .map(|(index, _)| (index, ZERO, self.count)),
-                );
+                let windows = time_windows(window, Time::ZERO + self.duration);
+                values.extend((0..).zip(windows).map(|(index, _)| (index, ZERO, self.count)));
             }
             for (index, means) in self.gauges.get(name).into_iter().flat_map(|gauge| &gauge.windows) {
                 values

@@ -68,12 +68,10 @@ impl Pool {
         }
 
         // A backlog often leaves the upper bound of latency open.
-        let (low, high) = value.range();
-        let high = if high == OverSeeds::OPEN {
-            value.billionths.saturating_add(value.billionths - low)
-        } else {
-            high
-        };
+        let (low, mut high) = value.range();
+        if high == OverSeeds::OPEN {
+            high = value.billionths.saturating_add(value.billionths - low);
+        }
         let is_worse = (longer < value.billionths) == measure.is_good();
         is_worse && is_far(OverSeeds { band: Some((low, high)), ..value }, longer)
     }

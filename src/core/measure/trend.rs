@@ -66,11 +66,8 @@ pub(crate) struct Trend {
 
 impl Trend {
     pub(crate) fn of_run(backlog: [f64; 4], operations: u64) -> Trend {
-        Trend {
-            backlog: backlog.map(|it| (it * SCALE) as u64),
-            operations,
-            growth: Contrast::of_run(backlog[0], &[backlog[2]]),
-        }
+        let growth = Contrast::of_run(backlog[0], &[backlog[2]]);
+        Trend { backlog: backlog.map(|it| (it * SCALE) as u64), operations, growth }
     }
 
     pub(crate) fn merge(&mut self, others: &Trend) {

@@ -71,19 +71,16 @@ impl Diagram {
         let spacing = if is_narrow { NARROW } else { self.spacing };
         let columns: Vec<usize> = (0..self.lanes.len()).map(|lane| margin + lane * spacing).collect();
 
-        let mut lines = Vec::from_iter(
-            self.headings(&columns).into_iter().map(|drawn| Line { drawn, text: String::new() }),
-        );
+        let headings = self.headings(&columns).into_iter();
+        let mut lines = Vec::from_iter(headings.map(|drawn| Line { drawn, text: String::new() }));
         for (row, clock) in self.rows.iter().zip(&clocks) {
             lines.extend(row.lines(row.draw(clock, &columns, spacing), width, max));
         }
 
         if let Some(footnote) = &self.footnote {
             let how = if self.has_numbers { "NETSPLIT_TRACE=all" } else { "--diagram" };
-            lines.push(Line {
-                drawn: " ".repeat(4),
-                text: format!("({footnote}; a replay with {how} prints all)"),
-            });
+            let text = format!("({footnote}; a replay with {how} prints all)");
+            lines.push(Line { drawn: " ".repeat(4), text });
         }
         lines
     }

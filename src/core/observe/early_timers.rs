@@ -91,7 +91,7 @@ struct Handler {
     has_responded: bool,
 }
 
-#[derive(Clone)]
+#[derive(Clone, Default)]
 struct Timer {
     kind: String,
     set_by: usize,
@@ -314,17 +314,8 @@ impl Observer for EarlyTimers {
                 self.handlers[set_by].timers.push(self.timers.len());
                 self.pending.insert((node, timer.fingerprint()), self.timers.len());
                 let kind = Some(kind_of(timer)).filter(|kind| is_name(kind)).unwrap_or_default();
-                self.timers.push(Timer {
-                    kind,
-                    set_by,
-                    set_at: time,
-                    after,
-                    fired_in: None,
-                    is_work: false,
-                    busy_until: time,
-                    is_answered: false,
-                    late_answer: None,
-                });
+                let timer = Timer { kind, set_by, set_at: time, after, busy_until: time, ..Timer::default() };
+                self.timers.push(timer);
             }
             What::Invoked { client, operation, .. } => {
                 self.open.insert((client, operation));

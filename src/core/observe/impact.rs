@@ -83,12 +83,10 @@ impl Impact {
             let same = fault.as_ref().is_none_or(|fault| applied.fault == *fault);
             same && applied.fault.kind() == Some(*kind)
         };
-        let (mut took_place, mut touched) = (false, false);
         let from_then = &self.applied[self.applied.partition_point(|applied| applied.at < *at)..];
-        for applied in from_then.iter().take_while(|applied| applied.at == *at).filter(is_it) {
-            (took_place, touched) = (true, touched | applied.touched);
-        }
-        (took_place, touched)
+        let mut found = from_then.iter().take_while(|applied| applied.at == *at).filter(is_it).peekable();
+        let took_place = found.peek().is_some();
+        (took_place, found.any(|applied| applied.touched))
     }
 
     #[inline(never)]
@@ -187,13 +185,12 @@ impl Observer for Impact {
     fn observe_disk(&mut self, node: NodeId, event: DiskEvent) {
         self.touch(Some(node), |fault| {
             let Fault::Disk { fault, .. } = fault else { return false };
-            event
-                == match fault {
-                    DiskFault::Slow(_) => DiskEvent::Sync,
-                    DiskFault::WriteErrors => DiskEvent::WriteError,
-                    DiskFault::SyncErrors => DiskEvent::SyncError,
-                    DiskFault::Full => DiskEvent::NoSpace,
-                }
+            match fault {
+                DiskFault::Slow(_) => event == DiskEvent::Sync,
+                DiskFault::WriteErrors => event == DiskEvent::WriteError,
+                DiskFault::SyncErrors => event == DiskEvent::SyncError,
+                DiskFault::Full => event == DiskEvent::NoSpace,
+            }
         });
     }
 }

@@ -68,11 +68,10 @@ impl Kinds {
             known = find(buffer);
         }
 
-        let index = known.unwrap_or(all.len());
-        if known.is_none() {
+        known.unwrap_or_else(|| {
             all.push(Handled { name: buffer.clone(), is_timer, count: 0 });
-        }
-        index
+            all.len() - 1
+        })
     }
 }
 
@@ -89,7 +88,9 @@ pub(crate) fn write_class(value: &dyn AnyValue, class: &mut String) {
     let mut outcome = Outcome { class, wrappers: 0 };
     // The error only stops the formatter.
     _ = write!(outcome, "{:?}", answer.response);
-    outcome.close();
+
+    let open = class.matches('(').count();
+    class.extend(std::iter::repeat_n(')', open));
 }
 
 /// Takes the first name from the `Debug` output of a response, and looks into `Ok`, `Err` and `Some`.
@@ -97,13 +98,6 @@ struct Outcome<'c> {
     class: &'c mut String,
     /// The number of those around the next name.
     wrappers: usize,
-}
-
-impl Outcome<'_> {
-    fn close(self) {
-        let open = self.class.matches('(').count();
-        self.class.extend(std::iter::repeat_n(')', open));
-    }
 }
 
 impl Write for Outcome<'_> {

@@ -160,15 +160,7 @@ impl Staleness {
         let latest = acknowledged.last().map_or(0, |last| last.latest_invoked);
         acknowledged.push(Acknowledged { id, step, time, invoked, latest_invoked: latest.max(invoked) });
     }
-}
 
-impl Observer for Staleness {
-    fn observe(&mut self, record: Record<'_>) {
-        self.add(&record);
-    }
-}
-
-impl Staleness {
     pub(crate) fn add(&mut self, record: &Record<'_>) {
         self.step += 1;
         match record.what {
@@ -176,10 +168,8 @@ impl Staleness {
                 let Some(&value) = value.downcast_ref::<KeyValueOperation>() else { return };
                 let id = RequestId { client, operation };
                 if let KeyValueOperation::Write { value, .. } = value {
-                    self.writes.insert(
-                        value,
-                        WriteState { invoked: self.step, time: record.time, took_place: None },
-                    );
+                    let write = WriteState { invoked: self.step, time: record.time, took_place: None };
+                    self.writes.insert(value, write);
                 }
                 self.open.insert(id, Invocation { operation: value, time: record.time, step: self.step });
             }
@@ -199,6 +189,12 @@ impl Staleness {
             }
             _ => {}
         }
+    }
+}
+
+impl Observer for Staleness {
+    fn observe(&mut self, record: Record<'_>) {
+        self.add(&record);
     }
 }
 

@@ -89,15 +89,11 @@ impl Axis {
         let (low, high) = range.or(extremes(&mut values.iter())).unwrap_or_default();
         let is_wide = quantity.form == Form::Wide && spans_decades(range, unit, values);
         let is_log = scale.map_or(is_wide, |scale| scale == Scale::Log);
+        let is_ascending = high - low > 1e-9 * high.abs().max(1e-9) && high - low < 1e30;
         let (low, high) = match range {
-            Some(_)
-                if !(high - low > 1e-9 * high.abs().max(1e-9) && high - low < 1e30)
-                    || is_log && low <= 0.0 =>
-            {
-                let above = if is_log { " above 0" } else { "" };
-                return Err(format!(
-                    "{name}_range is [{low}, {high}]: expected two ascending numbers{above}"
-                ));
+            Some(_) if !is_ascending || is_log && low <= 0.0 => {
+                let expected = if is_log { "two ascending numbers above 0" } else { "two ascending numbers" };
+                return Err(format!("{name}_range is [{low}, {high}]: expected {expected}"));
             }
             Some(range) => range,
             None if is_log => {
@@ -195,11 +191,8 @@ fn logarithmic_ticks(low: f64, high: f64, most: i32) -> Vec<f64> {
         all[first..=all.partition_point(|tick| *tick < high).clamp(first, all.len() - 1)].to_vec()
     };
     let choices = [(&[1.0, 2.0, 5.0][..], 1), (&[1.0, 3.0], 1), (&[1.0], 1), (&[1.0], 2), (&[1.0], 3)];
-    choices
-        .into_iter()
-        .map(ticks)
-        .find(|ticks| ticks.len() as i32 <= most.max(4) + 2)
-        .unwrap_or_else(|| ticks((&[1.0], 10)))
+    let fitting = choices.into_iter().map(ticks).find(|ticks| ticks.len() as i32 <= most.max(4) + 2);
+    fitting.unwrap_or_else(|| ticks((&[1.0], 10)))
 }
 
 /// Formats a number, with commas between thousands if it is whole and has five digits.

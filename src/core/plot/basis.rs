@@ -3,6 +3,7 @@
 use crate::base::time::Duration;
 use crate::base::units::{in_words, significant};
 use crate::measure::quantity::Measure;
+use crate::measure::runs::Runs;
 use crate::observe::metrics::{Attempts, Deadlines, Fraction};
 
 /// The meaning of availability in some settings. Axes, captions and tables take their words from it.
@@ -28,6 +29,27 @@ pub struct Basis {
 }
 
 impl Basis {
+    /// Describes these settings.
+    pub fn of<'r>(settings: impl IntoIterator<Item = &'r Runs>) -> Basis {
+        let mut basis = Basis::default();
+        for runs in settings {
+            let Some(own) = runs.deadlines() else { continue };
+            basis.is_uneven |= basis.deadlines.is_some_and(|others| others != own);
+            basis.deadlines = Some(basis.deadlines.unwrap_or(own).join(own));
+            basis.has_closed_loops |= runs.has_closed_loops();
+            basis.has_open_loops |= !runs.has_closed_loops();
+
+            let [late, answers] = runs.pooled.all.late_answers;
+            basis.late_answers.part += late;
+            basis.late_answers.whole += answers;
+            basis.has_many_late |= 100 * late > answers;
+            basis.tolerated += runs.pooled.tolerated;
+            basis.given_up_after = basis.given_up_after.max(runs.pooled.given_up_after);
+            basis.attempts = Attempts::join(basis.attempts, runs.pooled.attempts);
+        }
+        basis
+    }
+
     /// Names the fraction that these measures of availability show, and its deadline: `requests answered within 1 s`.
     ///
     /// The deadline would mislead if clients give up before it. Then [`giving_up`](Self::giving_up) states both.

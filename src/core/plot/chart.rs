@@ -2,7 +2,7 @@
 
 use super::basis::Basis;
 use super::colour::{BLACK, Colour};
-use super::empty::Missing;
+use super::drawing::Missing;
 use super::spot::Datum;
 use super::values::Unit;
 use crate::base::sorted::Map;
@@ -25,11 +25,9 @@ pub(super) struct Value {
 
 impl From<OverSeeds> for Value {
     fn from(value: OverSeeds) -> Value {
-        Value {
-            middle: value.billionths as f64 / 1e9,
-            ends: <[u64; 2]>::from(value.range())
-                .map(|end| if end == OverSeeds::OPEN { f64::INFINITY } else { end as f64 / 1e9 }),
-        }
+        let end = |end| if end == OverSeeds::OPEN { f64::INFINITY } else { end as f64 / 1e9 };
+        let (low, high) = value.range();
+        Value { middle: value.value(), ends: [end(low), end(high)] }
     }
 }
 
@@ -70,9 +68,10 @@ impl Point {
 pub(super) type Link = (Point, Datum);
 
 /// How a series is drawn.
-#[derive(Clone, Copy, Debug, PartialEq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub(super) enum Mark {
     /// Only its name in the legend.
+    #[default]
     Text,
     /// A line with the number of its pattern of dashes, which is 0 for none.
     Line(usize),
@@ -106,7 +105,7 @@ impl Mark {
 }
 
 /// Points with the same mark. A series with a name is in the legend, also without points.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Series {
     pub name: String,
     pub mark: Mark,
@@ -120,15 +119,7 @@ pub(super) struct Series {
 
 impl Series {
     pub(super) fn new(name: impl Into<String>, mark: Mark, colour: Colour, points: Vec<Point>) -> Series {
-        Series {
-            name: name.into(),
-            mark,
-            colour,
-            points,
-            panel: 0,
-            is_in_all_panels: false,
-            links: Vec::new(),
-        }
+        Series { name: name.into(), mark, colour, points, ..Series::default() }
     }
 
     /// Returns a remark for the legend.
@@ -202,12 +193,9 @@ impl Quantity {
 
     /// Returns an axis of durations from zero to `end` seconds, in the largest unit that fits at least twice.
     pub(super) fn time(label: &str, end: f64) -> Quantity {
-        let unit =
-            [Unit::Seconds, Unit::Milliseconds].into_iter().find(|unit| Some(end / 2.0) >= unit.seconds());
-        Quantity {
-            includes: vec![0.0, end],
-            ..Quantity::new(label, unit.unwrap_or(Unit::Microseconds), Form::Time)
-        }
+        let fits = |unit: &Unit| Some(end / 2.0) >= unit.seconds();
+        let unit = [Unit::Seconds, Unit::Milliseconds].into_iter().find(fits).unwrap_or(Unit::Microseconds);
+        Quantity { includes: vec![0.0, end], ..Quantity::new(label, unit, Form::Time) }
     }
 
     /// Returns an axis of `events` per second.
@@ -257,11 +245,8 @@ impl Quantity {
             ("latency", _) => Quantity::latency(measures, "latency"),
             ("rate", "") => Quantity::rate("rate", "ops", Form::Linear),
             ("rate", _) => Quantity::rate(&label, "ops", Form::Linear),
-            ("downtime", _) => Quantity::new(
-                if label.is_empty() { "duration" } else { &label },
-                Unit::Milliseconds,
-                Form::Wide,
-            ),
+            ("downtime", "") => Quantity::new("duration", Unit::Milliseconds, Form::Wide),
+            ("downtime", _) => Quantity::new(&label, Unit::Milliseconds, Form::Wide),
             ("conflicts", _) => Quantity::rate("conflicts", "writes", Form::Linear),
             ("cost", _) => plain(format!("{label} per operation").trim(), Form::Linear),
             ("fraction", "") if !measures.iter().all(Measure::is_good) => Quantity::share("fraction"),

@@ -88,10 +88,8 @@ impl Pending<'_> {
         let label = chart.series[self.place].name.clone();
         let mut curves: Vec<(Vec<Point>, &Scope)> = Vec::new();
         for scope in &chart.scopes {
-            let points = self
-                .points(chart, scope, x, y_unit)
-                .map_err(|why| format!("the reference `{label}`: {why}"))?;
-            curves.push((points, scope));
+            let points = self.points(chart, scope, x, y_unit);
+            curves.push((points.map_err(|why| format!("the reference `{label}`: {why}"))?, scope));
         }
 
         let heights = |points: &[Point]| Vec::from_iter(points.iter().map(|point| point.y.middle.to_bits()));

@@ -180,10 +180,8 @@ pub fn read_files_with_clock(
     clock: Clock,
     mut read: impl FnMut(&str) -> Result<String, String>,
 ) -> Result<(), PlotError> {
-    plot.reference
-        .iter_mut()
-        .flatten()
-        .try_for_each(|curve| curve.read(clock, &mut read).map_err(PlotError::Invalid))
+    let mut curves = plot.reference.iter_mut().flatten();
+    curves.try_for_each(|curve| curve.read(clock, &mut read).map_err(PlotError::Invalid))
 }
 
 /// Reads the notation of `--plot`: `KEY=VALUE` pairs between commas, after an optional preset.

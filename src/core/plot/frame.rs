@@ -6,8 +6,7 @@ use super::chart::{Caption, Chart, Form, Mark, Panel, Series};
 use super::colour::GREY;
 use super::curves;
 use super::description::Plot;
-use super::drawing::{Drawing, PlotError};
-use super::empty::Missing;
+use super::drawing::{Drawing, Missing, PlotError};
 use super::layout::{Layout, Painted};
 use super::legend::Legend;
 use super::text::EM;
@@ -104,11 +103,8 @@ fn paint(
         Vec::from_iter(points().flat_map(|point| point.x.extent()).chain(chart.x.without_points.clone()));
     let y_values = Vec::from_iter(points().flat_map(|point| point.y.extent()));
     let x = Axis::new(&chart.x, &x_keys, &x_values, blank(plot, 1.0)?.size.0 / 100)?;
-    if chart.y.form == Form::Wide
-        && !x.is_log
-        && chart.x.names.is_empty()
-        && !has_crowded_lines(&chart.series[..lines])
-    {
+    let is_x_linear = !x.is_log && chart.x.names.is_empty();
+    if chart.y.form == Form::Wide && is_x_linear && !has_crowded_lines(&chart.series[..lines]) {
         chart.y.form = Form::Linear;
     }
     formulas.iter().try_for_each(|formula| formula.sample(chart, &x, units.1, warnings))?;

@@ -1,9 +1,9 @@
 //! The lines that the charts of a run and of a sweep have in common: distributions, and measures over time.
 
-use super::chart::{Chart, Mark, Point, Quantity, Series, latency_text};
+use super::chart::{Caption, Chart, Mark, Point, Quantity, Series, latency_text};
 use super::colour::BLACK;
 use super::drawing::PlotError;
-use crate::base::time::Duration;
+use crate::base::time::{Duration, format_span};
 use crate::measure::quantity::Measure;
 use std::fmt::Write;
 
@@ -85,6 +85,18 @@ pub(super) fn each_named(y: &[Measure], names: &[&str]) -> Result<Vec<Measure>, 
         _ => Ok(vec![measure.clone()]),
     };
     Ok(y.iter().map(each).collect::<Result<Vec<_>, _>>()?.concat())
+}
+
+/// Tells the reader if `window` is not the one that was asked for, or if a flat line is only one value.
+pub(super) fn window_caption(window: Duration, is_widened: bool, duration: Duration) -> Option<Caption> {
+    let width = format_span(window);
+    if is_widened {
+        Some(Caption::Warning(format!("Windows are widened to {width}: a figure has at most a million.")))
+    } else if window >= duration {
+        Some(Caption::Note(format!("One window of {width} covers the whole run.")))
+    } else {
+        None
+    }
 }
 
 #[cfg(test)]

@@ -114,13 +114,10 @@ impl Area<'_> {
     /// Returns the parts of a line between its gaps. Gaps narrower than a pixel are closed.
     fn lines(&self, points: &[Point]) -> Vec<Vec<Position>> {
         let mut lines: Vec<Vec<Shares>> = Vec::new();
-        for part in self
-            .path(points, |point| self.height(point))
-            .split(|at| !is_inside(at))
-            .filter(|it| !it.is_empty())
-        {
-            match lines.last_mut().filter(|line| self.pixel(line[line.len() - 1]).0 == self.pixel(part[0]).0)
-            {
+        let path = self.path(points, |point| self.height(point));
+        for part in path.split(|at| !is_inside(at)).filter(|it| !it.is_empty()) {
+            let (start, _) = self.pixel(part[0]);
+            match lines.last_mut().filter(|line| self.pixel(line[line.len() - 1]).0 == start) {
                 Some(line) => line.extend(part),
                 None => lines.push(part.to_vec()),
             }
@@ -135,11 +132,8 @@ impl Area<'_> {
             let parts = series.points.split(|point| self.height(point).is_nan() || point.y.is_open());
             for part in parts.filter(|part| part.iter().any(|point| point.y.ends[0] != point.y.ends[1])) {
                 let [low, high] = [0, 1].map(|end| self.reduced(&self.path(part, |point| point.y.ends[end])));
-                canvas.shapes.push((
-                    Shape::Polygon(high.into_iter().chain(low.into_iter().rev()).collect()),
-                    series.colour,
-                    BAND,
-                ));
+                let band = Shape::Polygon(high.into_iter().chain(low.into_iter().rev()).collect());
+                canvas.shapes.push((band, series.colour, BAND));
             }
         }
         let mut taken: Vec<Rect> = Vec::new();
@@ -190,9 +184,8 @@ impl Area<'_> {
                 if *depth >= lines { *point } else { Point::new(point.x, f64::NAN) }
             };
             let parts = self.lines(&Vec::from_iter(series.points.iter().zip(&depths).map(covered)));
-            for part in
-                parts.into_iter().filter(|part| (part[part.len() - 1].0 - part[0].0).abs() > EM as f32)
-            {
+            let is_long = |part: &Vec<Position>| (part[part.len() - 1].0 - part[0].0).abs() > EM as f32;
+            for part in parts.into_iter().filter(is_long) {
                 canvas.draw(Shape::Line(part, width), series.colour);
             }
         }
@@ -237,18 +230,16 @@ impl Area<'_> {
                 to,
                 (to.0 + across - 2 * up, to.1 + 2 * across + up),
             ];
-            for line in [stop(from), if is_open { arrow } else { stop(to) }, vec![from, to]]
-                .into_iter()
-                .filter(|_| from != to)
-            {
-                canvas.draw(Shape::line(line, 2), colour);
+            if from != to {
+                for line in [stop(from), if is_open { arrow } else { stop(to) }, vec![from, to]] {
+                    canvas.draw(Shape::line(line, 2), colour);
+                }
             }
             around(from, to, 8)
         };
         let fitting = |text: &str, height: i32| {
-            [EM + 4, EM, 16, 13, 10]
-                .into_iter()
-                .find(|size| text_width(text, *size) < right - left && *size < height)
+            let fits = |size: &i32| text_width(text, *size) < right - left && *size < height;
+            [EM + 4, EM, 16, 13, 10].into_iter().find(fits)
         };
         match series.mark {
             Mark::Bar => {
@@ -279,13 +270,13 @@ impl Area<'_> {
                 let bars = [((left, y), (right, y)), ((x, low), (x, high))];
                 return bars.map(|(from, to)| error_bar(canvas, from, to, series.colour)).into();
             }
-            mark if matches!(mark, Mark::Unjoined(_))
-                || mark.is_line() && (point.y.is_open() || series.points.len() == 1) =>
-            {
-                error_bar(canvas, (x, low), (x, high), series.colour);
+            mark => {
+                let lacks_band = mark.is_line() && (point.y.is_open() || series.points.len() == 1);
+                if lacks_band || matches!(mark, Mark::Unjoined(_)) {
+                    error_bar(canvas, (x, low), (x, high), series.colour);
+                }
                 symbol(canvas, mark, series.colour, centre, point.is_hollow);
             }
-            mark => symbol(canvas, mark, series.colour, centre, point.is_hollow),
         }
         Vec::new()
     }

@@ -17,7 +17,6 @@ mod curves;
 mod decided;
 pub(crate) mod description;
 pub(crate) mod drawing;
-mod empty;
 mod faults;
 mod fonts;
 mod frame;
@@ -41,7 +40,6 @@ pub(crate) mod table;
 mod text;
 mod values;
 pub(crate) mod varied;
-mod windows;
 
 pub use crate::measure::counts::{Counts, OverSeeds};
 pub use crate::measure::quantity::Measure;

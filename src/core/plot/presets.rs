@@ -114,14 +114,13 @@ pub(super) fn complete(plot: &Plot, keys: &[(&str, bool)]) -> Result<Complete, P
     } else if let Some(name) = plot.preset {
         return Err(PlotError::UnknownName { name, known: PRESETS.map(|(name, _)| name).into() });
     }
+    let is_cdf = plot.kind == Some(Kind::Cdf);
     let y = match plot.y.clone().unwrap_or_default() {
-        y if plot.kind == Some(Kind::Cdf) && plot.x.is_none() && y == [Measure::Recovery] => y,
-        y if plot.kind == Some(Kind::Cdf)
-            && (plot.x.is_some() || y.iter().any(|y| *y != Measure::Latency)) =>
-        {
+        y if is_cdf && plot.x.is_none() && y == [Measure::Recovery] => y,
+        y if is_cdf && (plot.x.is_some() || y.iter().any(|y| *y != Measure::Latency)) => {
             return invalid("kind=cdf shows all latencies; leave out x and y, or set y=recovery".into());
         }
-        _ if plot.kind == Some(Kind::Cdf) => vec![Measure::Latency],
+        _ if is_cdf => vec![Measure::Latency],
         y if y.is_empty() => return invalid(format!("y is missing: {}", expected_measure())),
         y => y,
     };
@@ -164,6 +163,7 @@ pub(super) fn complete(plot: &Plot, keys: &[(&str, bool)]) -> Result<Complete, P
         None if x != Measure::Time => Kind::Points,
         _ => Kind::Line,
     });
+    let is_of_whole_run = matches!(y[0].quantity(), "count" | "cost" | "downtime" | "conflicts");
     let needs = match kind {
         _ if x_key.is_some() && x_key == plot.lines.as_ref() => "different keys as x and lines",
         Kind::HeatMap if keys.len() != 2 => "two varied keys",
@@ -174,26 +174,22 @@ pub(super) fn complete(plot: &Plot, keys: &[(&str, bool)]) -> Result<Complete, P
             "one varied key, whose values are numbers, durations or distributions"
         }
         Kind::Line if keys.is_empty() && plot.x.is_none() && preset.is_some() => "a varied key",
-        Kind::Line
-            if x == Measure::Time
-                && matches!(y[0].quantity(), "count" | "cost" | "downtime" | "conflicts") =>
-        {
+        Kind::Line if x == Measure::Time && is_of_whole_run => {
             "a varied key as x, or kind=bars, since this measure has one value for a whole run"
         }
         _ => "",
     };
     let y_names = Vec::from_iter(y.iter().map(Measure::short_label)).join("-");
     let name = plot.name.clone().or(plot.preset.clone()).unwrap_or_else(|| {
-        let name = match (kind, &x) {
+        let mut name = match (kind, &x) {
             (Kind::Cdf, _) => format!("{y_names}-cdf"),
             (Kind::HeatMap, _) => format!("heat-map-{y_names}"),
             (_, Measure::Time) => format!("{y_names}-over-time"),
             _ => format!("{y_names}-against-{x}"),
         };
-        let name = plot
-            .of
-            .as_ref()
-            .map_or(name.clone(), |of| format!("{of}-{}", name.trim_start_matches("latency-")));
+        if let Some(of) = &plot.of {
+            name = format!("{of}-{}", name.trim_start_matches("latency-"));
+        }
         name.replace(|c: char| !c.is_alphanumeric(), "-")
     });
     match preset {

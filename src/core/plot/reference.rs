@@ -54,13 +54,11 @@ impl Parse for Reference {
         let text = String::parse(texts)?;
         let (label, source) = text.rsplit_once(": ").or(text.rsplit_once(':')).unwrap_or((&text, &text));
         let (label, source) = (label.trim(), source.trim());
-        match EXTENSIONS.iter().any(|end| source.to_lowercase().ends_with(end)) {
-            true => Ok(Reference { label: label.to_string(), source: CurveData::File(source.to_string()) }),
-            false => match evaluate(source, &|_| Some(Amount::ANY)) {
-                Ok(_) => Ok(Reference::formula(label, source)),
-                Err(error) => Err(error.to_string()),
-            },
+        if EXTENSIONS.iter().any(|end| source.to_lowercase().ends_with(end)) {
+            return Ok(Reference { label: label.to_string(), source: CurveData::File(source.to_string()) });
         }
+        evaluate(source, &|_| Some(Amount::ANY)).map_err(|error| error.to_string())?;
+        Ok(Reference::formula(label, source))
     }
 }
 

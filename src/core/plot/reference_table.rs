@@ -45,14 +45,8 @@ pub(super) fn axes_of(
         let labels =
             format!("{letter} {} {} {}", quantity.key, quantity.name(), label.as_deref().unwrap_or_default());
         let is_timeline = quantity.form == Form::Time;
-        Wanted {
-            letter,
-            words: words(&labels),
-            own_columns: None,
-            usual_unit: quantity.unit,
-            is_timeline,
-            unit,
-        }
+        let words = words(&labels);
+        Wanted { letter, words, own_columns: None, usual_unit: quantity.unit, is_timeline, unit }
     };
     let header = Vec::from_iter(chart.csv.lines().next().unwrap_or_default().split(','));
     let with_band = header.windows(2).find(|pair| pair[1].contains("_low"));
@@ -179,10 +173,8 @@ impl ReferenceTable {
 
     fn numeric_columns(&self) -> Vec<usize> {
         let table = &self.table;
-        table
-            .columns(2)
-            .filter(|at| is_value(table.rows[0].cell(*at)) && !table.cells(*at).any(is_text))
-            .collect()
+        let is_numeric = |at: &usize| is_value(table.rows[0].cell(*at)) && !table.cells(*at).any(is_text);
+        table.columns(2).filter(is_numeric).collect()
     }
 
     /// Returns the points in the values of a chart, from left to right, and the report on them.

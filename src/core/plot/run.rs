@@ -6,11 +6,10 @@ use super::colour::{BLACK, BLUE, Colour, GREY, VERMILLION, line_colour};
 use super::description::Plot;
 use super::drawing::{Drawing, PlotError};
 use super::frame::draw;
-use super::lines::{cdf, cumulative, each_named, gap, time_column};
+use super::lines::{cdf, cumulative, each_named, gap, time_column, window_caption};
 use super::presets::complete;
 use super::values::Kind;
 use super::varied::SweepData;
-use super::windows;
 use crate::base::time::{Duration, Time, format_span, nanoseconds_of};
 use crate::base::units::significant;
 use crate::base::variables::Variables;
@@ -94,9 +93,9 @@ pub fn draw_with(
         chart.lanes = [metrics.leaders(), metrics.bands()].concat();
         chart.panels = vec![Panel { shaded: metrics.bands().to_vec(), ..Panel::default() }];
     }
-    chart.series.extend(metrics.limits().iter().filter_map(|limit| limit_line(*limit, &y[0], kind, end)));
+    chart.series.extend(metrics.limits.iter().filter_map(|limit| limit_line(*limit, &y[0], kind, end)));
     if y[0].quantity() != "gauge"
-        && let Some(types) = metrics.selected_types()
+        && let Some(types) = &metrics.selected_types
     {
         chart.series.push(Series::note(format!("operations: {}", types.join(", "))));
     }
@@ -166,9 +165,8 @@ fn each_operation(metrics: &Metrics, end: Time) -> Chart {
         let _ = writeln!(csv, "{},{waited},{name}", operation.invoked.as_seconds());
     }
     let sides = Vec::from_iter(sides(metrics).into_iter().zip([BLUE, VERMILLION]));
-    let mut series = Vec::from_iter(
-        sides.iter().map(|((name, _), colour)| Series::new(name, Mark::Bar, *colour, Vec::new())),
-    );
+    let entries = sides.iter().map(|((name, _), colour)| Series::new(name, Mark::Bar, *colour, Vec::new()));
+    let mut series = Vec::from_iter(entries);
     for (ended, name, mark, colour) in OUTCOMES {
         let points = |metrics: &Metrics| {
             let point =
@@ -220,7 +218,7 @@ fn by_window(metrics: &Metrics, y: &[Measure], end: Time, window: Duration, basi
 
     let time = Quantity::time("time", end.as_seconds());
     let mut chart = Chart::new(time, Quantity::of(y, basis, &metrics.words), series, csv);
-    chart.captions.extend(windows::caption(window, wider.is_some(), end - Time::ZERO));
+    chart.captions.extend(window_caption(window, wider.is_some(), end - Time::ZERO));
     chart
 }
 

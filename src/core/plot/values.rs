@@ -128,9 +128,8 @@ impl Measure {
 
 /// Returns the error for a name that is no measure.
 pub(super) fn expected_measure() -> String {
-    choice(&[], &NAMED[1..], ", a percentile such as p99, max, gauge:NAME, count:NAME or messages:KIND")
-        .err()
-        .unwrap_or_default()
+    let more = ", a percentile such as p99, max, gauge:NAME, count:NAME or messages:KIND";
+    choice(&[], &NAMED[1..], more).err().unwrap_or_default()
 }
 
 /// Any name that is no measure is a parameter.
@@ -193,11 +192,8 @@ impl Parse for Names {
 impl Parse for Kind {
     fn parse(texts: &[&str]) -> Result<Kind, String> {
         use Kind::{Bars, Cdf, HeatMap, Line, Points};
-        choice(
-            texts,
-            &[("line", Line), ("points", Points), ("bars", Bars), ("cdf", Cdf), ("heat-map", HeatMap)],
-            "",
-        )
+        let all = [("line", Line), ("points", Points), ("bars", Bars), ("cdf", Cdf), ("heat-map", HeatMap)];
+        choice(texts, &all, "")
     }
 }
 

@@ -2,6 +2,7 @@
 
 use super::json::Json;
 use super::recording::Recording;
+use crate::base::node::NodeId;
 use crate::observe::trace::Kind;
 
 impl Recording {
@@ -21,19 +22,15 @@ impl Recording {
     }
 
     pub(super) fn write_captions(&self, json: &mut Json) {
+        let write_state = |json: &mut Json, (node, state): &(NodeId, String)| {
+            json.object(&[("node", &|json| json.plain(node.index())), ("text", &|json| json.text(state))]);
+        };
         json.list(&self.annotations.captions, |json, caption| {
             let rows = self.listed().nth(caption.events).unwrap_or(self.trace.rows.len());
             json.object(&[
                 ("rows", &|json| json.plain(rows)),
                 ("text", &|json| json.text(&caption.text)),
-                ("states", &|json| {
-                    json.list(&caption.states, |json, (node, state)| {
-                        json.object(&[
-                            ("node", &|json| json.plain(node.index())),
-                            ("text", &|json| json.text(state)),
-                        ]);
-                    });
-                }),
+                ("states", &|json| json.list(&caption.states, write_state)),
                 ("question", &|json| json.text(&caption.question)),
                 ("choices", &|json| json.list(&caption.choices, |json, choice| json.text(choice))),
                 ("answer", &|json| json.text(&caption.answer)),
@@ -45,7 +42,6 @@ impl Recording {
 /// Returns each arrival or loss of a message, each timer and each fault in the syntax of `steps.events`:
 /// `broker receives Ping from client-0 at 10ms`.
 pub fn events(recording: &Recording) -> impl Iterator<Item = String> {
-    recording
-        .listed()
-        .map(|row| format!("{} at {}", recording.as_listed(row), recording.trace.rows[row].time))
+    let sentence = |row| format!("{} at {}", recording.as_listed(row), recording.trace.rows[row].time);
+    recording.listed().map(sentence)
 }

@@ -13,12 +13,9 @@ impl Recording {
             return json.plain("null");
         };
         let events = &self.trace.events;
-        let pairs = |json: &mut Json, pairs: &[(String, String)]| {
-            json.list(pairs, |json, (name, text)| json.list([&**name, text], Json::text));
-        };
         json.object(&[
             ("check", &|json| json.text(check)),
-            ("ids", &|json| pairs(json, ids)),
+            ("ids", &|json| json.list(ids, |json, (id, name)| json.list([&**id, name], Json::text))),
             ("steps", &|json| json.text(steps)),
             ("lanes", &|json| json.list(&diagram.lanes, |json, name| json.text(name))),
             ("hasNumbers", &|json| json.plain(diagram.has_numbers)),
@@ -31,7 +28,7 @@ impl Recording {
             ("waiting", &|json| json.text(waiting.as_deref().unwrap_or_default())),
             ("moment", &|json| json.text(moment)),
             ("fields", &|json| {
-                pairs(json, &Vec::from_iter(fields.iter().map(|(node, all)| (node.clone(), all.join(", ")))))
+                json.list(fields, |json, (node, all)| json.list([&**node, &all.join(", ")], Json::text))
             }),
             ("case", &|json| json.list(case, |json, line| json.text(line))),
         ]);

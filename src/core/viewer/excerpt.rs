@@ -80,10 +80,8 @@ impl Excerpts {
     fn without_jobs(&self, index: usize, end: Time) -> Option<Recording> {
         let open = self.open.iter().find(|(own, ..)| *own == index).map(|(_, to, it)| (*to, it.clone()));
         let idle = || {
-            Some((
-                self.waiting.iter().find(|(own, _)| *own == index)?.1.end,
-                self.earlier.trace(self.max_rows)?,
-            ))
+            let (_, interval) = self.waiting.iter().find(|(own, _)| *own == index)?;
+            Some((interval.end, self.earlier.trace(self.max_rows)?))
         };
         let Some((to, mut trace)) = open.or_else(idle) else { return self.closed.get(&index).cloned() };
         trace.end = to.min(end);

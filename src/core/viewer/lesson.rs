@@ -1,8 +1,38 @@
-//! The teaching parts of a page: its point, captions, questions to a class, allowed anomalies, and tasks.
+//! The verdicts and the teaching parts of a page: its point, captions, questions to a class, allowed anomalies, and tasks.
 
 use super::json::Json;
+use super::slider::Stop;
 use crate::base::node::NodeId;
 use crate::base::time::{Duration, Time, nanoseconds_of};
+use crate::observe::account::Entry;
+use crate::properties::judge::Checked;
+
+/// The verdicts of a run, and the parts that make it a lesson.
+#[derive(Clone, Debug, Default)]
+pub struct Annotations {
+    /// The verdicts.
+    pub checks: Vec<Checked>,
+    /// For each check, the reason why the run has not exercised it.
+    pub inconclusive: Vec<Option<String>>,
+    /// The account with which the page of a failure begins.
+    pub account: Vec<Entry>,
+    /// The outcome of the run in the words of its subject, most important line first.
+    pub outcome: Vec<String>,
+    /// The end of the duration, which can be long after the last record.
+    pub outcome_at: Time,
+    /// The anomalies that the guarantees allow.
+    pub anomalies: Vec<Anomaly>,
+    /// The point of the run, if it is that of a lesson.
+    pub point: Option<Point>,
+    /// The captions of the first events.
+    pub captions: Vec<Caption>,
+    /// Questions to a class.
+    pub moments: Vec<Moment>,
+    /// Tasks for the reader, who can change the run in `netsplit lab` and on the site.
+    pub tasks: Vec<Task>,
+    /// The place of the run on the slider of its page.
+    pub stop: Option<Stop>,
+}
 
 /// The point of a lesson, and the part of its run that shows it. The page opens with both.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -98,10 +128,7 @@ impl Point {
             ("window", &|json| json.list(window.clone(), |json, time| json.plain(time.as_nanoseconds()))),
             ("nodes", &|json| json.list(&point.nodes, |json, name| json.text(name))),
             ("messages", &|json| json.list(&point.messages, |json, kind| json.text(kind))),
-            ("slow", &|json| match point.slow {
-                Some(slow) => json.plain(nanoseconds_of(slow)),
-                None => json.plain("null"),
-            }),
+            ("slow", &|json| json.or_null(point.slow.map(nanoseconds_of))),
             ("gauge", &|json| json.text(point.gauge.as_deref().unwrap_or_default())),
         ]);
     }
@@ -146,12 +173,21 @@ impl Task {
             ("hints", &|json| json.list(&task.hints, |json, hint| json.text(hint))),
             ("solution", &|json| json.list(&task.solution, |json, change| json.text(change))),
             ("explanation", &|json| json.text(&task.explanation)),
-            ("most", &|json| match task.most_changes {
-                Some(most) => json.plain(most),
-                None => json.plain("null"),
-            }),
+            ("most", &|json| json.or_null(task.most_changes)),
             ("reached", &|json| json.plain(task.reached)),
             ("now", &|json| json.text(&task.now)),
+        ]);
+    }
+}
+
+impl Entry {
+    pub(super) fn write(json: &mut Json, entry: &Entry) {
+        json.object(&[
+            ("at", &|json| json.plain(entry.at.as_nanoseconds())),
+            ("kind", &|json| json.text(&format!("{:?}", entry.kind).to_lowercase())),
+            ("node", &|json| json.text(&entry.node)),
+            ("text", &|json| json.text(&entry.text)),
+            ("details", &|json| json.list(&entry.details, |json, detail| json.text(detail))),
         ]);
     }
 }

@@ -1,6 +1,6 @@
 //! The trace of a run, with all else that its page shows.
 
-use super::annotations::Annotations;
+use super::lesson::Annotations;
 use super::station::Schedule;
 use crate::base::node::NodeId;
 use crate::base::sorted::Map;
@@ -92,9 +92,8 @@ impl Recording {
         let mut leaders: Vec<Band> = Vec::new();
         // The bands by the rows that end them. A leader stays one if only the rest of its status changes.
         let mut ending: Map<usize, usize> = Map::new();
-        for (index, row) in
-            trace.rows_of(Kind::Status).filter(|(row, _)| trace.text(*row).starts_with("leads"))
-        {
+        let statuses = trace.rows_of(Kind::Status);
+        for (index, row) in statuses.filter(|(row, _)| trace.text(*row).starts_with("leads")) {
             let band = ending.remove(&index).unwrap_or_else(|| {
                 let label = format!("leader {}", trace.nodes[row.node.index()].name);
                 let kind = BandKind::Leader;

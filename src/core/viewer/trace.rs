@@ -1,10 +1,10 @@
-//! The JSON of a trace, with its links and its sentences.
+//! The JSON of a trace, with its links, its sentences and its measures.
 
 use super::json::Json;
 use super::recording::Recording;
-use crate::base::time::{Time, format_span};
+use crate::base::time::{Duration, Time, format_span, nanoseconds_of};
 use crate::faults::fault::{DiskFault, DnsFault, Fault, LinkFault};
-use crate::observe::metrics::GAUGE_LABELS;
+use crate::observe::metrics::{GAUGE_LABELS, Metrics, percentile};
 use crate::observe::record::DropReason;
 use crate::observe::trace::{COPY, Kind, Row, TEMPLATES, Trace};
 
@@ -35,7 +35,7 @@ impl Recording {
             ("labelled", &|json| json.texts(&trace.kinds)),
             ("faults", &|json| json.list(trace.faults.keys(), |json, row| write_fault(json, trace, *row))),
             ("gaugeLabels", &|json| json.list(GAUGE_LABELS, |json, pair| json.list(pair, Json::text))),
-            ("measures", &|json| super::measures::write(json, &self.metrics)),
+            ("measures", &|json| write_measures(json, &self.metrics)),
             ("steps", &|json| json.list(steps(trace), |json, step| json.number(step.len() as u64))),
             ("time", &|json| {
                 let mut before = 0;
@@ -131,4 +131,29 @@ fn kind_and_amount(fault: &Fault) -> (&'static str, Option<String>) {
         Fault::Readdress(_) => ("readdress", None),
         Fault::Silence(_) => ("silence", None),
     }
+}
+
+/// The number of windows in which the viewer shows availability.
+const WINDOWS: u64 = 60;
+
+/// Writes availability and latency, so that the viewer states the same as the command.
+fn write_measures(json: &mut Json, metrics: &Metrics) {
+    let whole = metrics.measures();
+    let window = metrics.end().as_nanoseconds().div_ceil(WINDOWS).max(1);
+    let windows = metrics.measures_by_window(Duration::from_nanos(window), metrics.end());
+    let latency = |rank| percentile(&whole.latencies, rank).map(nanoseconds_of);
+    json.object(&[
+        ("invoked", &|json| json.plain(whole.invoked)),
+        ("availability", &|json| json.or_null(whole.availability())),
+        ("isEstimated", &|json| json.plain(metrics.is_estimated())),
+        ("isOfTime", &|json| json.plain(whole.closed_loops > 0)),
+        ("deadline", &|json| json.text(&metrics.deadlines().to_string())),
+        ("refused", &|json| json.plain(whole.refused.part)),
+        ("outage", &|json| json.plain(nanoseconds_of(whole.longest_outage))),
+        ("latency", &|json| json.text(metrics.latency_label())),
+        ("median", &|json| json.or_null(latency(0.5))),
+        ("max", &|json| json.or_null(latency(1.0))),
+        ("window", &|json| json.plain(window)),
+        ("windows", &|json| json.list(&windows, |json, it| json.or_null(it.availability()))),
+    ]);
 }

@@ -6,8 +6,7 @@ use crate::base::node::NodeId;
 use crate::base::time::Time;
 use crate::measure::counts::coarse;
 use crate::measure::examples::{Ending, Event, Examples, Facts, Sample, Slot, Subject};
-use crate::measure::grouping::{Grouping, STAGES};
-use crate::measure::groups::{MAX_GROUPS, SIDES};
+use crate::measure::grouping::{Grouping, MAX_GROUPS, SIDES, STAGES};
 use crate::observe::metrics::{Answer, Cover, Metrics, Probe};
 use std::collections::BTreeMap;
 

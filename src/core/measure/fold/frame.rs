@@ -26,12 +26,8 @@ pub struct Wanted {
 impl Wanted {
     /// Asks for runs that can be merged into these.
     pub fn by(runs: &Runs) -> Wanted {
-        Wanted {
-            duration: runs.duration,
-            window: runs.window,
-            has_groups: runs.window.is_some(),
-            examples: None,
-        }
+        let Runs { duration, window, .. } = *runs;
+        Wanted { duration, window, has_groups: window.is_some(), examples: None }
     }
 
     /// Also asks for all that the page of a sweep needs.

@@ -1,14 +1,14 @@
 //! Accumulates one group of a run's operations, and divides them into further groups.
 
-use super::overdue::Overdue;
 use super::recovery::Recoveries;
+use crate::base::node::NodeId;
 use crate::base::sorted::Map;
 use crate::base::time::{Duration, Time};
-use crate::measure::groups::{Groups, MAX_GROUPS};
+use crate::measure::grouping::{Groups, MAX_GROUPS};
 use crate::measure::pool::{Pool, Start};
 use crate::measure::shift::first_quarter;
 use crate::measure::trend::Contrast;
-use crate::observe::metrics::{Answer, Cover, Metrics, Probe, Timeline, Windows};
+use crate::observe::metrics::{Answer, Cover, Details, Metrics, Probe, Timeline, Windows};
 use std::ops::Range;
 
 #[derive(Clone)]
@@ -155,4 +155,34 @@ impl Division {
             Division::TooMany => Groups::TooMany,
         }
     }
+}
+
+/// Divides the time of a run by whether a late duration is running. It takes those in the order of their start.
+///
+/// Durations overlap and have no client, so they cannot share out time as the operations of a client do.
+#[derive(Clone, Default)]
+struct Overdue {
+    /// The latest end so far.
+    until: Time,
+}
+
+impl Overdue {
+    /// Returns the served time before a late duration, and the time that it adds to an outage.
+    fn add(&mut self, late: &Probe) -> [Cover; 2] {
+        let earlier = self.until;
+        self.until = earlier.max(late.ended);
+
+        let start = earlier.max(late.invoked);
+        [cover(earlier, start, Answer::Ok), cover(start, self.until, Answer::Late)]
+    }
+
+    /// Returns the served time after the last one.
+    fn rest(&self) -> Cover {
+        cover(self.until, Time::MAX, Answer::Ok)
+    }
+}
+
+fn cover(invoked: Time, ended: Time, answer: Answer) -> Cover {
+    let client = NodeId::new(0);
+    (Probe { client, invoked, ended, outcome: None, details: Details::default(), answer }, ended)
 }

@@ -8,7 +8,6 @@ mod candidates;
 mod frame;
 mod group;
 mod observer;
-mod overdue;
 mod recovery;
 
 pub use frame::Wanted;
@@ -16,7 +15,6 @@ pub use observer::Folding;
 
 use super::counts::billionths;
 use super::examples::Examples;
-use super::groups::{Groups, SIDES};
 use super::levels::Levels;
 use super::pool::Pool;
 use super::pooled::Pooled;
@@ -24,7 +22,7 @@ use super::runs::Runs;
 use super::trend::Trend;
 use crate::base::sorted::Map;
 use crate::base::time::{Duration, Time};
-use crate::measure::grouping::{Grouping, STAGES};
+use crate::measure::grouping::{Grouping, Groups, SIDES, STAGES};
 use crate::nodes::effect::DEFAULT_DEADLINE;
 use crate::nodes::process::Outcome;
 use crate::observe::metrics::{Deadlines, Metrics, Outcomes, Probe, percentile, settled_lapses};
@@ -228,11 +226,8 @@ struct Stage {
 
 impl Stage {
     fn new(frame: &Frame) -> Stage {
-        Stage {
-            group: frame.group(),
-            backlog: Backlog::new(frame.measured.end),
-            candidates: frame.candidates(),
-        }
+        let backlog = Backlog::new(frame.measured.end);
+        Stage { group: frame.group(), backlog, candidates: frame.candidates() }
     }
 
     fn add(&mut self, probe: &Probe, frame: &Frame, metrics: &Metrics) {

@@ -1,13 +1,12 @@
 //! The cause of a violation, as data. The terminal, the trace viewer and the figure of a failure draw it, and choose nothing.
 
 mod fold;
-mod lines;
 mod past;
 mod rows;
 mod subject;
 
-pub(crate) use lines::Lines;
 pub(crate) use past::Moment;
+pub(crate) use rows::Lines;
 pub(crate) use subject::{Topic, mentions};
 
 use super::diagram::Diagram;

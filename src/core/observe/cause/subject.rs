@@ -59,11 +59,8 @@ impl<'t> Subject<'t> {
         let words: Vec<&str> = error.split(' ').collect();
         for pair in words.windows(2) {
             let (noun, value) = (pair[0], pair[1].trim_end_matches([',', '.', ':', ';']));
-            if value.parse::<u64>().is_ok()
-                && noun.len() > 2
-                && noun.chars().all(char::is_alphabetic)
-                && !BEFORE_COUNTS.contains(&noun)
-            {
+            let is_word = noun.len() > 2 && noun.chars().all(char::is_alphabetic);
+            if value.parse::<u64>().is_ok() && is_word && !BEFORE_COUNTS.contains(&noun) {
                 all.push(Subject { value, noun: Some(noun) });
             }
         }

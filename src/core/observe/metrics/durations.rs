@@ -1,5 +1,6 @@
 //! Records the named durations that processes report.
 
+use super::visibility::TIME_UNTIL_VISIBLE;
 use super::{Answer, Details, Measures, Metrics, Probe, Windows};
 use crate::base::index::Index;
 use crate::base::node::NodeId;
@@ -137,7 +138,8 @@ impl Metrics {
     /// Returns the durations of each name that has any.
     pub(crate) fn lapses(&self) -> impl Iterator<Item = (&'static str, &Vec<Lapse>)> {
         let reported = self.durations.series.iter().map(|(name, series)| (*name, &series.lapses));
-        reported.chain([self.visibility.lapses()]).filter(|(_, lapses)| !lapses.is_empty())
+        let visibility = (TIME_UNTIL_VISIBLE, &self.visibility.lapses);
+        reported.chain([visibility]).filter(|(_, lapses)| !lapses.is_empty())
     }
 
     /// Returns the durations that have started by `end`, as operations that succeed, in time or late.
@@ -159,13 +161,8 @@ impl Metrics {
             (super::Operation { client, invoked, responded }, details)
         };
         let (operations, details) = probes.into_iter().map(operation).unzip();
-        Some(Metrics {
-            operations,
-            details,
-            last: self.last,
-            drain: self.drain.clone(),
-            ..Metrics::default()
-        })
+        let drain = self.drain.clone();
+        Some(Metrics { operations, details, last: self.last, drain, ..Metrics::default() })
     }
 
     /// A duration that still runs counts with its time so far, even if it started in the warm-up.
@@ -180,13 +177,7 @@ impl Metrics {
         } else {
             Answer::Ok
         };
-        Probe {
-            client: node,
-            invoked: start,
-            ended,
-            outcome: Some(Outcome::Ok),
-            details: Details { is_unfinished: end.is_none(), ..Details::default() },
-            answer,
-        }
+        let details = Details { is_unfinished: end.is_none(), ..Details::default() };
+        Probe { client: node, invoked: start, ended, outcome: Some(Outcome::Ok), details, answer }
     }
 }

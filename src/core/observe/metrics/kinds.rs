@@ -10,8 +10,9 @@ const FEW: usize = 16;
 /// The kinds that have occurred, numbered in the order of their first occurrence.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Kinds {
-    names: Vec<String>,
-    numbers: LargeMap<String, u32>,
+    /// Indexed by number.
+    pub(super) names: Vec<String>,
+    pub(super) numbers: LargeMap<String, u32>,
 }
 
 impl Kinds {
@@ -29,16 +30,6 @@ impl Kinds {
             self.names.push(name);
             self.names.len() as u32 - 1
         })
-    }
-
-    /// Returns the name of each kind, by its number.
-    pub(super) fn names(&self) -> &[String] {
-        &self.names
-    }
-
-    /// Returns the number of each kind, by its name.
-    pub(super) fn numbers(&self) -> &LargeMap<String, u32> {
-        &self.numbers
     }
 }
 
@@ -92,9 +83,9 @@ mod tests {
             let mut kinds = Kinds::default();
             for value in values.into_iter().map(Pieces) {
                 let number = kinds.number(&value);
-                prop_assert_eq!(&kinds.names()[number as usize], &kind_of(&value));
+                prop_assert_eq!(&kinds.names[number as usize], &kind_of(&value));
             }
-            prop_assert_eq!(kinds.names().len(), kinds.numbers().len());
+            prop_assert_eq!(kinds.names.len(), kinds.numbers.len());
         }
     }
 }

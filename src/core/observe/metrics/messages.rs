@@ -112,7 +112,7 @@ impl Messages {
 
     fn named(&self) -> &Named {
         let by_kind = |counts: &Counts| {
-            counts.iter().map(|(kind, count)| (self.kinds.names()[*kind as usize].clone(), *count)).collect()
+            counts.iter().map(|(kind, count)| (self.kinds.names[*kind as usize].clone(), *count)).collect()
         };
         let of_node =
             |(index, counts): (usize, &Option<Counts>)| Some((NodeId::new(index), by_kind(counts.as_ref()?)));

@@ -3,12 +3,10 @@
 //! Metrics keep every operation instead of a histogram. So percentiles are exact, and plots can use any window.
 //! An operation takes about 100 bytes.
 
-mod attempts;
 mod band;
 pub(crate) mod deadline;
 mod durations;
 pub(crate) mod gauge;
-mod gauges;
 mod indices;
 mod kinds;
 pub(crate) mod measures;
@@ -28,8 +26,8 @@ mod visibility;
 mod windows;
 mod words;
 
-pub(crate) use attempts::Attempts;
 pub use band::{Band, BandKind, BandTarget};
+pub(crate) use deadline::Attempts;
 pub use deadline::Deadlines;
 pub(crate) use gauge::GAUGE_LABELS;
 pub use gauge::{Gauge, Level};
@@ -155,9 +153,10 @@ pub struct Metrics {
     durations: durations::Durations,
     visibility: visibility::Visibility,
     types: kinds::Kinds,
+    /// The types that [`of_types`](Self::of_types) has selected.
     #[cfg_attr(not(feature = "plot"), allow(dead_code))]
-    selected_types: Option<Vec<String>>,
-    limits: Vec<Limit>,
+    pub(crate) selected_types: Option<Vec<String>>,
+    pub(crate) limits: Vec<Limit>,
     bands: Vec<Band>,
     /// The times of the faults that a scenario has scheduled, if they are known.
     scheduled: Option<Vec<Time>>,
@@ -169,7 +168,7 @@ pub struct Metrics {
     messages: messages::Messages,
     syncs: u64,
     synced_writes: u64,
-    pub(crate) gauges: gauges::Gauges,
+    pub(crate) gauges: gauge::Gauges,
     #[cfg_attr(not(feature = "plot"), allow(dead_code))]
     pub(crate) anomaly_gauges: Vec<&'static str>,
     #[cfg_attr(not(feature = "plot"), allow(dead_code))]
@@ -298,10 +297,8 @@ impl Metrics {
 
     /// Returns the number of operations with this outcome.
     pub fn count(&self, outcome: Outcome) -> usize {
-        self.measured_operations()
-            .iter()
-            .filter(|o| o.responded.is_some_and(|(_, ended)| ended == outcome))
-            .count()
+        let responses = self.measured_operations().iter().filter_map(|operation| operation.responded);
+        responses.filter(|(_, ended)| *ended == outcome).count()
     }
 
     /// Returns the latencies of the operations that succeeded, sorted.

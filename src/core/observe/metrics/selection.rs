@@ -21,7 +21,7 @@ impl Metrics {
     /// Returns the types of operations that the run has invoked, sorted. The type of an operation is the first word of its `Debug`
     /// output, such as `Read`.
     pub fn types(&self) -> impl Iterator<Item = &str> {
-        self.types.numbers().keys().map(String::as_str)
+        self.types.numbers.keys().map(String::as_str)
     }
 
     /// Returns a copy with only the operations of these [types](Self::types). Figures name them below their title.
@@ -29,7 +29,7 @@ impl Metrics {
     pub fn of_types(&self, types: &[impl AsRef<str>]) -> Metrics {
         let types: Vec<String> = types.iter().map(|name| name.as_ref().to_string()).collect();
         let numbers: Vec<u32> =
-            types.iter().filter_map(|name| self.types.numbers().get(name)).copied().collect();
+            types.iter().filter_map(|name| self.types.numbers.get(name)).copied().collect();
         let mut metrics = self.selection(|_, number| numbers.contains(&number));
         metrics.selected_types = Some(types);
         metrics
@@ -53,20 +53,9 @@ impl Metrics {
         self
     }
 
-    /// Returns the limits for figures.
-    pub(crate) fn limits(&self) -> &[Limit] {
-        &self.limits
-    }
-
-    /// Returns the types that [`of_types`](Self::of_types) has selected.
-    #[cfg(feature = "plot")]
-    pub(crate) fn selected_types(&self) -> Option<&[String]> {
-        self.selected_types.as_deref()
-    }
-
     /// Returns the name of each type, by its number.
     pub(crate) fn type_names(&self) -> Vec<&str> {
-        self.types.names().iter().map(|name| if name.is_empty() { "unnamed" } else { name }).collect()
+        self.types.names.iter().map(|name| if name.is_empty() { "unnamed" } else { name }).collect()
     }
 
     /// Returns a copy with the operations that `keeps` accepts, given the number of their type.

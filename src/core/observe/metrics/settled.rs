@@ -9,9 +9,8 @@ impl Metrics {
     /// Returns how many of the first operations are settled. A fault may still happen at the current instant.
     pub(crate) fn settled_operations(&self) -> usize {
         let older = 0..self.operations.len().saturating_sub(BUFFER);
-        older
-            .take_while(|index| !self.is_unfinished(*index) && self.operations[*index].invoked < self.last)
-            .count()
+        let is_settled = |it: &usize| !self.is_unfinished(*it) && self.operations[*it].invoked < self.last;
+        older.take_while(is_settled).count()
     }
 
     /// Forgets the first `count` operations, the settled durations, and the earlier values of gauges.

@@ -28,16 +28,12 @@ struct Replicated {
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Visibility {
-    lapses: Vec<Lapse>,
+    pub(super) lapses: Vec<Lapse>,
     /// By replica and key.
     copies: BTreeMap<(NodeId, u64), Replicated>,
 }
 
 impl Visibility {
-    pub(super) fn lapses(&self) -> (&'static str, &Vec<Lapse>) {
-        (TIME_UNTIL_VISIBLE, &self.lapses)
-    }
-
     /// Forgets the durations that are [settled](super::durations::settled_lapses).
     #[cfg(feature = "plot")]
     pub(super) fn forget(&mut self, now: Time) {
@@ -68,12 +64,9 @@ impl Visibility {
                 for &replica in replicas {
                     let copy = self.copies.entry((replica, key)).or_default();
                     let is_replaced = copy.version >= Some(version);
-                    copy.missing.extend((!is_replaced).then_some(Missing {
-                        id,
-                        version,
-                        writer: node,
-                        lapse: self.lapses.len(),
-                    }));
+                    if !is_replaced {
+                        copy.missing.push(Missing { id, version, writer: node, lapse: self.lapses.len() });
+                    }
                     self.lapses.push(Lapse { node: replica, start, end: is_replaced.then_some(time) });
                 }
                 conflicts
@@ -93,9 +86,8 @@ impl Visibility {
     fn view(&self, writer: NodeId, key: u64, replicas: &[NodeId]) -> Option<&Replicated> {
         let copy = |replica: &NodeId| self.copies.get(&(*replica, key));
         if replicas.contains(&writer) {
-            copy(&writer)
-        } else {
-            replicas.iter().filter_map(copy).max_by_key(|it| it.version)
+            return copy(&writer);
         }
+        replicas.iter().filter_map(copy).max_by_key(|it| it.version)
     }
 }

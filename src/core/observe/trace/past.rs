@@ -100,8 +100,7 @@ impl Trace {
     /// Returns the first of some rows that ends the process of a node.
     pub(crate) fn crash_of(&self, node: NodeId, rows: Range<usize>) -> Option<usize> {
         let mut faults = self.faults.range(rows).filter(|(_, fault)| fault.node() == Some(node));
-        faults
-            .find(|(_, it)| matches!(it.kind(), Some(FaultKind::Crash | FaultKind::Kill)))
-            .map(|(row, _)| *row)
+        let crash = faults.find(|(_, it)| matches!(it.kind(), Some(FaultKind::Crash | FaultKind::Kill)));
+        crash.map(|(row, _)| *row)
     }
 }

@@ -110,11 +110,9 @@ impl Trace {
         self.formatted.clear();
         if label.is_none() || ends.iter().any(|node| self.is_client(*node)) {
             let named = names.operations(|| _ = write!(self.formatted, "{message:?}"));
-            let named = named
-                .into_iter()
-                .map(|(client, operation)| RequestId { client: NodeId::new(client), operation });
+            let id = |(client, operation)| RequestId { client: NodeId::new(client), operation };
             // The id of an earlier operation often serves as a value.
-            let latest = named.filter(|id| ends.contains(&id.client)).max();
+            let latest = named.into_iter().map(id).filter(|id| ends.contains(&id.client)).max();
             self.operations.extend(latest.map(|id| (sent, id)));
         }
 

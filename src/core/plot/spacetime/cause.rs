@@ -51,10 +51,8 @@ pub(super) fn draw(cause: &CausalHistory) -> Canvas {
 
     let waiting = cause.waiting.iter().flat_map(|tasks| tasks.lines());
     waiting.for_each(|line| sheet.paragraph(line.trim(), SMALL, EM, BLACK));
-    sheet.list(
-        cause.moment,
-        cause.fields.iter().map(|(node, fields)| format!("{node}: {}", fields.join(", "))),
-    );
+    let fields = cause.fields.iter().map(|(node, fields)| format!("{node}: {}", fields.join(", ")));
+    sheet.list(cause.moment, fields);
     sheet.list("the case", cause.case.iter().cloned());
 
     let size = (sheet.canvas.size.0, sheet.y + EM / 2);

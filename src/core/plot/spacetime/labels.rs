@@ -59,14 +59,9 @@ impl<'t> Position<'t> {
         let quad = line.strip([along, along + width], [top, top + LINE - 2]);
         let is_outside =
             quad.0.iter().any(|(x, _)| !(layout.lanes.left - EM / 2..=layout.lanes.right).contains(x));
-        Label {
-            text,
-            message,
-            quad,
-            at: line.at(along + width / 2, top + LINE - 7),
-            direction: line.direction(),
-            cost: cost + if is_outside { HIDES_TEXT } else { 0 },
-        }
+        let at = line.at(along + width / 2, top + LINE - 7);
+        let cost = if is_outside { cost + HIDES_TEXT } else { cost };
+        Label { text, message, quad, at, direction: line.direction(), cost }
     }
 }
 
@@ -95,11 +90,8 @@ pub(super) fn fans(sequence: &Sequence<'_>) -> Vec<Vec<usize>> {
 pub(super) fn place<'t>(layout: &Layout<'_>, fans: &[Vec<usize>], texts: &'t [Wording]) -> Vec<Label<'t>> {
     let mut taken = Vec::from_iter(layout.cards.iter().map(Card::quad));
     let tips = (0..texts.len()).filter_map(|message| layout.path(message).pop());
-    let marks = layout
-        .marks
-        .iter()
-        .filter(|(mark, ..)| !matches!(mark, Mark::Invoked | Mark::Responded))
-        .map(|(_, at, _)| *at);
+    let marks = layout.marks.iter().filter(|(mark, ..)| !matches!(mark, Mark::Invoked | Mark::Responded));
+    let marks = marks.map(|(_, at, _)| *at);
     taken.extend(tips.chain(marks).map(|mark| Quad::around(mark, (7, 7))));
 
     // Short arrows have the fewest positions, so they choose first.

@@ -88,14 +88,9 @@ impl Lanes {
             x: first + gap * place as i32,
             side: if has_margins { side(sequence, &nodes, place) } else { 0 },
         };
-        Lanes {
-            all: nodes.iter().enumerate().map(lane).collect(),
-            times,
-            left,
-            right,
-            gap: if gap < NARROW { STAGGERED } else { gap },
-            margin: first - left - EM,
-        }
+        let all = nodes.iter().enumerate().map(lane).collect();
+        let gap = if gap < NARROW { STAGGERED } else { gap };
+        Lanes { all, times, left, right, gap, margin: first - left - EM }
     }
 
     pub(super) fn of(&self, node: NodeId) -> Option<&Lane> {

@@ -271,9 +271,8 @@ impl<'s> Layout<'s> {
         for (condition, top, bottom) in self.periods() {
             let Condition::Partition(links) = condition else { continue };
             let walls = self.lanes.walls(links).into_iter().filter(|x| (from < *x) != (to < *x));
-            hits.extend(
-                walls.map(|x| arrow.at_x(x)).filter(|(_, y)| (top + LINE..bottom - LINE).contains(y)),
-            );
+            let crossings = walls.map(|x| arrow.at_x(x));
+            hits.extend(crossings.filter(|(_, y)| (top + LINE..bottom - LINE).contains(y)));
         }
         hits.into_iter().min_by_key(|(x, _)| x.abs_diff(from))
     }

@@ -80,11 +80,8 @@ pub(super) fn paint(layout: &Layout<'_>, labels: &[Label<'_>]) -> Painted {
         |message: usize| Appearance { row: row_of(message), sent: Some(messages[message].rows.0) };
     let mut grounds = Vec::from_iter(labels.iter().map(|label| (row_of(label.message), label.quad, WHITE)));
     for card in &layout.cards {
-        grounds.push((
-            card.note.row,
-            card.quad(),
-            if card.note.topic == Topic::Status { STATUS } else { WHITE },
-        ));
+        let colour = if card.note.topic == Topic::Status { STATUS } else { WHITE };
+        grounds.push((card.note.row, card.quad(), colour));
     }
     for (row, quad, colour) in &grounds {
         painted.add(*row, |canvas| fill(canvas, *quad, *colour));

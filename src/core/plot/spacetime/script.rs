@@ -66,9 +66,8 @@ impl Diagram<'_> {
         let Some((experiment, seed)) = &self.played.run else {
             return warn(&format!("a replay does not save {}", path.display()));
         };
-        let is_image = ["svg", "png", "pdf"]
-            .iter()
-            .any(|it| path.extension().unwrap_or_default().eq_ignore_ascii_case(it));
+        let extension = path.extension().unwrap_or_default();
+        let is_image = ["svg", "png", "pdf"].iter().any(|it| extension.eq_ignore_ascii_case(it));
         assert!(is_image, "{}: expected the extension svg, png or pdf", path.display());
 
         let drawing = match self.draw(experiment, *seed) {
@@ -120,12 +119,11 @@ impl Diagram<'_> {
         let mut parts = told.parts.iter().skip_while(|part| !part.text.starts_with(wanted));
         let Some(part) = parts.next() else {
             let known = quoted(told.parts.iter().map(|part| part.text.as_str()));
-            let known = if known.is_empty() {
-                "`run.part(..)` begins one".to_string()
-            } else {
-                format!("the parts are {known}")
+            let hint = match known.as_str() {
+                "" => "`run.part(..)` begins one",
+                _ => &format!("the parts are {known}"),
             };
-            return Err(format!("no part begins with \"{wanted}\"; {known}"));
+            return Err(format!("no part begins with \"{wanted}\"; {hint}"));
         };
         Ok(part.row..parts.next().map_or(end, |next| next.row))
     }

@@ -121,10 +121,8 @@ impl<'t> Slide<'t> {
         if !slide.sequence.events.is_empty() {
             slide.add_logs(told, &rows, &nodes);
             for part in told.parts.iter().filter(|part| rows.contains(&part.row)) {
-                slide.insert(
-                    part,
-                    Note { node: None, topic: Topic::Caption, text: part.text.clone(), row: None },
-                );
+                let caption = Note { node: None, topic: Topic::Caption, text: part.text.clone(), row: None };
+                slide.insert(part, caption);
             }
         }
         slide
@@ -164,25 +162,19 @@ impl<'t> Slide<'t> {
 
     /// Adds each node's log at the start, and its changes.
     fn add_logs(&mut self, told: &Told, rows: &Range<usize>, nodes: &Set<NodeId>) {
-        let note = |node, log: &Remark| Note {
-            node: Some(node),
-            topic: Topic::Log,
-            text: log.text.clone(),
-            row: None,
-        };
+        let note = |node, text| Note { node: Some(node), topic: Topic::Log, text, row: None };
         let mut earlier = Map::new();
         for (node, log) in told.logs.iter().filter(|(node, _)| nodes.contains(node)) {
             if log.row <= rows.start {
                 earlier.insert(*node, log);
             } else if log.row <= rows.end && !log.text.is_empty() {
-                self.insert(log, note(*node, log));
+                self.insert(log, note(*node, log.text.clone()));
             }
         }
 
         let earlier = earlier.into_iter().filter(|(_, log)| !log.text.is_empty());
-        self.sequence
-            .events
-            .splice(..0, earlier.map(|(node, log)| (When::Earlier, Event::Note(note(node, log)))));
+        let events = earlier.map(|(node, log)| (When::Earlier, Event::Note(note(node, log.text.clone()))));
+        self.sequence.events.splice(..0, events);
     }
 
     fn insert(&mut self, remark: &Remark, note: Note) {

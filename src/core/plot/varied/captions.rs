@@ -9,9 +9,9 @@ use crate::measure::quantity::Measure;
 use crate::measure::runs::Runs;
 use crate::plot::basis::Basis;
 use crate::plot::chart::{Caption, capitalized};
+use crate::plot::lines::window_caption;
 use crate::plot::presets::Complete;
 use crate::plot::values::Kind;
-use crate::plot::windows;
 
 /// With more settings than this, a warning counts them instead of naming them.
 const MAX_NAMED: usize = 4;
@@ -57,10 +57,8 @@ impl SweepData<'_> {
         if measures().any(|it| *it == Measure::Recovery) {
             parts.push("Recovery: from a fault to the first success of a later request.".to_string());
         }
-        if !it.is_over_time()
-            && !first.warm_up.is_zero()
-            && self.settings.iter().all(|it| it.pooled.method.warm_up == first.warm_up)
-        {
+        let is_common = self.settings.iter().all(|it| it.pooled.method.warm_up == first.warm_up);
+        if !it.is_over_time() && !first.warm_up.is_zero() && is_common {
             parts.push(format!("Warm-up: {}.", in_words(first.warm_up)));
         }
         (!parts.is_empty()).then(|| Caption::Method(parts.join(" ")))
@@ -117,10 +115,9 @@ impl SweepData<'_> {
             parts.push("The settings differ in their deadline.".to_string());
         }
         if self.settings.iter().any(|runs| runs.has_other_availability()) {
-            parts.push(
-                "An earlier version saved these runs, and also counted some waits during faults as outages."
-                    .to_string(),
-            );
+            let why =
+                "An earlier version saved these runs, and also counted some waits during faults as outages.";
+            parts.push(why.to_string());
         }
         (!parts.is_empty()).then(|| Caption::Definition(parts.join(" ")))
     }
@@ -141,10 +138,9 @@ impl SweepData<'_> {
     pub(super) fn unrecovered(&self) -> Option<Caption> {
         let settings = self.settings.iter().filter(|runs| runs.pooled.all.unrecovered > 0);
         let counts = Vec::from_iter(settings.map(|runs| {
-            let (all, label) = (&runs.pooled.all, self.label(runs, None));
+            let all = &runs.pooled.all;
             let faults = all.unrecovered + all.recoveries.mean.whole() as u64;
-            let label = if label.is_empty() { label } else { format!(" ({label})") };
-            format!("{} of {faults} faults{label}", all.unrecovered)
+            self.with_label(format!("{} of {faults} faults", all.unrecovered), runs)
         }));
         (!counts.is_empty()).then(|| {
             Caption::Warning(format!("Times are lower bounds: no recovery from {}.", counts.join(", ")))
@@ -159,9 +155,8 @@ impl SweepData<'_> {
 
         let settings = self.settings.iter().filter(|runs| runs.pooled.all.is_lower_bound());
         let counts = Vec::from_iter(settings.map(|runs| {
-            let label = self.label(runs, None);
-            let label = if label.is_empty() { label } else { format!(" ({label})") };
-            format!("{} of {}{label}", runs.pooled.all.unfinished[0], runs.pooled.all.whole.invoked)
+            let all = &runs.pooled.all;
+            self.with_label(format!("{} of {}", all.unfinished[0], all.whole.invoked), runs)
         }));
         let counts = match counts.len() {
             0 => return None,
@@ -169,6 +164,12 @@ impl SweepData<'_> {
             all => format!("{}, and some in {} more settings,", counts[0], all - 1),
         };
         Some(Caption::Warning(format!("Times are lower bounds: {counts} had not ended.")))
+    }
+
+    /// Appends the words for a setting in parentheses, if it has any.
+    fn with_label(&self, text: String, runs: &Runs) -> String {
+        let label = self.label(runs, None);
+        if label.is_empty() { text } else { format!("{text} ({label})") }
     }
 
     /// Returns the warnings that concern a figure.
@@ -185,6 +186,6 @@ impl SweepData<'_> {
         }
         let has_several = |runs: &Runs| runs.window < Some(runs.length());
         let runs = self.settings.iter().max_by_key(|runs| (runs.is_window_widened, has_several(runs)))?;
-        windows::caption(runs.window?, runs.is_window_widened, runs.length())
+        window_caption(runs.window?, runs.is_window_widened, runs.length())
     }
 }

@@ -54,9 +54,8 @@ fn table(
         });
         [&column, &ends[0], &ends[1]].map(|name| csv_cell(name)).join(",")
     };
-    let predicted = Vec::from_iter(
-        measures.iter().filter(|it| settings.iter().any(|runs| runs.theory.value(it).is_some())),
-    );
+    let is_predicted = |it: &&Measure| settings.iter().any(|runs| runs.theory.value(it).is_some());
+    let predicted = Vec::from_iter(measures.iter().filter(is_predicted));
     let head = x.map(|x| csv_cell(&x.column().0)).into_iter().chain(measures.iter().map(columns));
     let head = head.chain(predicted.iter().map(|it| csv_cell(&format!("theory_{}", it.column().0))));
     let mut csv = sweep.csv_header(&Vec::from_iter(head).join(","));
@@ -127,10 +126,8 @@ fn ordered<'a>(sweep: &SweepData<'a>, it: &Complete, x: &dyn Fn(&Runs) -> Option
     let (_, numbers) = sweep.positions(&sweep.keys[key], &it.plot);
     settings.cold_sort_by(|a, b| numbers[sweep.place(a, key)].total_cmp(&numbers[sweep.place(b, key)]));
 
-    let mut of_first_line = settings
-        .iter()
-        .filter(|runs| sweep.label(runs, along) == sweep.label(settings[0], along))
-        .filter_map(|runs| x(runs));
+    let is_on_first_line = |runs: &&&Runs| sweep.label(runs, along) == sweep.label(settings[0], along);
+    let mut of_first_line = settings.iter().filter(is_on_first_line).filter_map(|runs| x(runs));
     if of_first_line.next().zip(of_first_line.next_back()).is_some_and(|(first, last)| first > last) {
         settings.reverse();
     }
@@ -160,9 +157,9 @@ pub(super) fn lines(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotError
         (it.y[0].quantity() == "latency", names.len() * y.len(), Vec::new());
     let mut curves = Vec::new();
     let is_unreliable = |runs: &Runs| is_latency && lacks_latencies(runs);
-    for (index, (line, place)) in
-        (0..names.len()).flat_map(|line| (0..y.len()).map(move |it| (line, it))).enumerate()
-    {
+    for index in 0..count {
+        let line = index / y.len();
+        let place = index % y.len();
         let point = |runs: &&Runs| {
             let (mut x, width) = (Value::from(x(runs)?), FILLED / count as f64);
             if it.kind == Kind::Bars {
@@ -238,12 +235,8 @@ fn predicted<'r>(
     let (axis, numbers) = sweep.positions(key, &it.plot);
     // An axis of names has no places between its values.
     let onward = if axis.names.is_empty() { key.name.as_str() } else { "" };
-    theory::curve(
-        settings.map(|runs| (numbers[sweep.place(runs, along)], &runs.theory)).collect(),
-        onward,
-        x,
-        y,
-    )
+    let theories = settings.map(|runs| (numbers[sweep.place(runs, along)], &runs.theory));
+    theory::curve(theories.collect(), onward, x, y)
 }
 
 /// Names the settings `without` a value, by their reason. Where no line has one, the value of the key along them is enough,
@@ -263,10 +256,8 @@ fn without_values(sweep: &SweepData, it: &Complete, with: &[&Runs], without: &[&
         let labels = by_reason.entry(why).or_default();
         labels.extend((!labels.contains(&label)).then_some(label));
     }
-    by_reason
-        .iter()
-        .map(|(why, labels)| Caption::Note(format!("No value for {}: {why}.", labels.join("; "))))
-        .collect()
+    let notes = by_reason.iter().map(|(why, labels)| format!("No value for {}: {why}.", labels.join("; ")));
+    notes.map(Caption::Note).collect()
 }
 
 /// Returns the horizontal axis of a key, and the place of each value.
@@ -306,20 +297,13 @@ fn direction(measure: &Measure) -> f64 {
 
 /// Returns a named point for each setting. Of all gauges, `y` is the first and `x` the second.
 pub(super) fn points(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotError> {
-    let ((x, x_axis), (y, mut y_axis)) = (
-        single(
-            sweep,
-            it,
-            &it.x,
-            usize::from(it.x == it.y[0] && matches!(it.x, Measure::Gauges | Measure::Counts)),
-        )?,
-        single(sweep, it, &it.y[0], 0)?,
-    );
+    let has_both = it.x == it.y[0] && matches!(it.x, Measure::Gauges | Measure::Counts);
+    let (x, x_axis) = single(sweep, it, &it.x, usize::from(has_both))?;
+    let (y, mut y_axis) = single(sweep, it, &it.y[0], 0)?;
+    let tells_staleness = x.quantity() == "latency" && y == Measure::Availability;
     let (mut series, mut notes) = (Vec::new(), Vec::new());
     for (index, runs) in sweep.settings.iter().enumerate() {
-        let stale = runs
-            .value(&Measure::StaleReads)
-            .filter(|_| x.quantity() == "latency" && y == Measure::Availability);
+        let stale = if tells_staleness { runs.value(&Measure::StaleReads) } else { None };
         let stale =
             stale.map(|share| format!(": {} % stale reads", significant(share.billionths as f64 / 1e7, 2)));
         let (name, colour) = (sweep.label(runs, None), line_colour(index, sweep.settings.len()));
@@ -331,11 +315,8 @@ pub(super) fn points(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotErro
         let name = name + &stale.unwrap_or_default();
         series.push(Series { links: links.collect(), ..Series::new(name, Mark::Named, colour, vec![point]) });
     }
-    let all = Vec::from_iter(
-        series
-            .iter()
-            .map(|it| (it.points[0].x.middle * direction(&x), it.points[0].y.middle * direction(&y))),
-    );
+    let merit = |point: Point| (point.x.middle * direction(&x), point.y.middle * direction(&y));
+    let all = Vec::from_iter(series.iter().map(|it| merit(it.points[0])));
     for (index, point) in all.iter().enumerate().filter(|_| all.len() > MAX_NAMES) {
         let is_beaten = all.iter().any(|other| other != point && other.0 >= point.0 && other.1 >= point.1);
         match all.iter().filter(|other| *other == point).count() - 1 {
@@ -364,19 +345,14 @@ pub(super) fn heat_map(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotEr
     let (low, high) =
         values.iter().copied().fold((f64::MAX, f64::MIN), |(low, high), it| (low.min(it), high.max(it)));
     let is_log = axis.form == Form::Wide && spans_decades(None, 1.0, &values);
-    let position = |it: f64| {
-        if is_log { libm::log10(it) } else { it }
-    };
+    let position = |it: f64| if is_log { libm::log10(it) } else { it };
     let mut series = vec![Series::note(label)];
     for runs in sweep.settings.iter().filter(|_| low <= high) {
         let [x, y] = [across, 1 - across].map(|key| sweep.place(runs, key) as f64 + 1.0);
         let [x, y] = [x, y].map(|middle| Value { middle, ends: [middle - 0.5, middle + 0.5] });
         let (text, colour) = value(runs).map_or(("none".to_string(), PALE), |value| {
-            let share = if low < high {
-                (position(value) - position(low)) / (position(high) - position(low))
-            } else {
-                0.5
-            };
+            let range = position(high) - position(low);
+            let share = if low < high { (position(value) - position(low)) / range } else { 0.5 };
             let mut text = number(value);
             if runs.value(&measure).is_some_and(|it| Value::from(it).is_open()) {
                 text.push('*');
@@ -423,11 +399,10 @@ pub(super) fn distributions(sweep: &SweepData, it: &Complete) -> Chart {
         let (all, cells) = (&runs.pooled.all, runs.csv_values());
         let (points, rows) = match (is_recovery, runs.is_unpooled()) {
             (true, true) => Default::default(),
-            (true, false) => cumulative(
-                all.recoveries.counts(),
-                all.recoveries.mean.whole() as u64 + all.unrecovered,
-                &cells,
-            ),
+            (true, false) => {
+                let faults = all.recoveries.mean.whole() as u64 + all.unrecovered;
+                cumulative(all.recoveries.counts(), faults, &cells)
+            }
             (false, true) => cumulative(runs.latencies().iter(), runs.operations(), &cells),
             (false, false) => cumulative(all.whole.latencies.counts(), runs.operations(), &cells),
         };
@@ -441,33 +416,19 @@ pub(super) fn distributions(sweep: &SweepData, it: &Complete) -> Chart {
         };
         let links = sweep.links_by_rank(runs, measure, &points);
         let points = if is_magnified { points } else { thinned(points) };
-        series.push(Series {
-            links,
-            ..Series::new(
-                name,
-                Mark::Line(index % patterns),
-                line_colour(index / patterns, count / patterns),
-                points,
-            )
-        });
+        let colour = line_colour(index / patterns, count / patterns);
+        series.push(Series { links, ..Series::new(name, Mark::Line(index % patterns), colour, points) });
         csv += &rows;
     }
 
-    let chart = cdf(series, csv, |rank| at_rank(sweep.settings[0], rank));
-    match is_recovery {
-        true => Chart {
-            x: Quantity::of(&[Measure::Recovery], sweep.basis(), sweep.words()),
-            y: Quantity::share("recovered"),
-            ..chart
-        },
-        false if it.plot.reference.is_some() => chart,
-        false => {
-            let curves = chart
-                .series
-                .iter()
-                .zip(&sweep.settings)
-                .map(|(line, runs)| (line.colour, runs.theory.distribution()));
-            Chart { theory: theory::series(curves.collect()), ..chart }
-        }
+    let mut chart = cdf(series, csv, |rank| at_rank(sweep.settings[0], rank));
+    if is_recovery {
+        chart.x = Quantity::of(&[Measure::Recovery], sweep.basis(), sweep.words());
+        chart.y = Quantity::share("recovered");
+    } else if it.plot.reference.is_none() {
+        let lines = chart.series.iter().zip(&sweep.settings);
+        let curves = lines.map(|(line, runs)| (line.colour, runs.theory.distribution()));
+        chart.theory = theory::series(curves.collect());
     }
+    chart
 }

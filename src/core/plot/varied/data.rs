@@ -8,8 +8,7 @@ use crate::base::sorted::Set;
 use crate::base::time::parse_span;
 use crate::base::units::significant;
 use crate::base::variables::Variables;
-use crate::measure::grouping::{Grouping, STAGES};
-use crate::measure::groups::MAX_GROUPS;
+use crate::measure::grouping::{Grouping, MAX_GROUPS, STAGES};
 use crate::measure::quantity::Measure;
 use crate::measure::runs::Runs;
 use crate::observe::metrics::{TIME_UNTIL_VISIBLE, Words};
@@ -222,11 +221,8 @@ impl SweepData<'_> {
         let is_group = Grouping::ALL.iter().any(|grouping| grouping.name() == key.name);
         let is_clear =
             is_group || ["model", "scenario"].contains(&&*key.name) || key.name.starts_with("faults.");
-        let is_named = key
-            .values
-            .iter()
-            .all(|value| words::needs_key(&key.name, value) && !self.stands_alone(key, value));
-        if is_clear || is_named || key.shared_value().is_some() {
+        let is_named = |value: &String| words::needs_key(&key.name, value) && !self.stands_alone(key, value);
+        if is_clear || key.values.iter().all(is_named) || key.shared_value().is_some() {
             return String::new();
         }
         self.key_words(&key.name)
@@ -275,10 +271,9 @@ impl SweepData<'_> {
             None => Vec::from_iter(known.clone()),
         };
         if values.is_empty() || values.iter().any(|value| !known.contains(value)) {
-            return Err(PlotError::Invalid(format!(
-                "the figure asks for {values:?}: expected some of {:?}",
-                Vec::from_iter(known)
-            )));
+            let known = Vec::from_iter(known);
+            let why = format!("the figure asks for {values:?}: expected some of {known:?}");
+            return Err(PlotError::Invalid(why));
         }
 
         let mut groups = Vec::new();
@@ -335,11 +330,8 @@ impl SweepData<'_> {
         let Some((axis, numbers)) = key.numbers() else { return self.categories(key) };
         let axis = Quantity { label: capitalized(&self.key_words(&key.name)), ..axis };
         // These keys are written for an axis of numbers.
-        if plot.x_scale.is_some()
-            || plot.x_range.is_some()
-            || plot.x_unit.is_some()
-            || plot.reference.as_ref().is_some_and(|curves| !curves.is_empty())
-        {
+        let has_curves = plot.reference.as_ref().is_some_and(|curves| !curves.is_empty());
+        if plot.x_scale.is_some() || plot.x_range.is_some() || plot.x_unit.is_some() || has_curves {
             return (axis, numbers);
         }
         if self.has_names(key) {
@@ -386,18 +378,13 @@ impl SweepData<'_> {
     ) -> Result<(Vec<Measure>, Quantity), PlotError> {
         let quantity = measures[0].quantity();
         let known = self.names("message");
-        if let Some(unsent) =
-            measures.iter().find(|it| matches!(it, Measure::MessagesOf(kind) if !known.contains(&&**kind)))
-        {
-            return Err(PlotError::Invalid(format!(
-                "the figure asks for {unsent}, but servers send each other only {known:?}"
-            )));
+        let is_unsent = |it: &&Measure| matches!(it, Measure::MessagesOf(kind) if !known.contains(&&**kind));
+        if let Some(unsent) = measures.iter().find(is_unsent) {
+            let why = format!("the figure asks for {unsent}, but servers send each other only {known:?}");
+            return Err(PlotError::Invalid(why));
         }
-        let counts_conflicts = |runs: &&Runs| {
-            runs.durations().contains(&TIME_UNTIL_VISIBLE)
-                || runs.value(&Measure::Conflicts).is_some_and(|it| it.billionths > 0)
-        };
-        if quantity == "conflicts" && !self.settings.iter().any(counts_conflicts) {
+        let has_store = self.settings.iter().any(|runs| runs.durations().contains(&TIME_UNTIL_VISIBLE));
+        if quantity == "conflicts" && !has_store && !self.has_any(&Measure::Conflicts) {
             let why =
                 "no run has conflicting writes; stores count them, and aborts because of locks are `errors`";
             return Err(PlotError::Invalid(why.to_string()));
@@ -414,9 +401,8 @@ impl SweepData<'_> {
                 axis.label = capitalized(&self.basis().label_of(noun, &measures));
             }
         }
-        if let Some(seeds) =
-            self.settings.iter().map(|runs| runs.count()).max().filter(|it| *it > 1 && quantity == "count")
-        {
+        let seeds = self.settings.iter().map(|runs| runs.count()).max().unwrap_or(0);
+        if quantity == "count" && seeds > 1 {
             axis.label += &format!(", total of {seeds} seeds");
         }
         Ok((measures, axis))

@@ -58,16 +58,14 @@ pub fn against_key(keys: &[Key], listed: &[&Plot]) -> Vec<Plot> {
 /// Returns the names of the presets that are useful for `sweep`.
 pub fn suitable(sweep: &SweepData, varies_load: bool) -> Vec<&'static str> {
     let is_few = sweep.settings.len() <= COLOURS;
+    let max_gauges = if sweep.keys.is_empty() { COLOURS } else { 2 };
     let has_rate = sweep.settings.iter().all(|runs| !runs.pooled.has_single_operations);
     let has_stale_reads = || {
         let mut steps = sweep.settings.iter().flat_map(|runs| runs.by_window(&Measure::StaleReads));
         steps.any(|step| step.value.billionths > 0)
     };
     let is_useful = |name: &&str| match *name {
-        "gauges-over-time" => {
-            is_few
-                && (1..=if sweep.keys.is_empty() { COLOURS } else { 2 }).contains(&sweep.names("gauge").len())
-        }
+        "gauges-over-time" => is_few && (1..=max_gauges).contains(&sweep.names("gauge").len()),
         "stale-reads-over-time" => is_few && has_stale_reads(),
         _ if NAMES.contains(name) => is_few,
         _ if name.ends_with("load") => sweep.keys.len() == 1 && varies_load && has_rate,
@@ -121,18 +119,15 @@ impl SweepData<'_> {
         let is_latency = it.grouping.is_none() && it.y[0].quantity() == "latency";
         let is_against_key = plot.preset.is_none() && plot.y.is_some();
 
-        Some(if is_latency && self.is_queue() {
-            plot.or(&Plot::default().of(STAGES[1]))
-        } else if plot.of.is_some() {
+        if is_latency && self.is_queue() {
+            return Some(plot.or(&Plot::default().of(STAGES[1])));
+        }
+        if plot.of.is_some() {
             return None;
-        } else if is_against_key
-            && is_latency
-            && self.settings.iter().any(|runs| runs.theory.value(&Measure::Mean).is_some())
-        {
-            // Most closed forms are about the mean.
-            plot.y(Measure::Mean)
-        } else {
-            plot
-        })
+        }
+
+        // Most closed forms are about the mean.
+        let has_theory = self.settings.iter().any(|runs| runs.theory.value(&Measure::Mean).is_some());
+        Some(if is_against_key && is_latency && has_theory { plot.y(Measure::Mean) } else { plot })
     }
 }

@@ -5,8 +5,7 @@ use crate::base::time::{Duration, Time, format_span};
 use crate::base::units::significant;
 use crate::measure::counts::rounded;
 use crate::measure::examples::{Ending, Event, Examples, Facts, Subject, magnitude};
-use crate::measure::grouping::{Grouping, LATENCY, STAGES};
-use crate::measure::groups::SIDES;
+use crate::measure::grouping::{Grouping, LATENCY, SIDES, STAGES};
 use crate::measure::quantity::Measure;
 use crate::observe::metrics::gauge::gauge_label;
 use crate::plot::spot::Datum;
@@ -35,27 +34,17 @@ pub struct Example {
 impl Example {
     /// Returns a run from its start.
     pub fn run(seed: u64) -> Example {
-        Example {
-            seed,
-            client: None,
-            during: Time::ZERO..Time::MAX,
-            subject: Subject::Run,
-            value: 0,
-            missed: None,
-        }
+        let during = Time::ZERO..Time::MAX;
+        Example { seed, client: None, during, subject: Subject::Run, value: 0, missed: None }
     }
 
     /// Returns the first write that it has missed, if it is a stale read.
     pub fn missed(&self) -> Option<Example> {
         let (from, client, took) = self.missed?;
-        let (client, during) = (Some(NodeId::new(client)), from..from.after(took));
-        Some(Example {
-            client,
-            during,
-            subject: Subject::MissedWrite,
-            value: took,
-            ..Example::run(self.seed)
-        })
+        let client = Some(NodeId::new(client));
+        let during = from..from.after(took);
+        let subject = Subject::MissedWrite;
+        Some(Example { seed: self.seed, client, during, subject, value: took, missed: None })
     }
 
     /// Returns its messages and its reason, if it is an operation that the recording has.
@@ -220,11 +209,8 @@ impl fmt::Display for Example {
             (Subject::Recovery, _) => write!(f, "After the fault at {start}, the next success took {took}."),
             (Subject::Gauge(name), _) => {
                 let mean = significant(self.value as f64 / 1e9, 3);
-                write!(
-                    f,
-                    "In the window from {start}, “{}” has a mean of {mean} in this run.",
-                    gauge_label(name)
-                )
+                let label = gauge_label(name);
+                write!(f, "In the window from {start}, “{label}” has a mean of {mean} in this run.")
             }
             (Subject::Count(name), _) => write!(f, "This run counts {} for “{name}”.", self.value / ONE),
             _ => f.write_str("The first run of this setting, from its start."),

@@ -33,10 +33,8 @@ impl SweepData<'_> {
             let ends = [from.as_seconds(), to.as_seconds()];
             let point = Point::new(Value { middle: ends[0].midpoint(ends[1]), ends }, value as f64 / 1e9);
             let datum = self.datum(runs, measure, value);
-            Some((
-                point,
-                Datum { period: Some(from..to), is_worst: steps.len() > 1, is_on_line: true, ..datum },
-            ))
+            let is_worst = steps.len() > 1;
+            Some((point, Datum { period: Some(from..to), is_worst, is_on_line: true, ..datum }))
         };
         steps.chunk_by(|a, b| index(a) == index(b)).filter_map(link).collect()
     }

@@ -3,7 +3,6 @@
 //! A measure is that of all seeds together. From six seeds on, it has a 95 % confidence band: where the value for all possible seeds
 //! is expected. The page [`measures`](crate::guide::measures) defines both.
 
-mod availability;
 mod captions;
 mod compare;
 mod data;
@@ -25,13 +24,13 @@ pub use warning::Warning;
 
 use super::chart::{Caption, Chart, Quantity, Scope, Series};
 use super::description::Plot;
-use super::drawing::{Drawing, PlotError};
-use super::empty::Missing;
+use super::drawing::{Drawing, Missing, PlotError};
 use super::frame::{draw, fit_axes};
 use super::presets::{Complete, PRESETS, complete};
 use super::values::{Kind, Names};
 use crate::measure::grouping::{Grouping, LATENCY, STAGES};
 use crate::measure::quantity::Measure;
+use crate::measure::runs::Runs;
 use crate::tables::csv::csv_cell;
 
 /// Checks that the figure can show a sweep over `keys`, and returns the name of its files.
@@ -70,12 +69,10 @@ impl SweepData<'_> {
     pub fn draw(&self, plot: &Plot) -> Result<Drawing, PlotError> {
         let mut it = completed(plot, self.keys)?;
         it.noun = self.noun(&it);
+        let is_old = |runs: &&Runs| runs.count() > 0 && runs.pooled.method.deadline_of_durations.is_none();
         if let Some(of) = it.duration()
             && it.y[0].quantity() != "latency"
-            && self
-                .settings
-                .iter()
-                .any(|runs| runs.count() > 0 && runs.pooled.method.deadline_of_durations.is_none())
+            && self.settings.iter().any(is_old)
         {
             let why = format!("{} of `{of}` needs a new sweep: an earlier version saved these runs", it.y[0]);
             return Err(PlotError::Invalid(why));

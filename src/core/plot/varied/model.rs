@@ -95,13 +95,12 @@ impl<T: Clone> Settings<T> {
             values.into_iter().map(|value| (format!("{value:?}"), value)).collect();
         self.keys
             .push(Key { name: name.to_string(), values: values.iter().map(|it| it.0.clone()).collect() });
-        let pairs = self
-            .all
-            .iter()
-            .flat_map(|before| values.iter().map(move |value| (before.clone(), value.clone())));
-        let all = pairs
-            .map(|((names, before), (name, value))| ([names, vec![name]].concat(), (before, value)))
-            .collect();
+        let mut all = Vec::new();
+        for (names, before) in self.all {
+            for (name, value) in &values {
+                all.push(([names.clone(), vec![name.clone()]].concat(), (before.clone(), value.clone())));
+            }
+        }
         Settings { keys: self.keys, all, options: self.options }
     }
 
@@ -195,11 +194,10 @@ impl<T: Clone> Settings<T> {
     /// Returns a summary without runs for each setting.
     #[track_caller]
     fn empty(&self, duration: Duration) -> Vec<Runs> {
-        let (start, end) = (self.options.metrics.start(), Time::ZERO + duration);
-        assert!(
-            start < end || start == Time::ZERO,
-            "the warm-up lasts until {start}, but the sweep ends at {end}"
-        );
+        let start = self.options.metrics.start();
+        let end = Time::ZERO + duration;
+        let has_room = start < end || start == Time::ZERO;
+        assert!(has_room, "the warm-up lasts until {start}, but the sweep ends at {end}");
         self.all.iter().map(|(names, _)| self.options.empty(names, duration)).collect()
     }
 }

@@ -36,11 +36,8 @@ pub(super) fn chart(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotError
         Some((groups, keys)) => (keys, groups.values.clone()),
         None => (sweep.keys, vec![String::new()]),
     };
-    let undivided = SweepData {
-        keys,
-        settings: sweep.settings.iter().step_by(groups.len()).copied().collect(),
-        ..*sweep
-    };
+    let settings = sweep.settings.iter().step_by(groups.len()).copied().collect();
+    let undivided = SweepData { keys, settings, ..*sweep };
     let name = |group: &str, measure: &Measure| match (group, y.len()) {
         (_, 1) => group.to_string(),
         ("", _) => measure.label_in(sweep.words()),
@@ -55,12 +52,8 @@ pub(super) fn chart(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotError
             let cells = runs.csv_values()
                 + &if first.is_empty() { String::new() } else { csv_cell(&measure.csv_label()) + "," };
             for Step { from, value, seeds, .. } in &all {
-                let _ = writeln!(
-                    csv,
-                    "{cells}{},{},{seeds}",
-                    from.as_seconds(),
-                    estimate_cells(Some(*value), unit)
-                );
+                let estimate = estimate_cells(Some(*value), unit);
+                let _ = writeln!(csv, "{cells}{},{estimate},{seeds}", from.as_seconds());
             }
             let covered = all.iter().fold(Time::ZERO, |time, step| time + (step.to - step.from));
             // A line of availability explains why there are no reads.
@@ -164,9 +157,8 @@ fn faults(sweep: &SweepData) -> (Vec<Band>, Vec<Band>) {
     let named = |band: &Band, runs: &[&&Runs], setting: &str| {
         let mut victims =
             runs.iter().flat_map(|runs| &runs.victims).filter(|it| it.0 == band.from).map(|it| &it.1);
-        let victim = victims
-            .next()
-            .filter(|first| victims.all(|it| it == *first) && band.target == BandTarget::Unspecified);
+        let is_random = band.target == BandTarget::Unspecified;
+        let victim = victims.next().filter(|first| is_random && victims.all(|it| it == *first));
         let victim = victim.map(|victim| format!(" {victim}")).unwrap_or_default();
         Band { label: format!("{}{victim}{setting}", band.label), ..band.clone() }
     };
@@ -174,12 +166,8 @@ fn faults(sweep: &SweepData) -> (Vec<Band>, Vec<Band>) {
         Vec::from_iter(common.iter().filter(is_everywhere).map(|band| named(band, &settings, "")));
     for runs in &settings {
         let setting = format!(" ({})", sweep.label(runs, None));
-        lanes.extend(
-            runs.bands()
-                .iter()
-                .filter(|band| !is_everywhere(band))
-                .map(|band| named(band, &[runs], &setting)),
-        );
+        let own = runs.bands().iter().filter(|band| !is_everywhere(band));
+        lanes.extend(own.map(|band| named(band, &[runs], &setting)));
     }
     (lanes, common)
 }

@@ -155,22 +155,17 @@ impl SweepData<'_> {
         for caption in &chart.captions {
             match caption {
                 Caption::Method(text) | Caption::Definition(text) => {
-                    table
-                        .notes
-                        .extend(text.split_inclusive(". ").map(|sentence| sentence.trim().to_string()));
+                    let sentences = text.split_inclusive(". ");
+                    table.notes.extend(sentences.map(|sentence| sentence.trim().to_string()));
                 }
                 Caption::Warning(text) => table.warnings.push(text.clone()),
                 Caption::Note(_) => {}
             }
         }
-        if it.y.contains(&Measure::Refused)
-            && !self.has_any(&Measure::Refused)
-            && self.has_any(&Measure::Errors)
-        {
-            table.notes.push(
-                "No request is refused by a rule of the application; y=errors draws those that fail."
-                    .to_string(),
-            );
+        let lacks_refusals = it.y.contains(&Measure::Refused) && !self.has_any(&Measure::Refused);
+        if lacks_refusals && self.has_any(&Measure::Errors) {
+            let note = "No request is refused by a rule of the application; y=errors draws those that fail.";
+            table.notes.push(note.to_string());
         }
         if it.is_over_time() {
             table.notes.push("Values: over the whole measured time.".to_string());

@@ -1,7 +1,7 @@
 //! The reasons to distrust the measures of a setting, and which of them apply to a table or to a figure.
 
 use crate::base::time::{Time, format_span};
-use crate::measure::grouping::{Grouping, STAGES};
+use crate::measure::grouping::STAGES;
 use crate::measure::pool::Pool;
 use crate::measure::quantity::Measure;
 use crate::measure::runs::Runs;
@@ -118,12 +118,8 @@ impl Runs {
 
     /// Returns the sums of the groups of operations that a figure shows.
     fn pools_of(&self, it: &Complete) -> Vec<&Pool> {
-        let (grouping, only) = match (it.grouping, &it.plot.of) {
-            (Some(grouping), _) => (grouping, it.plot.only.as_ref().map(|Names(names)| &names[..])),
-            (None, Some(stage)) => (Grouping::Stage, Some(std::slice::from_ref(stage))),
-            (None, None) => return vec![&self.pooled.all],
-        };
-        let is_shown = |name: &str| only.is_none_or(|only| only.iter().any(|it| it == name));
+        let Some((grouping, only)) = it.groups() else { return vec![&self.pooled.all] };
+        let is_shown = |name: &str| only.as_ref().is_none_or(|Names(only)| only.iter().any(|it| it == name));
         let groups = self.pooled.named_pools(grouping).unwrap_or_default();
         groups.into_iter().filter(|(name, _)| is_shown(name)).map(|(_, pool)| pool).collect()
     }

@@ -34,9 +34,7 @@ fn escaped(text: &str) -> String {
     let mut escaped = String::new();
     for character in text.chars() {
         match character {
-            '#' | ';' | '<' => {
-                let _ = write!(escaped, "#{};", character as u32);
-            }
+            '#' | ';' | '<' => _ = write!(escaped, "#{};", character as u32),
             '\n' => escaped.push(' '),
             _ => escaped.push(character),
         }

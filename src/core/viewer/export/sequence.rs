@@ -203,11 +203,9 @@ impl Reader<'_> {
                     events.pop_if(|last| last.0 == when && last.1.is_note(row.node, Topic::Status));
                 }
                 events.pop_if(|last| last.0 == when && last.1.is_note(row.node, Topic::Timer));
-                let period = Period {
-                    condition: Condition::Operation(row.node),
-                    end: row.end.filter(|end| *end < self.end),
-                };
-                self.sequence.periods.insert(index, period);
+                let end = row.end.filter(|end| *end < self.end);
+                let condition = Condition::Operation(row.node);
+                self.sequence.periods.insert(index, Period { condition, end });
                 Some(match is_described {
                     true => Event::Mark(row.node, Mark::Invoked, index),
                     false => note(Topic::Operation, with_value("invoke", text)),
@@ -291,9 +289,8 @@ impl Reader<'_> {
     fn status(&mut self, row: &Row, when: When, status: Event) {
         let events = &mut self.sequence.events;
         let instant = events.iter().rposition(|(at, _)| *at != when).map_or(0, |before| before + 1);
-        if let Some(replaced) =
-            (instant..events.len()).find(|at| events[*at].1.is_note(row.node, Topic::Status))
-        {
+        let is_own = |at: &usize| events[*at].1.is_note(row.node, Topic::Status);
+        if let Some(replaced) = (instant..events.len()).find(is_own) {
             events.remove(replaced);
         }
 
