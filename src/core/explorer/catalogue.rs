@@ -7,11 +7,12 @@
 use super::choices::Choices;
 use super::history::{ClientEvent, History};
 use super::outcome::Violated;
-use super::table::{MAX_INTERNED, Numbered, PairMap};
+use super::table::{MAX_INTERNED, Numbered};
 use super::{HistoryProperty, Rules};
 use crate::base::caught::caught_with_limit;
 use crate::base::fingerprint::fingerprint;
 use crate::base::node::NodeId;
+use crate::consistency::checker::PairMap;
 use crate::nodes::effect::{Effect, Other};
 use crate::nodes::mail::{AnyMail, Letter};
 use crate::nodes::process::AnyValue;
@@ -298,15 +299,12 @@ impl<'s> Catalogue<'s> {
                         delta = delta.wrapping_add(self.envelopes[envelope].fingerprint);
                         sends.push(envelope);
                     }
-                    Effect::Other(other) => client_events.extend(match other {
-                        Other::Invoke { operation, value } => {
-                            Some(ClientEvent::Invoke(operation, value.shared()))
-                        }
-                        Other::Respond { operation, outcome, value } => {
-                            Some(ClientEvent::Respond(operation, outcome, value.shared()))
-                        }
-                        _ => None,
-                    }),
+                    Effect::Other(Other::Invoke { operation, value }) => {
+                        client_events.push(ClientEvent::Invoke(operation, value.shared()));
+                    }
+                    Effect::Other(Other::Respond { operation, outcome, value }) => {
+                        client_events.push(ClientEvent::Respond(operation, outcome, value.shared()));
+                    }
                     _ => {}
                 }
             }
@@ -325,8 +323,8 @@ impl<'s> Catalogue<'s> {
 
     /// Estimates the memory in use.
     pub(super) fn bytes(&self) -> usize {
-        self.transition_of.bytes()
-            + self.history_after.bytes()
+        self.transition_of.slot_bytes()
+            + self.history_after.slot_bytes()
             + self.node_states.len() * (size_of::<NodeState>() + 256)
             + self.envelopes.len() * (size_of::<Envelope>() + 64)
             + self.outcomes.len() * (size_of::<HandlerOutcome>() + 32)

@@ -87,12 +87,8 @@ impl<'s> Checker<'s> {
             let links = |number: u32| Some(space.partitions[number.checked_sub(1)? as usize].clone());
             let healed = links(self.partition).map(Event::HealPartition);
             for event in healed.into_iter().chain(links(partition).map(Event::Partition)) {
-                self.world.apply(
-                    event,
-                    &mut Mail::<()>::new(),
-                    &mut Choices::new(Vec::new(), 0),
-                    &mut Vec::new(),
-                );
+                let mut choices = Choices::new(Vec::new(), 0);
+                self.world.apply(event, &mut Mail::<()>::new(), &mut choices, &mut Vec::new());
             }
             self.partition = partition;
         }

@@ -25,13 +25,6 @@ impl States {
         (&self.words[begin..self.ends[at]], self.fingerprints[at])
     }
 
-    /// Frees what is reserved for more states.
-    fn shrink(&mut self) {
-        self.words.shrink_to_fit();
-        self.ends.shrink_to_fit();
-        self.fingerprints.shrink_to_fit();
-    }
-
     fn bytes(&self) -> usize {
         self.words.len() * size_of::<u32>() + self.len() * (size_of::<usize>() + size_of::<u128>())
     }
@@ -54,7 +47,10 @@ impl DepthLevel {
 
     /// Appends the first `count` states of a piece.
     pub(super) fn append(&mut self, mut piece: States, count: usize) {
-        piece.shrink();
+        // Free what is reserved for more states.
+        piece.words.shrink_to_fit();
+        piece.ends.shrink_to_fit();
+        piece.fingerprints.shrink_to_fit();
         self.pieces.push(piece);
         self.starts.push(self.len);
         self.len += count;
@@ -73,3 +69,18 @@ impl DepthLevel {
 
 /// How a state was found: the place of its predecessor in the level, and the index of the step among its successors.
 pub(super) type StepOrigin = (u32, u32);
+
+/// Returns the index of the initial state that leads to state `number`, and the index of each step on the way.
+/// `origins` has the number of each predecessor, or `u32::MAX` and the index for an initial state.
+pub(super) fn path_to(origins: &[StepOrigin], mut number: u32) -> (usize, Vec<u32>) {
+    let mut steps = Vec::new();
+    loop {
+        let (parent, step) = origins[number as usize];
+        if parent == u32::MAX {
+            steps.reverse();
+            return (step as usize, steps);
+        }
+        steps.push(step);
+        number = parent;
+    }
+}

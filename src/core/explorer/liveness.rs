@@ -8,6 +8,7 @@
 //! enabled and leads out, and this is also true of every part of the component.
 
 use super::catalogue::LocalEvent;
+use super::level::{StepOrigin, path_to};
 use super::outcome::Violated;
 use super::path::counterexample;
 use super::search::StateSearch;
@@ -34,8 +35,8 @@ struct Edge {
 /// The states that are reachable without the property ever holding.
 #[derive(Default)]
 struct Graph {
-    /// The predecessor of each state and the index of the step, or the index of an initial state.
-    origins: Vec<Result<(usize, u32), usize>>,
+    /// The predecessor of each state and the index of the step, or `u32::MAX` and the index of an initial state.
+    origins: Vec<StepOrigin>,
     edges: Vec<Vec<Edge>>,
     /// For each state, the enabled actions that a fair run cannot postpone forever, including those that lead out of
     /// the graph.
@@ -76,8 +77,7 @@ impl StateSearch<'_> {
         properties: &[&Property<'_>],
         initial: &[Initial],
     ) -> Option<Counterexample> {
-        let mut graph = Graph::default();
-        graph.origins.extend((0..initial.len()).map(Err));
+        let mut origins = Vec::from_iter((0..initial.len() as u32).map(|index| (u32::MAX, index)));
         let mut known = LargeSet::from_iter(initial.iter().map(|(_, fingerprint)| *fingerprint));
         let mut queue = VecDeque::from_iter(initial.iter().cloned());
         let mut steps = Vec::new();
@@ -93,7 +93,7 @@ impl StateSearch<'_> {
                 if let Some(property) =
                     properties.iter().find(|it| caught_with_limit(|| is_violated(it)) == Ok(true))
                 {
-                    let (start, steps) = graph.path_to(number);
+                    let (start, steps) = path_to(&origins, number as u32);
                     let violated = Violated::new(property.name.clone());
                     return Some(counterexample(&self.space, &initial[start], steps, None, violated));
                 }
@@ -103,10 +103,8 @@ impl StateSearch<'_> {
             let has_room = known.len() < self.options.max_states;
             for (step, successor) in (0..).zip(&steps).filter(|_| has_room) {
                 if known.insert(successor.fingerprint) {
-                    let mut next = Vec::new();
-                    self.space.write(&state, successor, &mut next);
-                    graph.origins.push(Ok((number, step)));
-                    queue.push_back((next, successor.fingerprint));
+                    origins.push((number as u32, step));
+                    queue.push_back((self.space.after(&state, successor), successor.fingerprint));
                 }
             }
         }
@@ -144,7 +142,7 @@ impl StateSearch<'_> {
                 })
             };
         for (index, state) in initial.iter().enumerate() {
-            visit(self, &mut graph, &mut queue, state.clone(), Err(index));
+            visit(self, &mut graph, &mut queue, state.clone(), (u32::MAX, index as u32));
         }
         let (mut steps, mut graph_bytes) = (Vec::new(), 0);
         while let Some((state, fingerprint)) = queue.pop_front() {
@@ -154,10 +152,8 @@ impl StateSearch<'_> {
             for (step, successor) in (0..).zip(&steps) {
                 let action = self.due(&state, successor.action);
                 due.extend(action);
-                let mut next = Vec::new();
-                self.space.write(&state, successor, &mut next);
-                let next = (next, successor.fingerprint);
-                let to = visit(self, &mut graph, &mut queue, next, Ok((number, step)));
+                let next = (self.space.after(&state, successor), successor.fingerprint);
+                let to = visit(self, &mut graph, &mut queue, next, (number as u32, step));
                 edges.extend(to.map(|to| Edge { to, step, action }));
             }
             // An estimate for the state in the queue, the entries of maps, edges and due actions.
@@ -204,34 +200,16 @@ impl Graph {
     /// Returns a fair run that stays in the graph: the index of its initial state, its steps, and the number of steps
     /// after which it repeats, if it does not end.
     fn fair_run(&self) -> Option<(usize, Vec<u32>, Option<usize>)> {
-        let end = (0..self.edges.len()).find(|&at| self.due[at].is_empty());
-        if let Some(end) = end {
-            let (start, steps) = self.path_to(end);
+        if let Some(end) = self.due.iter().position(Set::is_empty) {
+            let (start, steps) = path_to(&self.origins, end as u32);
             return Some((start, steps, None));
         }
         let component = self.components().into_iter().find(|component| self.can_stay(component))?;
         let first = *component.first().expect("a component is not empty");
-        let (start, mut steps) = self.path_to(first);
+        let (start, mut steps) = path_to(&self.origins, first as u32);
         let cycle = steps.len();
         steps.extend(self.fair_cycle(first, &component));
         Some((start, steps, Some(cycle)))
-    }
-
-    /// Returns the index of the initial state that leads to a state, and the steps on the way.
-    fn path_to(&self, mut at: usize) -> (usize, Vec<u32>) {
-        let mut steps = Vec::new();
-        loop {
-            match self.origins[at] {
-                Ok((before, step)) => {
-                    steps.push(step);
-                    at = before;
-                }
-                Err(start) => {
-                    steps.reverse();
-                    return (start, steps);
-                }
-            }
-        }
     }
 
     /// Returns the strongly connected components that contain a step.

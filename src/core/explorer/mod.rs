@@ -12,7 +12,6 @@
 //! input and caches the result, `successors.rs` computes steps from it, and `search.rs` and `liveness.rs`
 //! are the search algorithms.
 
-mod budgets;
 mod catalogue;
 mod checker;
 mod choices;
@@ -38,10 +37,9 @@ mod worker;
 use crate::base::names::quoted;
 use crate::base::outlined::Outlined;
 use crate::base::warning::warn;
-pub use budgets::Budgets;
 pub(crate) use catalogue::envelope_fingerprint;
 pub use history::{History, Operation};
-pub use outcome::{Bound, Counterexample, Explored, Progress, Verdict};
+pub use outcome::{Bound, Budgets, Counterexample, Explored, Progress, Verdict};
 pub(crate) use outcome::{PathEnd, PathEvent, PathStep, Trail};
 pub use symmetry::{Rename, Renaming};
 

@@ -1,6 +1,6 @@
-//! The result of a search: a verdict, a counterexample, and statistics.
+//! The result of a search: a verdict with its budgets, a counterexample, and statistics.
 
-use super::Budgets;
+use super::{Messages, Rules};
 use crate::base::caught::{Limit, caught_with_limit};
 use crate::base::node::NodeId;
 use crate::network::links::Links;
@@ -40,6 +40,64 @@ impl fmt::Display for Bound {
             Bound::Memory => "the bound on memory",
             Bound::Interrupted => "an interruption",
         })
+    }
+}
+
+/// The max numbers of faults and timers in a run of a search. It prints as `no fault was injected; at most 2 timers`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Budgets {
+    /// See [`Exploration::crashes`](super::Exploration::crashes).
+    pub crashes: u32,
+    /// See [`Exploration::partitions`](super::Exploration::partitions).
+    pub partitions: u32,
+    /// The lost messages, or `None` for any number, as with [`Messages::Set`].
+    pub drops: Option<u32>,
+    /// The duplicated messages, or `None` for any number.
+    pub duplicates: Option<u32>,
+    /// The timers that fire, or `None` for any number.
+    pub timers: Option<u32>,
+}
+
+impl Budgets {
+    pub(super) fn of(rules: &Rules) -> Budgets {
+        let Rules { messages, crashes, partitions, drops, duplicates, timers, .. } = *rules;
+        let (drops, duplicates) = match messages {
+            Messages::Set => (None, None),
+            Messages::Multiset | Messages::Ordered => (Some(drops), Some(duplicates)),
+        };
+        Budgets { crashes, partitions, drops, duplicates, timers }
+    }
+}
+
+impl fmt::Display for Budgets {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let faults = [
+            (Some(self.crashes), "crash", "crashes"),
+            (Some(self.partitions), "partition", "partitions"),
+            (self.drops, "loss", "losses"),
+            (self.duplicates, "duplicate", "duplicates"),
+        ];
+        let faults = Vec::from_iter(faults.into_iter().filter(|(max, ..)| *max != Some(0)).map(describe));
+        if faults.is_empty() {
+            f.write_str("no fault was injected")?;
+        } else {
+            write!(f, "faults: {}", faults.join(", "))?;
+        }
+
+        if self.timers.is_some() {
+            write!(f, "; {}", describe((self.timers, "timer", "timers")))?;
+        }
+        Ok(())
+    }
+}
+
+fn describe((max, singular, plural): (Option<u32>, &str, &str)) -> String {
+    match max {
+        None => format!("any {plural}"),
+        Some(0) => format!("no {plural}"),
+        Some(1) => format!("at most 1 {singular}"),
+        Some(max) => format!("at most {max} {plural}"),
     }
 }
 
@@ -87,10 +145,8 @@ impl Violated {
 
     /// Returns the violation of a handler that panics.
     pub(super) fn panic(message: String, limit: Option<Limit>) -> Box<Self> {
-        Box::new(Violated {
-            cause: limit.map_or(PathEnd::HandlerPanics, PathEnd::Limit),
-            ..Violated::new(message)
-        })
+        let cause = limit.map_or(PathEnd::HandlerPanics, PathEnd::Limit);
+        Box::new(Violated { cause, ..Violated::new(message) })
     }
 
     /// Evaluates a property, and returns how it is violated. A property that panics is violated.
@@ -127,6 +183,20 @@ pub struct Counterexample {
 }
 
 impl Counterexample {
+    /// Returns a path without steps.
+    pub(super) fn new(Violated { property, reason, cause }: Violated) -> Self {
+        Counterexample {
+            property,
+            reason,
+            state: String::new(),
+            steps: Vec::new(),
+            cycle: None,
+            drawing: String::new(),
+            trail: Trail::default(),
+            cause,
+        }
+    }
+
     /// Returns whether the search failed because a process needs something that exhaustive search lacks, such as a
     /// clock. This says nothing about the scenario.
     pub fn needs_time(&self) -> bool {
@@ -188,9 +258,7 @@ impl Explored {
         match (&self.verdict, self.stopped) {
             (Verdict::Holds, _) => {}
             (Verdict::Violated(path), _) => panic!("{path}"),
-            (Verdict::Unknown, Some(bound)) => {
-                panic!("{bound} was reached after {} states", self.distinct)
-            }
+            (Verdict::Unknown, Some(bound)) => panic!("{bound} was reached after {} states", self.distinct),
             (Verdict::Unknown, None) => panic!(
                 "no verdict after {} states: the budget of timers ends a run before an eventual property holds; raise it, or leave it out if the states are finite without it",
                 self.distinct
@@ -202,7 +270,7 @@ impl Explored {
 }
 
 /// The steps of a path, for a replay in the timed simulation. Processes, messages and timers are given by fingerprints.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Trail {
     /// The state of each node after its start.
     pub(crate) started: Vec<u128>,

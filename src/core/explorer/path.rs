@@ -52,8 +52,7 @@ pub(super) fn counterexample(
         }
         rows.push(row);
         trail.steps.push(PathStep { act, after });
-        let mut next = Vec::new();
-        space.write(&state, &step, &mut next);
+        let next = space.after(&state, &step);
         before = std::mem::replace(&mut state, next);
         fingerprint = step.fingerprint;
     }
@@ -64,17 +63,8 @@ pub(super) fn counterexample(
     }
     let drawing = draw(&space.catalogue.world, &rows, &trail);
     let last = describe_states(space, &before, &state, &mut violated);
-    let Violated { property, reason, cause } = violated;
-    Counterexample {
-        property,
-        reason,
-        state: last,
-        steps: rows.into_iter().map(|row| row.text).collect(),
-        cycle: None,
-        drawing,
-        trail,
-        cause,
-    }
+    let steps = rows.into_iter().map(|row| row.text).collect();
+    Counterexample { state: last, steps, drawing, trail, ..Counterexample::new(violated) }
 }
 
 /// Describes the nodes that the last step changed, that the reason names, or whose state violates the property. Words
@@ -152,11 +142,10 @@ fn describe(space: &StateSpace<'_>, state: &[u32], action: StepKind) -> (PathRow
                     let label = format!("timer {timer:?}");
                     (format!("{label} of {name} fires"), label, PathEvent::Fire(node, fingerprint))
                 }
-                LocalEvent::Sync => (
-                    format!("the writes of {name} are durable"),
-                    "durable".to_string(),
-                    PathEvent::Sync(node),
-                ),
+                LocalEvent::Sync => {
+                    let text = format!("the writes of {name} are durable");
+                    (text, "durable".to_string(), PathEvent::Sync(node))
+                }
                 LocalEvent::Crash(kept, torn) => {
                     let lost = world.storage(node).unsynced() - kept;
                     let torn = if torn { ", the first of them torn" } else { "" };

@@ -7,7 +7,7 @@
 use super::catalogue::Missing;
 use super::checker::{Checker, NewStates, StateViolation};
 use super::choices::FEW_OUTCOMES;
-use super::level::{DepthLevel, States, StepOrigin};
+use super::level::{DepthLevel, States, StepOrigin, path_to};
 use super::outcome::{PathEnd, Violated};
 use super::path::counterexample;
 use super::pool::ThreadPool;
@@ -16,7 +16,7 @@ use super::successors::{Initial, StateSpace, StepKind, Successor};
 use super::symmetry::Orbits;
 use super::table::{SHARDS, Table};
 use super::worker::{Worker, insert_all, shards_per_thread};
-use super::{Bound, Budgets, Counterexample, Exploration, Explored, Progress, Rules, Trail, Verdict};
+use super::{Bound, Budgets, Counterexample, Exploration, Explored, Progress, Rules, Verdict};
 use crate::base::caught::Limit;
 use crate::properties::property::When;
 use crate::simulation::SearchStart;
@@ -100,22 +100,7 @@ impl<'s> StateSearch<'s> {
     pub(super) fn run(mut self) -> Explored {
         let mut initial = match self.initial() {
             Ok(initial) => initial,
-            Err(panic) => {
-                let Violated { property, reason, cause } = *panic;
-                let trail = Trail { started: Vec::new(), steps: Vec::new() };
-                let [state, drawing] = [const { String::new() }; 2];
-                let path = Counterexample {
-                    property,
-                    reason,
-                    state,
-                    steps: Vec::new(),
-                    cycle: None,
-                    drawing,
-                    trail,
-                    cause,
-                };
-                return self.explored(0, Verdict::Violated(path), None);
-            }
+            Err(panic) => return self.explored(0, Verdict::Violated(Counterexample::new(*panic)), None),
         };
         for state in &mut initial {
             self.workers[0].checker.remember_start(&self.space, state);
@@ -170,7 +155,7 @@ impl<'s> StateSearch<'s> {
                     }
                     Err(EarlyEnd::Violation(violation)) => {
                         let StateViolation { origin: (place, step), panicked, violated } = violation;
-                        let (start, mut steps) = self.path_to(base as u32 + place);
+                        let (start, mut steps) = path_to(&self.parents, base as u32 + place);
                         if panicked.is_none() {
                             steps.push(step);
                             depth += 1;
@@ -188,20 +173,11 @@ impl<'s> StateSearch<'s> {
             }
             level = next;
         }
-        self.finish(depth, initial)
-    }
 
-    /// Returns the index of the initial state that leads to state `number`, and the index of each step on the way.
-    fn path_to(&self, mut number: u32) -> (usize, Vec<u32>) {
-        let mut steps = Vec::new();
-        loop {
-            let (parent, step) = self.parents[number as usize];
-            if parent == u32::MAX {
-                steps.reverse();
-                return (step as usize, steps);
-            }
-            steps.push(step);
-            number = parent;
+        // Eventual properties are checked after every state has been seen.
+        match self.never(initial) {
+            Ok(verdict) => self.explored(depth, verdict, None),
+            Err(bound) => self.explored(depth, Verdict::Unknown, Some(bound)),
         }
     }
 
@@ -217,14 +193,6 @@ impl<'s> StateSearch<'s> {
             orbits.are_symmetric(&self.space, initial),
             "symmetric: the nodes differ in their initial states"
         );
-    }
-
-    /// Returns the result of a search that has seen every state, after checking the eventual properties.
-    fn finish(mut self, depth: usize, initial: &[Initial]) -> Explored {
-        match self.never(initial) {
-            Ok(verdict) => self.explored(depth, verdict, None),
-            Err(bound) => self.explored(depth, Verdict::Unknown, Some(bound)),
-        }
     }
 
     /// Replaces `into` by all steps from a state. The error is the panic of a handler.

@@ -156,10 +156,8 @@ impl<'s> StateSpace<'s> {
                     }
                     let history = self.catalogue.history_after(before, outcome).unwrap_or(before);
                     let action = StepKind::Local { node: node as u32, index: u32::MAX };
-                    let mut next = Vec::new();
                     let step = Successor { fingerprint: 0, action, outcome, history, memory: 0 };
-                    self.write(&state, &step, &mut next);
-                    started.push(next);
+                    started.push(self.after(&state, &step));
                 }
             }
             states = started;
@@ -375,9 +373,8 @@ impl<'s> StateSpace<'s> {
         }
         match (messages, action) {
             (Messages::Ordered, _) => {
-                let mut next = Vec::new();
                 let step = Successor { fingerprint: 0, action, outcome, history: 0, memory: 0 };
-                self.write(state, &step, &mut next);
+                let next = self.after(state, &step);
                 delta.wrapping_add(self.sent(self.in_flight(&next))).wrapping_sub(self.sent(in_flight))
             }
             (Messages::Multiset, StepKind::Deliver(gone) | StepKind::Cut(gone) | StepKind::Drop(gone)) => {
@@ -404,6 +401,13 @@ impl<'s> StateSpace<'s> {
             }
             StepKind::Deliver(_) | StepKind::Cut(_) | StepKind::Heal => None,
         }
+    }
+
+    /// Returns the state after a step from `state`.
+    pub(super) fn after(&self, state: &[u32], step: &Successor) -> Vec<u32> {
+        let mut next = Vec::new();
+        self.write(state, step, &mut next);
+        next
     }
 
     /// Appends the state after a step from `state`.

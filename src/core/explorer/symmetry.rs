@@ -8,10 +8,10 @@
 //! It is sound if handlers and properties treat the nodes alike. The search checks that the initial states are symmetric.
 
 use super::successors::{HISTORY, Initial, StateSpace, Successor};
-use super::table::PairMap;
 use crate::base::fingerprint::fingerprint;
 use crate::base::node::NodeId;
 use crate::base::sorted::Set;
+use crate::consistency::checker::PairMap;
 use crate::nodes::process::{AnyValue, Process, Value};
 use crate::world::World;
 use std::collections::{BTreeMap, BTreeSet};
@@ -100,12 +100,7 @@ impl Symmetry {
     }
 
     /// Adds a type of process, and its messages.
-    pub(super) fn add<P>(&mut self)
-    where
-        P: Process + Rename,
-        P::Message: Rename,
-        P::Timer: Rename,
-    {
+    pub(super) fn add<P: Process<Message: Rename, Timer: Rename> + Rename>(&mut self) {
         self.rename_message = Some(rename_message::<P::Message>);
         self.rename_processes.push(rename_process::<P>);
     }
@@ -217,9 +212,7 @@ impl<'s> Orbits<'s> {
 
     /// Returns the fingerprint of the orbit that a step leads to.
     pub(super) fn after(&mut self, space: &StateSpace<'_>, state: &[u32], step: &Successor) -> u128 {
-        let mut next = Vec::new();
-        space.write(state, step, &mut next);
-        self.key(space, &next)
+        self.key(space, &space.after(state, step))
     }
 
     /// Returns the fingerprint of the orbit of a state.

@@ -1,4 +1,4 @@
-//! The tables of a search: a sharded set of fingerprints, a map from pairs of numbers, and an interner.
+//! The tables of a search: a sharded set of fingerprints, and an interner.
 
 use std::collections::BTreeMap;
 use std::hint::black_box;
@@ -107,62 +107,6 @@ impl Table {
     }
 }
 
-/// A hash map from pairs of numbers to numbers.
-#[derive(Clone, Debug, Default)]
-pub(super) struct PairMap {
-    /// Keys plus one, so that zero is an empty slot.
-    slots: Vec<(u64, u32)>,
-    count: usize,
-}
-
-impl PairMap {
-    #[inline]
-    fn key(first: u32, second: u32) -> u64 {
-        (u64::from(first) << 32 | u64::from(second)) + 1
-    }
-
-    /// Returns the slot that holds `key`, or the empty one where it belongs.
-    #[inline]
-    fn slot_of(&self, key: u64) -> usize {
-        let product = u128::from(key) * 0x9e37_79b9_7f4a_7c15_u128;
-        let mask = self.slots.len() - 1;
-        let mut at = ((product >> 64) as u64 ^ product as u64) as usize & mask;
-        while self.slots[at].0 != 0 && self.slots[at].0 != key {
-            at = (at + 1) & mask;
-        }
-        at
-    }
-
-    #[inline]
-    pub(super) fn get(&self, first: u32, second: u32) -> Option<u32> {
-        if self.slots.is_empty() {
-            return None;
-        }
-        let (key, value) = self.slots[self.slot_of(Self::key(first, second))];
-        (key != 0).then_some(value)
-    }
-
-    /// Inserts a pair that is not present.
-    pub(super) fn insert(&mut self, first: u32, second: u32, value: u32) {
-        if self.count * 2 >= self.slots.len() {
-            let larger = (self.slots.len() * 2).max(64);
-            let old = std::mem::replace(&mut self.slots, vec![(0, 0); larger]);
-            old.into_iter().filter(|(key, _)| *key != 0).for_each(|entry| self.put(entry));
-        }
-        self.put((Self::key(first, second), value));
-        self.count += 1;
-    }
-
-    fn put(&mut self, entry: (u64, u32)) {
-        let at = self.slot_of(entry.0);
-        self.slots[at] = entry;
-    }
-
-    pub(super) fn bytes(&self) -> usize {
-        self.slots.len() * size_of::<(u64, u32)>()
-    }
-}
-
 /// The most values of one kind. The highest bit of a number is free for other uses.
 pub(super) const MAX_INTERNED: u32 = 1 << 31;
 
@@ -210,7 +154,7 @@ impl<T> Index<u32> for Numbered<T> {
 mod tests {
     use super::*;
     use crate::base::fingerprint::fingerprint;
-    use std::collections::{BTreeMap, BTreeSet};
+    use std::collections::BTreeSet;
 
     #[test]
     fn a_table_contains_what_a_set_contains() {
@@ -221,19 +165,5 @@ mod tests {
             assert_eq!(table.insert(fingerprint), set.insert(fingerprint));
         }
         assert!(table.insert(0) && table.contains(0) && !table.insert(0), "zero is a valid fingerprint");
-    }
-
-    #[test]
-    fn pairs_are_found_again() {
-        let (mut pairs, mut map) = (PairMap::default(), BTreeMap::new());
-        for i in 0..5_000u32 {
-            let pair = (i % 97, i / 3);
-            assert_eq!(pairs.get(pair.0, pair.1), map.get(&pair).copied());
-            if map.insert(pair, i).is_none() {
-                pairs.insert(pair.0, pair.1, i);
-            } else {
-                map.insert(pair, pairs.get(pair.0, pair.1).expect("it is there"));
-            }
-        }
     }
 }

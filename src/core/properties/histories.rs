@@ -103,8 +103,7 @@ impl<'a> Promise<'a> {
     pub fn converges(convergence: Convergence) -> Self {
         let name = format!("all reads of a key agree {convergence} after its last write and the last fault");
         let judge = move |history: &History<KeyValueOperation, KeyValueResponse>, healed| {
-            let (access, value) = sessions::of_store();
-            converges(&Store, history, healed, convergence, access, value)
+            converges(&Store, history, healed, convergence, sessions::store_access, sessions::store_value)
         };
         Promise {
             // Reads must have time to differ.

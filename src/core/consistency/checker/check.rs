@@ -14,7 +14,7 @@ const QUICK_STEPS: u64 = 100_000;
 
 /// Checks whether `history` is linearizable.
 pub fn linearizable<S: Specification>(spec: &S, history: &HistoryOf<S>, budget: &Budget<'_>) -> Verdict {
-    check_real_time(&Typed { specification: spec, history }, budget, false)
+    check(&Typed { specification: spec, history }, Order::RealTime, budget, false)
 }
 
 /// Checks the history of a run. With `skips_minimizing`, a witness is not reduced.
@@ -24,11 +24,7 @@ pub(crate) fn check_run<S: Specification>(
     order: Order,
     skips_minimizing: bool,
 ) -> Verdict {
-    let object = &Typed { specification: spec, history };
-    match order {
-        Order::RealTime => check_real_time(object, &Budget::default(), skips_minimizing),
-        Order::Program => check_program(object, &Budget::default(), skips_minimizing),
-    }
+    check(&Typed { specification: spec, history }, order, &Budget::default(), skips_minimizing)
 }
 
 /// Returns whether `history` is linearizable, or `None` if that is unknown. Faster than [`linearizable`] because it
@@ -53,62 +49,47 @@ pub fn sequentially_consistent<S: Specification>(
     history: &HistoryOf<S>,
     budget: &Budget<'_>,
 ) -> Verdict {
-    check_program(&Typed { specification: spec, history }, budget, false)
+    check(&Typed { specification: spec, history }, Order::Program, budget, false)
 }
 
-fn check_real_time(object: &dyn Object, budget: &Budget<'_>, skips_minimizing: bool) -> Verdict {
-    let (decision, operations) = decide_all(object, budget);
-    verdict(object, &operations, decision, Order::RealTime, budget, skips_minimizing)
+fn check(object: &dyn Object, order: Order, budget: &Budget<'_>, skips_minimizing: bool) -> Verdict {
+    let (decision, operations) = match order {
+        Order::RealTime => decide_all(object, budget),
+        Order::Program => decide_sequential(object, budget),
+    };
+    match decision {
+        Decision::Holds => Verdict::Holds,
+        Decision::Violated(explained) => {
+            let witness = minimize(object, &operations, explained, order, budget, skips_minimizing);
+            Verdict::Violated(Box::new(witness))
+        }
+        Decision::Unknown(progress) => Verdict::Unknown(progress),
+    }
 }
 
-fn check_program(object: &dyn Object, budget: &Budget<'_>, skips_minimizing: bool) -> Verdict {
+/// Decides whether the history is sequentially consistent. If it is not, returns operations that show it.
+fn decide_sequential(object: &dyn Object, budget: &Budget<'_>) -> (Decision, Vec<Interval>) {
     let search =
         |operations: &[Interval], budget: &Budget<'_>| sequential::run(object, operations, budget, None);
     let parts = by_key(object);
     if parts.len() > 1 {
         // A violation of one key is found sooner. Half of the budget remains for all together.
-        let mut half = *budget;
-        half.steps /= 2;
+        let half = Budget { steps: budget.steps / 2, ..*budget };
         let (decision, operations) = decide_parts(parts, &half, &search);
-        if matches!(
-            decision,
-            Decision::Violated(_) | Decision::Unknown(Progress { spent: Spent::Patience, .. })
-        ) {
-            return verdict(object, &operations, decision, Order::Program, budget, skips_minimizing);
+        if let Decision::Violated(_) | Decision::Unknown(Progress { spent: Spent::Patience, .. }) = decision {
+            return (decision, operations);
         }
     }
     let operations = object.operations();
     let (decision, _) = search(&operations, budget);
-    verdict(object, &operations, decision, Order::Program, budget, skips_minimizing)
-}
-
-fn verdict(
-    object: &dyn Object,
-    operations: &[Interval],
-    decision: Decision,
-    order: Order,
-    budget: &Budget<'_>,
-    skips_minimizing: bool,
-) -> Verdict {
-    match decision {
-        Decision::Holds => Verdict::Holds,
-        Decision::Violated(explained) => Verdict::Violated(Box::new(minimize(
-            object,
-            operations,
-            explained,
-            order,
-            budget,
-            skips_minimizing,
-        ))),
-        Decision::Unknown(progress) => Verdict::Unknown(progress),
-    }
+    (decision, operations)
 }
 
 /// Returns the operations of each key, or all together if some operation has no key. The smallest part comes first,
 /// because a violation of it is found soonest.
 fn by_key(object: &dyn Object) -> Vec<Vec<Interval>> {
     let operations = object.operations();
-    let (mut keys, mut parts) = (Interner::new(), Vec::new());
+    let (mut keys, mut parts) = (Interner::default(), Vec::new());
     for operation in &operations {
         let Some(key) = object.key(operation.index) else { return vec![operations] };
         let (number, is_new) = keys.number(key);

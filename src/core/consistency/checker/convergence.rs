@@ -1,7 +1,7 @@
 //! Checks that the reads of a store converge: eventual consistency, with a stated time.
 
 use super::object::{Object, Typed};
-use super::sessions::{Access, Numbered, format_value, numbered, of_store, violated};
+use super::sessions::{Access, Numbered, format_value, numbered, store_access, store_value, violated};
 use super::specification::{HistoryOf, Specification};
 use super::specifications::Store;
 use super::verdict::Verdict;
@@ -50,8 +50,7 @@ pub fn converges<S: Specification, K: Ord, V: Ord + Clone + Debug>(
 
 /// Returns whether [`converges`] has two reads to compare in the history of the client's store.
 pub(crate) fn compares_reads(history: &HistoryOf<Store>, healed: Time, convergence: Convergence) -> bool {
-    let (access, value) = of_store();
-    let (operations, _) = numbered(history, None, access, value);
+    let (operations, _) = numbered(history, None, store_access, store_value);
     !compared_reads(healed, convergence, &operations).is_empty()
 }
 

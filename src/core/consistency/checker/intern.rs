@@ -8,6 +8,7 @@ use std::hash::Hash;
 
 const EMPTY: u32 = u32::MAX;
 
+#[inline]
 fn mix(hash: u64) -> usize {
     let product = u128::from(hash) * 0x9e37_79b9_7f4a_7c15;
     ((product as u64) ^ (product >> 64) as u64) as usize
@@ -45,11 +46,13 @@ pub(super) struct Interner<T> {
     numbers: Numbers,
 }
 
-impl<T: Eq + Hash> Interner<T> {
-    pub(super) fn new() -> Self {
+impl<T> Default for Interner<T> {
+    fn default() -> Self {
         Interner { values: Vec::new(), numbers: Numbers { hashes: Vec::new(), table: vec![EMPTY; 16] } }
     }
+}
 
+impl<T: Eq + Hash> Interner<T> {
     /// Returns the number of `value`, and whether it is new.
     pub(super) fn number(&mut self, value: T) -> (u32, bool) {
         let hash = fingerprint(&value) as u64;
@@ -105,48 +108,67 @@ impl Numbers {
     }
 }
 
-/// Maps pairs of numbers to numbers.
-pub(super) struct PairTable {
+/// A hash map from pairs of numbers to numbers.
+#[derive(Default)]
+pub(crate) struct PairMap {
+    /// Keys plus one, so that zero is an empty slot.
     slots: Vec<(u64, u32)>,
-    len: usize,
+    count: usize,
 }
 
-impl PairTable {
+impl PairMap {
+    /// Creates a map whose first slots are allocated, unlike those of the default.
     pub(super) fn new() -> Self {
-        PairTable { slots: vec![(u64::MAX, 0); 64], len: 0 }
+        PairMap { slots: vec![(0, 0); 64], count: 0 }
     }
 
-    fn find_slot(&self, key: u64) -> usize {
+    #[inline]
+    fn key(first: u32, second: u32) -> u64 {
+        (u64::from(first) << 32 | u64::from(second)) + 1
+    }
+
+    /// Returns the slot that holds `key`, or the empty one where it belongs.
+    #[inline]
+    fn slot_of(&self, key: u64) -> usize {
         let mask = self.slots.len() - 1;
-        let mut slot = mix(key) & mask;
-        while self.slots[slot].0 != key && self.slots[slot].0 != u64::MAX {
-            slot = (slot + 1) & mask;
+        let mut at = mix(key) & mask;
+        while self.slots[at].0 != 0 && self.slots[at].0 != key {
+            at = (at + 1) & mask;
         }
-        slot
+        at
     }
 
-    pub(super) fn get(&self, first: u32, second: u32) -> Option<u32> {
-        let key = u64::from(first) << 32 | u64::from(second);
-        let (found, value) = self.slots[self.find_slot(key)];
-        (found == key).then_some(value)
-    }
-
-    /// Adds a pair that is not in the table.
-    pub(super) fn insert(&mut self, first: u32, second: u32, value: u32) {
-        let key = u64::from(first) << 32 | u64::from(second);
-        let slot = self.find_slot(key);
-        self.slots[slot] = (key, value);
-        self.len += 1;
-        if self.len * 2 > self.slots.len() {
-            let len = self.slots.len() * 2;
-            let old = std::mem::replace(&mut self.slots, vec![(u64::MAX, 0); len]);
-            for entry in old.into_iter().filter(|entry| entry.0 != u64::MAX) {
-                let slot = self.find_slot(entry.0);
-                self.slots[slot] = entry;
-            }
+    #[inline]
+    pub(crate) fn get(&self, first: u32, second: u32) -> Option<u32> {
+        if self.slots.is_empty() {
+            return None;
         }
+        let (key, value) = self.slots[self.slot_of(Self::key(first, second))];
+        if key == 0 { None } else { Some(value) }
     }
 
+    /// Inserts a pair that is not present.
+    pub(crate) fn insert(&mut self, first: u32, second: u32, value: u32) {
+        if self.count * 2 >= self.slots.len() {
+            let larger = (self.slots.len() * 2).max(64);
+            let old = std::mem::replace(&mut self.slots, vec![(0, 0); larger]);
+            old.into_iter().filter(|(key, _)| *key != 0).for_each(|entry| self.put(entry));
+        }
+        self.put((Self::key(first, second), value));
+        self.count += 1;
+    }
+
+    fn put(&mut self, entry: (u64, u32)) {
+        let at = self.slot_of(entry.0);
+        self.slots[at] = entry;
+    }
+
+    #[cfg(feature = "explorer")]
+    pub(crate) fn slot_bytes(&self) -> usize {
+        size_of_val(&self.slots[..])
+    }
+
+    /// Returns the memory with room to grow.
     pub(super) fn bytes(&self) -> usize {
         table_bytes(&self.slots)
     }
@@ -154,6 +176,7 @@ impl PairTable {
 
 /// The visited configurations of a search. Each has a key and a vector of counts, and dominates those with the same
 /// key and counts that are nowhere smaller.
+#[derive(Default)]
 pub(super) struct Visited {
     /// The length of a key and of a vector.
     words: usize,
@@ -169,8 +192,7 @@ pub(super) struct Visited {
 
 impl Visited {
     pub(super) fn new(words: usize, counts: usize) -> Self {
-        let (keys, heads, vectors, previous) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
-        Visited { words, counts, keys, heads, vectors, previous, table: vec![EMPTY; 64] }
+        Visited { words, counts, table: vec![EMPTY; 64], ..Visited::default() }
     }
 
     fn hash(key: &[u64]) -> u64 {
@@ -219,10 +241,11 @@ impl Visited {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use std::collections::BTreeMap;
 
     #[test]
     fn values_keep_their_numbers_while_the_table_grows() {
-        let mut interner = Interner::new();
+        let mut interner = Interner::default();
         for value in 0..1_000_u64 {
             assert_eq!(interner.find(&value), None);
             assert_eq!(interner.number(value), (value as u32, true));
@@ -235,7 +258,7 @@ mod tests {
 
     #[test]
     fn pairs_keep_their_values_while_the_table_grows() {
-        let mut table = PairTable::new();
+        let mut table = PairMap::new();
         let pairs = || (0..30).flat_map(|first| (0..30).map(move |second| (first, second)));
         for (first, second) in pairs() {
             assert_eq!(table.get(first, second), None);
@@ -246,11 +269,25 @@ mod tests {
         }
     }
 
+    #[test]
+    fn pairs_are_found_again() {
+        let (mut pairs, mut map) = (PairMap::default(), BTreeMap::new());
+        for i in 0..5_000u32 {
+            let pair = (i % 97, i / 3);
+            assert_eq!(pairs.get(pair.0, pair.1), map.get(&pair).copied());
+            if map.insert(pair, i).is_none() {
+                pairs.insert(pair.0, pair.1, i);
+            } else {
+                map.insert(pair, pairs.get(pair.0, pair.1).expect("it is there"));
+            }
+        }
+    }
+
     /// A table is at most half full, and needs half as much memory again while it grows.
     #[test]
     fn tables_report_their_memory() {
-        let mut interner = Interner::new();
-        let mut pairs = PairTable::new();
+        let mut interner = Interner::default();
+        let mut pairs = PairMap::new();
         let mut visited = Visited::new(2, 3);
         let mut sizes = Vec::new();
         for number in 0..33_u32 {

@@ -99,7 +99,7 @@ impl<K: Value + Eq, V: Value + Eq> MapCalls<K, V> {
         calls: &History<AnyMessage, AnyMessage>,
         skips_minimizing: bool,
     ) -> Verdict {
-        let (mut numbers, mut keys) = (Interner::new(), Vec::new());
+        let (mut numbers, mut keys) = (Interner::default(), Vec::new());
         let history = calls.map(|call| {
             let (key, operation, response) = on_register(self.access(call)?);
             let (number, is_new) = numbers.number(key.clone());

@@ -272,8 +272,7 @@ impl Minimizer<'_> {
         let writer = writer.map(|writer| writer.index);
         for only_reads in [true, false] {
             let is_candidate = |operation: &&Interval| {
-                let mut unseen = **operation;
-                unseen.responded = None;
+                let unseen = Interval { responded: None, ..**operation };
                 operation.responded != Some(end)
                     && Some(operation.index) != writer
                     && !(only_reads && self.object.matters(&unseen))

@@ -98,6 +98,8 @@ mod witness;
 pub use super::history;
 pub(crate) use check::check_run;
 pub use check::{is_linearizable, linearizable, sequentially_consistent};
+#[cfg(feature = "explorer")]
+pub(crate) use intern::PairMap;
 pub use map_calls::{MapAccess, MapCalls};
 pub(crate) use minimize::Order;
 pub use specification::{Entry, EntryOf, HistoryOf, Specification};

@@ -6,7 +6,7 @@ use super::intern::Interner;
 use super::specification::{Entry, EntryOf, HistoryOf, Specification};
 use super::text::shortened;
 use super::witness::Bar;
-use crate::consistency::history::ClientId;
+use crate::consistency::history::{ClientId, Operation};
 use crate::nodes::process::Outcome;
 
 /// An operation that took place or whose outcome is unknown.
@@ -105,17 +105,10 @@ pub(super) struct Typed<'a, S: Specification> {
 impl<'a, S: Specification> Typed<'a, S> {
     fn entry(&self, interval: &Interval) -> EntryOf<'a, S> {
         let Interval { index, client, invoked, responded } = *interval;
-        let operation = &self.history.operations()[index];
-        Entry {
-            operation: &operation.operation,
-            response: operation.response.as_ref().filter(|_| responded.is_some()),
-            invoked,
-            responded,
-            index,
-            client,
-            began: operation.invoked,
-            ended: operation.responded,
-        }
+        let Operation { ref operation, ref response, invoked: began, responded: ended, .. } =
+            self.history.operations()[index];
+        let response = if responded.is_some() { response.as_ref() } else { None };
+        Entry { operation, response, invoked, responded, index, client, began, ended }
     }
 
     fn entries(&self, operations: &[Interval]) -> Vec<EntryOf<'a, S>> {
@@ -149,18 +142,10 @@ impl<S: Specification> Object for Typed<'_, S> {
     }
 
     fn bar(&self, index: usize) -> Bar {
-        let operation = &self.history.operations()[index];
-        Bar {
-            client: operation.client,
-            label: shortened(
-                &self.specification.describe(&operation.operation, operation.response.as_ref()),
-                LABEL,
-            ),
-            invoked: operation.invoked,
-            responded: operation.responded,
-            place: None,
-            impossible: false,
-        }
+        let Operation { client, ref operation, ref response, invoked, responded, .. } =
+            self.history.operations()[index];
+        let label = shortened(&self.specification.describe(operation, response.as_ref()), LABEL);
+        Bar { client, label, invoked, responded, place: None, impossible: false }
     }
 
     fn replay(&self, operations: &[Interval]) -> Option<usize> {
@@ -178,8 +163,8 @@ impl<S: Specification> Object for Typed<'_, S> {
     fn machine(&self, operations: &[Interval]) -> (Box<dyn Machine + '_>, Vec<u32>) {
         let mut machine = TypedMachine {
             specification: self.specification,
-            states: Interner::new(),
-            kinds: Interner::new(),
+            states: Interner::default(),
+            kinds: Interner::default(),
             bytes: 0,
         };
         machine.states.number(self.specification.initial());

@@ -321,15 +321,13 @@ impl Search<'_, '_> {
                 }
             }
             let is_known = choice & UNKNOWN == 0;
-            let class = if is_known { u64::from(!self.transitions.was_impossible(kind)) } else { 2 };
+            let class = if is_known { u64::from(!self.transitions.was_impossible[kind as usize]) } else { 2 };
             self.scores.push((class << 60 | ((1 << 40) - score) << 12 | at as u64, u64::from(choice)));
         }
         self.scores.sort_unstable();
         let Some(choices) = &mut self.choices else { return };
         frame.choices = choices.len();
-        for (_, choice) in &self.scores {
-            choices.push(*choice as u32);
-        }
+        choices.extend(self.scores.iter().map(|(_, choice)| *choice as u32));
     }
 
     /// Returns the next successor of the last frame: the choice to go on with, the entry, the state, and the index of

@@ -170,19 +170,17 @@ fn explain(
     graph: &VersionGraph,
     cycle: &[Constraint],
 ) -> Verdict {
-    let (mut operations, mut reasons) = (Vec::new(), Vec::new());
+    let mut operations = Vec::new();
+    let mut reasons = Vec::new();
     for constraint in cycle {
         let [first, second] = constraint.operations.map(|index| object.bar(index));
         reasons.push(format!("{} did {} and then {}", first.client.label(), first.label, second.label));
-        let [one, other] = constraint.operations;
-        for operation in [Some(one), Some(other), graph.writes[constraint.from], graph.writes[constraint.to]]
-        {
-            let Some(operation) = operation else { continue };
-            if let Err(place) = operations.binary_search(&operation) {
-                operations.insert(place, operation);
-            }
-        }
+        operations.extend(constraint.operations);
+        operations.extend(graph.writes[constraint.from]);
+        operations.extend(graph.writes[constraint.to]);
     }
+    operations.sort_unstable();
+    operations.dedup();
     let reasons = reasons.join("; ");
     let why = match cycle[0].to {
         0 => "which is older than every write",
@@ -206,28 +204,25 @@ pub(super) fn violated(
     Verdict::Violated(Box::new(Witness { sentence, operations, impossible, order, prefix, responses, bars }))
 }
 
-/// Returns the `access` and `value` functions of [`check`] and [`converges`](super::convergence::converges) for the store of the
-/// [client](crate::nodes::client).
-#[allow(clippy::type_complexity, reason = "two functions")]
-pub(crate) fn of_store() -> (
-    fn(&KeyValueOperation) -> (u64, Access<Option<RequestId>>),
-    fn(&KeyValueResponse) -> Option<Option<RequestId>>,
-) {
-    let access = |operation: &KeyValueOperation| match *operation {
+/// The `access` function of [`check`] and [`converges`](super::convergence::converges) for the [`Store`].
+pub(crate) fn store_access(operation: &KeyValueOperation) -> (u64, Access<Option<RequestId>>) {
+    match *operation {
         KeyValueOperation::Read { key } => (key, Access::Read),
         KeyValueOperation::Write { key, value } => (key, Access::Write(Some(value))),
-    };
-    let value = |response: &KeyValueResponse| match response {
+    }
+}
+
+/// The `value` function that goes with [`store_access`].
+pub(crate) fn store_value(response: &KeyValueResponse) -> Option<Option<RequestId>> {
+    match response {
         KeyValueResponse::Read(value) => Some(*value),
         KeyValueResponse::Written => None,
-    };
-    (access, value)
+    }
 }
 
 /// Returns whether [`check_store`] has something to compare: a read, and the two accesses of a session that the guarantee orders.
 pub(crate) fn is_exercised(history: &HistoryOf<Store>, guarantee: Guarantee) -> bool {
-    let (access, value) = of_store();
-    let (mut operations, _) = numbered(history, None, access, value);
+    let (mut operations, _) = numbered(history, None, store_access, store_value);
     operations.retain(|operation| operation.outcome == Outcome::Ok);
     if operations.iter().all(|operation| operation.access != Access::Read) {
         return false;
@@ -254,10 +249,6 @@ pub(crate) fn is_exercised(history: &HistoryOf<Store>, guarantee: Guarantee) -> 
 ///
 /// # Errors
 /// Returns an error if a value is written twice.
-pub(crate) fn check_store(
-    history: &History<KeyValueOperation, KeyValueResponse>,
-    guarantee: Guarantee,
-) -> Result<Verdict, String> {
-    let (access, value) = of_store();
-    check(&Store, history, guarantee, &None, access, value)
+pub(crate) fn check_store(history: &HistoryOf<Store>, guarantee: Guarantee) -> Result<Verdict, String> {
+    check(&Store, history, guarantee, &None, store_access, store_value)
 }

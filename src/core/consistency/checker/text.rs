@@ -37,10 +37,8 @@ impl Layout {
             column += 2;
         }
         layout.width = column.saturating_sub(1);
-        for bar in bars {
-            if bar.responded.is_none() {
-                layout.width = layout.width.max(layout.column(bar.invoked) + label_width(bar) + 3);
-            }
+        for bar in bars.iter().filter(|bar| bar.responded.is_none()) {
+            layout.width = layout.width.max(layout.column(bar.invoked) + label_width(bar) + 3);
         }
         layout
     }
@@ -157,14 +155,10 @@ impl fmt::Display for Witness {
         }
         f.write_str(&self.list())?;
         let responses = self.responses;
-        match self.prefix {
-            Some(prefix) => {
-                write!(f, "the first {prefix} of {responses} responses are consistent; the next one is not")
-            }
-            None => {
-                let shown = self.operations.len();
-                write!(f, "{shown} operations show the violation; {responses} completed in total")
-            }
-        }
+        let Some(prefix) = self.prefix else {
+            let shown = self.operations.len();
+            return write!(f, "{shown} operations show the violation; {responses} completed in total");
+        };
+        write!(f, "the first {prefix} of {responses} responses are consistent; the next one is not")
     }
 }

@@ -1,17 +1,17 @@
 //! The transition table of an object.
 
-use super::intern::PairTable;
+use super::intern::PairMap;
 use super::object::{IMPOSSIBLE, Interval, Machine, Object};
 
 /// Remembers the transitions of a [`Machine`].
 pub(super) struct Transitions<'a> {
     machine: Box<dyn Machine + 'a>,
-    steps: PairTable,
-    past: PairTable,
+    steps: PairMap,
+    past: PairMap,
     /// For each kind of operation, whether it never changes the state.
     reads: Vec<bool>,
     /// For each kind, whether it was impossible in some state so far.
-    was_impossible: Vec<bool>,
+    pub was_impossible: Vec<bool>,
 }
 
 impl<'a> Transitions<'a> {
@@ -20,8 +20,8 @@ impl<'a> Transitions<'a> {
         let (machine, kinds) = object.machine(operations);
         let count = kinds.iter().max().map_or(0, |last| last + 1);
         let reads = (0..count).map(|kind| machine.reads(kind)).collect();
-        let (steps, past, was_impossible) = (PairTable::new(), PairTable::new(), vec![false; count as usize]);
-        (Transitions { machine, steps, past, reads, was_impossible }, kinds)
+        let was_impossible = vec![false; count as usize];
+        (Transitions { machine, steps: PairMap::new(), past: PairMap::new(), reads, was_impossible }, kinds)
     }
 
     /// Returns the number of kinds.
@@ -42,10 +42,6 @@ impl<'a> Transitions<'a> {
         self.steps.insert(state, kind, next);
         self.was_impossible[kind as usize] |= next == IMPOSSIBLE;
         next
-    }
-
-    pub(super) fn was_impossible(&self, kind: u32) -> bool {
-        self.was_impossible[kind as usize]
     }
 
     /// Returns whether operations of `kind` are impossible in `state` and in all later ones.

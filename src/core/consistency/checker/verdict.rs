@@ -99,10 +99,8 @@ pub struct Budget<'a> {
 
 impl fmt::Debug for Budget<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Budget")
-            .field("steps", &self.steps)
-            .field("bytes", &self.bytes)
-            .finish_non_exhaustive()
+        let Budget { steps, bytes, .. } = self;
+        f.debug_struct("Budget").field("steps", steps).field("bytes", bytes).finish_non_exhaustive()
     }
 }
 

@@ -37,13 +37,11 @@ pub(super) fn take_keys(events: &mut [Recorded]) -> Result<Vec<HistoryError>, Hi
             event.f != "cas"
                 && pair(event).is_some_and(|(key, _)| !matches!(key, Datum::List(_) | Datum::Map(_)))
         };
-        warnings.extend(invoked().find(is_ambiguous).map(|event| HistoryError {
-            line: event.line,
-            what: format!(
-                "{} is taken as one value; if it is a key and a value, write {{:key KEY, :value VALUE}}",
-                event.value
-            ),
-        }));
+        if let Some(Recorded { line, value, .. }) = invoked().find(is_ambiguous) {
+            let advice = "if it is a key and a value, write {:key KEY, :value VALUE}";
+            let what = format!("{value} is taken as one value; {advice}");
+            warnings.push(HistoryError { line: *line, what });
+        }
         return Ok(warnings);
     }
     // The key and the invocation of the open operation of each process.

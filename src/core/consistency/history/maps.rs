@@ -19,33 +19,10 @@ pub(super) fn parse(
         reader.next();
     }
     let (mut events, mut nameless, mut has_seconds, mut has_calls) = (Vec::new(), None, false, None);
-    loop {
-        let next = reader.peek()?;
+    while let Some(next) = reader.peek()?
+        && Some(next) != end
+    {
         let line = reader.line;
-        if next == end {
-            reader.next();
-            return match reader.peek()? {
-                None => {
-                    if has_calls == Some(true) {
-                        order::sort_calls(&mut events);
-                    }
-                    if has_seconds {
-                        in_nanoseconds(&mut events);
-                    }
-                    if let Some(line) = nameless {
-                        add_processes(&mut events, line)?;
-                    }
-                    Ok(events)
-                }
-                Some(c) => {
-                    let what = format!("unexpected `{c}` after the end of the history");
-                    Err(HistoryError { line: reader.line, what })
-                }
-            };
-        }
-        if let (None, Some(end)) = (next, end) {
-            return Err(HistoryError { line, what: format!("the file is truncated: expected `{end}`") });
-        }
         let datum = reader.value()?;
         let call = calls::parse(&datum, line);
         if *has_calls.get_or_insert(call.is_some()) != call.is_some() {
@@ -75,6 +52,28 @@ pub(super) fn parse(
         }
         events.extend(event(&datum, line)?);
     }
+
+    if let Some(end) = end
+        && reader.next().is_none()
+    {
+        let what = format!("the file is truncated: expected `{end}`");
+        return Err(HistoryError { line: reader.line, what });
+    }
+    if let Some(c) = reader.peek()? {
+        let what = format!("unexpected `{c}` after the end of the history");
+        return Err(HistoryError { line: reader.line, what });
+    }
+
+    if has_calls == Some(true) {
+        order::sort_calls(&mut events);
+    }
+    if has_seconds {
+        in_nanoseconds(&mut events);
+    }
+    if let Some(line) = nameless {
+        add_processes(&mut events, line)?;
+    }
+    Ok(events)
 }
 
 /// Returns a time with a fraction, such as that of Python, in nanoseconds.

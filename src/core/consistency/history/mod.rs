@@ -82,9 +82,7 @@ pub struct Moment {
 impl fmt::Display for Moment {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.time {
-            Some(time) => {
-                write!(f, "{}", Time::from_nanoseconds(time.as_nanoseconds() / 1000 * 1000))
-            }
+            Some(time) => write!(f, "{}", Time::from_nanoseconds(time.as_nanoseconds() / 1000 * 1000)),
             None => write!(f, "event {}", self.order),
         }
     }

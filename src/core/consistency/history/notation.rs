@@ -51,7 +51,8 @@ fn is_json(text: &str) -> bool {
 }
 
 pub(super) struct Reader<'a> {
-    rest: &'a str,
+    /// The text after the last value.
+    pub rest: &'a str,
     /// The current line, from one.
     pub line: usize,
     depth: usize,
@@ -61,11 +62,6 @@ pub(super) struct Reader<'a> {
 impl<'a> Reader<'a> {
     pub(super) fn new(text: &'a str) -> Self {
         Reader { rest: text, line: 1, depth: 0, is_json: is_json(text) }
-    }
-
-    /// Returns the text after the last value.
-    pub(super) fn rest(&self) -> &'a str {
-        self.rest
     }
 
     fn error<T>(&self, what: impl Into<String>) -> Result<T, HistoryError> {
@@ -88,9 +84,7 @@ impl<'a> Reader<'a> {
         loop {
             let Some(c) = self.rest.chars().next() else { return Ok(None) };
             if c == ';' {
-                while self.rest.chars().next().is_some_and(|c| c != '\n') {
-                    self.next();
-                }
+                self.rest = self.rest.trim_start_matches(|c| c != '\n');
             } else if let Some(rest) = self.rest.strip_prefix("#_") {
                 self.rest = rest;
                 self.value()?;
@@ -131,33 +125,27 @@ impl<'a> Reader<'a> {
     fn list(&mut self, end: char) -> Result<Datum, HistoryError> {
         self.next();
         let mut list = Vec::new();
-        loop {
-            match self.peek()? {
-                None => return self.truncated(&format!("`{end}`")),
-                Some(c) if c == end => {
-                    self.next();
-                    if end == '}' {
-                        list.cold_sort();
-                    }
-                    return Ok(Datum::List(list.into()));
+        while let Some(c) = self.peek()? {
+            if c == end {
+                self.next();
+                if end == '}' {
+                    list.cold_sort();
                 }
-                Some(_) => list.push(self.value()?),
+                return Ok(Datum::List(list.into()));
             }
+            list.push(self.value()?);
         }
+        self.truncated(&format!("`{end}`"))
     }
 
     fn map(&mut self) -> Result<Datum, HistoryError> {
         self.next();
         let mut pairs = Vec::new();
-        loop {
-            match self.peek()? {
-                None => return self.truncated("`}`"),
-                Some('}') => {
-                    self.next();
-                    pairs.cold_sort();
-                    return Ok(Datum::Map(pairs.into()));
-                }
-                Some(_) => {}
+        while let Some(c) = self.peek()? {
+            if c == '}' {
+                self.next();
+                pairs.cold_sort();
+                return Ok(Datum::Map(pairs.into()));
             }
             let key = self.value()?;
             // JSON has a colon after each key, which is always in quotes.
@@ -171,6 +159,7 @@ impl<'a> Reader<'a> {
                 Some(_) => pairs.push((key, self.value()?)),
             }
         }
+        self.truncated("`}`")
     }
 
     fn text(&mut self) -> Result<Datum, HistoryError> {

@@ -35,13 +35,9 @@ pub(super) fn sort(events: &mut [Parsed]) -> Option<HistoryError> {
     let mut warning = None;
     for tied in events.chunk_by_mut(|one, other| one.event.time == other.event.time) {
         if tied.len() > 1 && order_tied(tied) {
-            let Parsed { event, .. } = &tied[0];
-            warning.get_or_insert_with(|| HistoryError {
-                line: event.line,
-                what: "several clients have responses and later invocations at this time, so their order is a guess: \
-                       a violation may be spurious"
-                    .to_string(),
-            });
+            let what = "several clients have responses and later invocations at this time, so their order is a guess: \
+                        a violation may be spurious";
+            warning.get_or_insert_with(|| HistoryError { line: tied[0].event.line, what: what.to_string() });
         }
     }
     warning
@@ -51,13 +47,9 @@ pub(super) fn sort(events: &mut [Parsed]) -> Option<HistoryError> {
 fn tie(first: &Recorded, second: &Recorded) -> Option<HistoryError> {
     let is_tie = first.time.is_some() && first.time == second.time && first.process != second.process;
     let is_between_operations = first.kind != Kind::Invoke && second.kind == Kind::Invoke;
-    (is_tie && is_between_operations).then(|| HistoryError {
-        line: second.line,
-        what:
-            "the operation of another client ended at this time, and the order of the lines says that it was \
-               earlier: a violation may be spurious"
-                .to_string(),
-    })
+    let what = "the operation of another client ended at this time, and the order of the lines says that it was \
+                earlier: a violation may be spurious";
+    (is_tie && is_between_operations).then(|| HistoryError { line: second.line, what: what.to_string() })
 }
 
 /// Orders events of the same time so that operations of different clients overlap: invocations come first. Returns whether

@@ -124,12 +124,8 @@ impl RecordedHistory {
     #[cfg(feature = "files")]
     pub(in crate::consistency) fn with_events(&self, events: Vec<Recorded>) -> RecordedHistory {
         let has_responses_only = self.has_responses_only;
-        RecordedHistory {
-            events,
-            has_responses_only,
-            clients: self.clients.clone(),
-            ..RecordedHistory::default()
-        }
+        let clients = self.clients.clone();
+        RecordedHistory { events, has_responses_only, clients, ..RecordedHistory::default() }
     }
 
     /// Sets the clients that witnesses name for these processes.

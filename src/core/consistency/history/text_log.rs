@@ -89,7 +89,7 @@ fn read_line(text: &str, line: usize) -> Result<Line, HistoryError> {
     let mut reader = Reader::new(value);
     let value = reader.value().map_err(|error| HistoryError { line, ..error })?;
     // An error can follow the value, after a tab.
-    let rest = reader.rest();
+    let rest = reader.rest;
     let is_error = rest.starts_with('\t') || matches!(kind, Kind::Fail | Kind::Info);
     if !rest.trim().is_empty() && !is_error
         || rest.split_whitespace().any(|word| is_logger(&word) || kind_of(word).is_some())

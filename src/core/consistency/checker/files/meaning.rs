@@ -4,7 +4,7 @@ use super::{Answer, Recordable, Response};
 use crate::consistency::checker::Specification;
 use crate::consistency::checker::specifications::*;
 use crate::consistency::history::Datum;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 /// The results of [`Recordable::read`] and of [`Recordable::answer`].
 type ParsedOperation<S> = Result<<S as Specification>::Operation, String>;
@@ -113,11 +113,7 @@ impl Recordable for Set<Datum> {
             (SetOperation::Read, _) if !event.ok => Answer::DidNot,
             (SetOperation::Read, Datum::Nil) => Answer::TookUnseen,
             (SetOperation::Read, Datum::List(elements)) => {
-                let mut set = BTreeSet::new();
-                for element in elements.iter() {
-                    set.insert(element.clone());
-                }
-                Answer::Took(SetResponse::Elements(set))
+                Answer::Took(SetResponse::Elements(elements.iter().cloned().collect()))
             }
             (SetOperation::Read, other) => {
                 return Err(format!("the response to :read is {other}: expected a set or a list"));

@@ -27,33 +27,13 @@
 //!
 //! **Banks.** The initial balances are found from the first read. If no read shows them, they are asked for.
 
-#[cfg(feature = "files")]
-mod balances;
-#[cfg(feature = "files")]
-mod drain;
-#[cfg(feature = "files")]
-mod final_reads;
-#[cfg(feature = "files")]
-mod initial;
-#[cfg(feature = "files")]
-mod isolation;
-mod meaning;
-#[cfg(feature = "files")]
-mod names;
-#[cfg(feature = "files")]
-mod proposals;
-#[cfg(feature = "files")]
-mod registers;
-#[cfg(feature = "files")]
-mod transactions;
-
 // Behind a feature because instantiating all checks for all specifications doubles the time to compile this crate.
 #[cfg(feature = "files")]
-pub use initial::Initial;
+mod checked;
+mod meaning;
+
 #[cfg(feature = "files")]
-pub use names::{CannotCheck, CheckedFile, Consistency, SPECIFICATIONS};
-#[cfg(feature = "files")]
-pub use proposals::proposals;
+pub use checked::{CannotCheck, CheckedFile, Consistency, Initial, SPECIFICATIONS, proposals};
 
 use crate::base::sort::ranks;
 use crate::consistency::checker::Specification;
@@ -129,11 +109,8 @@ pub fn read<S: Recordable>(
             let operation = object.read(&event.f, &event.value).map_err(error)?;
             is_split &= object.key(&operation).is_some();
             asked.push(&event.value);
-            history.invoke(
-                client,
-                OnKey { key: event.key.clone().unwrap_or_default(), operation },
-                event.time,
-            );
+            let key = event.key.clone().unwrap_or_default();
+            history.invoke(client, OnKey { key, operation }, event.time);
             continue;
         }
         let answer = match response(event, asked[index], fail) {

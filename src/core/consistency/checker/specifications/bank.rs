@@ -61,7 +61,7 @@ impl<K: Content + Ord> Specification for Bank<K> {
         operation: &BankOperation<K>,
         response: Option<&BankResponse<K>>,
     ) -> Option<BTreeMap<K, i128>> {
-        let (debit, credit) = match operation {
+        let (from, to, amount) = match operation {
             Read => {
                 let Some(BankResponse::Balances(balances)) = response else { return Some(state.clone()) };
                 let is_equal = balances.iter().filter(|(_, balance)| **balance != 0).eq(state);
@@ -72,20 +72,18 @@ impl<K: Content + Ord> Specification for Bank<K> {
                 let is_wrong = matches!(response, Some(BankResponse::Balance(other)) if *other != balance);
                 return (!is_wrong).then(|| state.clone());
             }
-            Deposit { to, amount } => (None, Some((to, i128::from(*amount)))),
-            Withdraw { from, amount } => (Some((from, i128::from(*amount))), None),
-            Transfer { from, to, amount } => {
-                (Some((from, i128::from(*amount))), Some((to, i128::from(*amount))))
-            }
+            Deposit { to, amount } => (None, Some(to), i128::from(*amount)),
+            Withdraw { from, amount } => (Some(from), None, i128::from(*amount)),
+            Transfer { from, to, amount } => (Some(from), Some(to), i128::from(*amount)),
         };
-        let is_covered = debit.is_none_or(|(from, amount)| state.get(from).copied().unwrap_or(0) >= amount);
+        let is_covered = from.is_none_or(|from| state.get(from).copied().unwrap_or(0) >= amount);
         if response.is_some() && is_covered == (response == Some(&BankResponse::Refused)) {
             return None;
         }
         let mut state = state.clone();
         if is_covered {
-            let changes = [debit.map(|(from, amount)| (from, -amount)), credit];
-            for (account, change) in changes.into_iter().flatten() {
+            for (account, change) in [(from, -amount), (to, amount)] {
+                let Some(account) = account else { continue };
                 let balance = state.get(account).copied().unwrap_or(0) + change;
                 match balance {
                     0 => drop(state.remove(account)),

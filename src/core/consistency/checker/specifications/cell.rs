@@ -2,7 +2,6 @@
 
 use super::placed::{Judgement, Placed, judge_values};
 use crate::base::sort::ColdSort;
-use crate::base::sort::order;
 use crate::base::sorted::LargeMap;
 use crate::consistency::checker::{Entry, EntryOf, Specification};
 use crate::consistency::history::Datum;
@@ -159,14 +158,8 @@ impl Specification for Cell {
                 None => (number, 0),
             };
             let responded = entry.responded.unwrap_or(u64::MAX);
-            let (place, entry_place) = (2 * place, number - 1);
-            operations.push(Placed {
-                value: put,
-                place,
-                invoked: entry.invoked,
-                responded,
-                entry: entry_place,
-            });
+            let invoked = entry.invoked;
+            operations.push(Placed { value: put, place: 2 * place, invoked, responded, entry: number - 1 });
         }
         Some(judge_values(operations).map_err(|found| {
             let shown: Vec<usize> =
@@ -192,13 +185,12 @@ impl Specification for Cell {
     /// position in it.
     fn order(&self, history: &[EntryOf<'_, Self>]) -> Option<Vec<u64>> {
         let mut gets = Vec::new();
-        for index in order(history.len(), &|one, other| history[one].responded.cmp(&history[other].responded))
-        {
-            let Entry { response, responded, .. } = history[index];
+        for &Entry { response, responded, .. } in history {
             if let (Some(CellResponse::Value(Datum::Text(text))), Some(responded)) = (response, responded) {
                 gets.push((responded, text));
             }
         }
+        gets.cold_sort_by_key(|(responded, _)| *responded);
         let priority = |entry: &EntryOf<'_, Self>| {
             let due = entry.responded.unwrap_or(u64::MAX >> 24);
             let (Put(Datum::Text(text)) | Append(Datum::Text(text))) = entry.operation else {

@@ -89,16 +89,15 @@ impl<V: Content> Specification for Log<V> {
     /// If all values are unique, the responses show the indices of the entries, and these put all operations in order.
     /// Entries without a known index come last. If one that was acknowledged may lie between the others, the history is searched.
     fn judge(&self, history: &[EntryOf<'_, Self>]) -> Judgement {
-        let mut numbers = Interner::new();
-        let appended = |entry: &EntryOf<'_, Log<V>>| matches!(entry.operation, Append(_));
+        let mut numbers = Interner::default();
+        let mut count = 0;
         for entry in history {
-            if let Append(value) = entry.operation
-                && !numbers.number(value).1
-            {
+            let Append(value) = entry.operation else { continue };
+            if !numbers.number(value).1 {
                 return None;
             }
+            count += 1;
         }
-        let count = history.iter().filter(|entry| appended(entry)).count();
         // The index of each value, and the value at each index, each with an operation that shows it.
         let (mut indices, mut values) = (vec![None; count], BTreeMap::new());
         let mut judge_index = |value, index: u64, entry: usize| {
@@ -128,13 +127,12 @@ impl<V: Content> Specification for Log<V> {
         // The appends whose indices nobody knows: those that took place, and those of unknown outcome.
         let (mut placed, mut unknown) = (0, Vec::new());
         for (entry, one) in history.iter().enumerate() {
-            if let Append(value) = one.operation {
-                let number = numbers.number(value).0 as usize;
-                match indices[number] {
-                    Some(_) => {}
-                    None if one.responded.is_some() => placed += 1,
-                    None => unknown.push((number, entry)),
-                }
+            let Append(value) = one.operation else { continue };
+            let number = numbers.number(value).0 as usize;
+            match indices[number] {
+                Some(_) => {}
+                None if one.responded.is_some() => placed += 1,
+                None => unknown.push((number, entry)),
             }
         }
         let known = values.last_key_value().map_or(0, |(last, _)| last.saturating_add(1));
@@ -197,12 +195,8 @@ impl<V: Content> Specification for Log<V> {
             _ => None,
         });
         let (value, entry) = found.filter(|(_, entry)| entry.responded < Some(read.invoked))?;
-        Some(format!(
-            "{} read nothing at index {index}{}, but {value:?} had been appended there {}",
-            read.client.label(),
-            at(read),
-            by(entry)
-        ))
+        let start = format!("{} read nothing at index {index}{}", read.client.label(), at(read));
+        Some(format!("{start}, but {value:?} had been appended there {}", by(entry)))
     }
 
     fn grows(&self, _: &[EntryOf<'_, Self>]) -> bool {
@@ -213,10 +207,9 @@ impl<V: Content> Specification for Log<V> {
         let len = state.len() as u64;
         match (operation, response) {
             (Append(_), At(index)) => *index < len,
-            (Read, Entries(entries)) => match entries.get(..state.len()) {
-                Some(start) => !start.iter().rev().eq(state.reversed()),
-                None => true,
-            },
+            (Read, Entries(entries)) => {
+                entries.get(..state.len()).is_none_or(|start| !start.iter().rev().eq(state.reversed()))
+            }
             (ReadAt(index), Entry(entry)) if *index < len => {
                 state.reversed().nth((len - index - 1) as usize) != entry.as_ref()
             }

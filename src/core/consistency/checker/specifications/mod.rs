@@ -63,6 +63,11 @@ fn listed<'a, V: Debug + 'a>(values: impl IntoIterator<Item = &'a V, IntoIter: E
     names.join(", ")
 }
 
+/// Returns whether `first` ended before `second` began.
+fn precedes<O, R>(first: &Entry<'_, O, R>, second: &Entry<'_, O, R>) -> bool {
+    first.responded.is_some_and(|responded| responded < second.invoked)
+}
+
 /// Formats the moment of a response: `by 3.95s`.
 fn by<O, R>(entry: &Entry<'_, O, R>) -> String {
     entry.ended.map_or("in the end".to_string(), |moment| format!("by {moment}"))

@@ -89,11 +89,9 @@ impl Specification for Mutex {
             *entry.operation == Acquire && entry.response.is_some_and(|response| *response != Refused)
         };
         let entry = Some(&history[impossible]).filter(|entry| acquires(entry))?;
-        let is_released = |holder: &EntryOf<'_, Self>| {
-            history
-                .iter()
-                .any(|other| matches!(other.operation, Release(_)) && other.invoked > holder.invoked)
-        };
+        let releases = history.iter().filter(|entry| matches!(entry.operation, Release(_)));
+        let last_release = releases.map(|release| release.invoked).max();
+        let is_released = |holder: &EntryOf<'_, Self>| last_release > Some(holder.invoked);
         let holder = history.iter().find(|it| it.index != entry.index && acquires(it) && !is_released(it))?;
         let [client, holder] = [entry.client.label(), holder.client.label()];
         Some(format!("{client} acquired the mutex{}, but {holder} had not released it", at(entry)))

@@ -46,10 +46,8 @@ pub(super) fn judge_nesting(values: &[Held]) -> Result<(), Vec<usize>> {
         let is_left = |place: usize| latest.within(place, place + 1) > 0;
         let is_lowest = |place: &&usize| **place < to && is_left(**place) && nested[**place].to >= last;
         let Some(&lowest) = open[first].iter().find(is_lowest) else {
-            return Err((first..to)
-                .filter(|place| is_left(*place))
-                .flat_map(|place| nested[place].entries)
-                .collect());
+            let left = (first..to).filter(|place| is_left(*place));
+            return Err(left.flat_map(|place| nested[place].entries).collect());
         };
         covers.add(covered(lowest), -1);
         covers.add((lowest, lowest + 1), REMOVED);

@@ -90,12 +90,8 @@ impl<V: Content> Specification for Queue<V> {
     }
 
     fn explain(&self, history: &[EntryOf<'_, Self>], impossible: usize) -> Option<String> {
-        explain(
-            ["enqueued", "dequeued", "dequeued", "had been enqueued before it"],
-            history,
-            impossible,
-            self.judge(history),
-        )
+        let words = ["enqueued", "dequeued", "dequeued", "had been enqueued before it"];
+        explain(words, history, impossible, self.judge(history))
     }
 
     /// Values are enqueued in the order in which they are dequeued.

@@ -73,14 +73,12 @@ pub(super) fn explain<V: Content>(
 ) -> Option<String> {
     let entry = &history[impossible];
     let found = judged?.err().filter(|found| found.contains(&impossible))?;
-    let others: Vec<&V> = found
-        .iter()
-        .filter_map(|place| match (history[*place].operation, entry.response) {
-            (Put(value), Some(Value(own))) if value == own => None,
-            (Put(value), _) => Some(value),
-            (Take, _) => None,
-        })
-        .collect();
+    let other_value = |place: &usize| match (history[*place].operation, entry.response) {
+        (Put(value), Some(Value(own))) if value == own => None,
+        (Put(value), _) => Some(value),
+        (Take, _) => None,
+    };
+    let others: Vec<&V> = found.iter().filter_map(other_value).collect();
     let (client, at) = (entry.client.label(), at(entry));
     match (entry.response?, &others[..]) {
         (Value(value), []) => {
@@ -103,7 +101,7 @@ pub(super) fn explain<V: Content>(
 
 /// Returns for each `Put` the response that takes its value, if there is one.
 pub(super) fn taken_at<V: Content>(history: &[QueueEntry<'_, V>]) -> Vec<Option<u64>> {
-    let mut values = Interner::new();
+    let mut values = Interner::default();
     let mut taken: Vec<Vec<u64>> = Vec::new();
     for entry in history {
         if let (Take, Some(Value(value))) = (entry.operation, entry.response) {

@@ -1,7 +1,7 @@
 //! A register with reads, writes and compare-and-set.
 
 use super::placed::{Judgement, Placed, judge_values};
-use super::{Content, at, by};
+use super::{Content, at, by, precedes};
 use crate::consistency::checker::intern::Interner;
 use crate::consistency::checker::{Entry, EntryOf, Specification};
 use std::fmt::Debug;
@@ -122,7 +122,7 @@ impl<V: Content> Specification for Register<V> {
 impl<V: Content> Register<V> {
     /// Returns the first operation that finds a value that nobody had written.
     fn find_unwritten(&self, history: &[EntryOf<'_, Self>]) -> Option<usize> {
-        let mut numbers = Interner::new();
+        let mut numbers = Interner::default();
         numbers.number(&self.initial);
         // For each value, the first invocation that writes it.
         let mut written = vec![0];
@@ -168,21 +168,11 @@ impl<V: Content> Register<V> {
             let mut writes = history.iter().filter(|other| written(other).as_ref() == Some(value));
             precedes(entry, read) && writes.all(|write| precedes(write, entry))
         })?;
-        Some(format!(
-            "{} read {value:?}{}, but {} had found something else {} ({}), and nobody has written \
-             {value:?} since",
-            read.client.label(),
-            at(read),
-            observer.client.label(),
-            by(observer),
-            self.describe(observer.operation, observer.response)
-        ))
+        let start = format!("{} read {value:?}{}", read.client.label(), at(read));
+        let found = format!("{} had found something else {}", observer.client.label(), by(observer));
+        let how = self.describe(observer.operation, observer.response);
+        Some(format!("{start}, but {found} ({how}), and nobody has written {value:?} since"))
     }
-}
-
-/// Returns whether `first` ended before `second` began.
-fn precedes<O, R>(first: &Entry<'_, O, R>, second: &Entry<'_, O, R>) -> bool {
-    first.responded.is_some_and(|responded| responded < second.invoked)
 }
 
 /// Explains a read of `value` that was never written, or that was certainly overwritten before the read. `written`
@@ -222,7 +212,7 @@ pub(super) fn judge_unique_writes<V: Eq + Hash>(
     initial: &V,
     accesses: Vec<(RegisterAccess<V>, u64, u64)>,
 ) -> Judgement {
-    let mut numbers = Interner::new();
+    let mut numbers = Interner::default();
     numbers.number(initial);
     // For each value, whether it is written, and an operation that reads it.
     let mut seen = vec![(true, None)];

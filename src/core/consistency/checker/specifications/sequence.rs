@@ -35,12 +35,7 @@ impl<V> Sequence<V> {
 
     /// Returns the elements from the last to the first.
     pub fn reversed(&self) -> impl Iterator<Item = &V> {
-        let mut rest = self;
-        std::iter::from_fn(move || {
-            let (last, before) = rest.last()?;
-            rest = before;
-            Some(last)
-        })
+        std::iter::successors(self.last(), |(_, rest)| rest.last()).map(|(last, _)| last)
     }
 }
 

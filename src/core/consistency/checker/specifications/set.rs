@@ -1,7 +1,7 @@
 //! A set of values.
 
 use super::placed::{Judgement, Placed, judge_order};
-use super::{Content, at, by, listed, tree_bytes};
+use super::{Content, at, by, listed, precedes, tree_bytes};
 use crate::base::sort::ColdSort;
 use crate::base::sorted::LargeMap;
 use crate::consistency::checker::{EntryOf, Specification};
@@ -135,10 +135,9 @@ impl<V: Content + Ord> Specification for Set<V> {
         for pair in reads.windows(2) {
             if let Some(missing) = pair[0].0.difference(pair[1].0).next() {
                 let other = pair[1].0.difference(pair[0].0).next().map(|element| added[element].1);
-                return Some(Err([added[missing].1, pair[0].2, pair[1].2]
-                    .into_iter()
-                    .chain(other)
-                    .collect()));
+                let mut found = vec![added[missing].1, pair[0].2, pair[1].2];
+                found.extend(other);
+                return Some(Err(found));
             }
         }
         let mut places: LargeMap<&V, usize> = LargeMap::new();
@@ -175,20 +174,16 @@ impl<V: Content + Ord> Specification for Set<V> {
     fn explain(&self, history: &[EntryOf<'_, Self>], impossible: usize) -> Option<String> {
         let read = &history[impossible];
         let (Read, Some(Elements(elements))) = (read.operation, read.response) else { return None };
-        let removes = history.iter().any(|entry| matches!(entry.operation, Remove(_)));
-        let missing = history.iter().find_map(|entry| match entry.operation {
-            Add(element) if entry.responded.is_some_and(|end| end < read.invoked) => {
-                (!elements.contains(element)).then_some((element, entry))
-            }
+        if history.iter().any(|entry| matches!(entry.operation, Remove(_))) {
+            return None;
+        }
+        let mut earlier = history.iter().filter(|entry| precedes(entry, read));
+        let (element, add) = earlier.find_map(|entry| match entry.operation {
+            Add(element) if !elements.contains(element) => Some((element, entry)),
             _ => None,
-        });
-        let (element, add) = missing.filter(|_| !removes)?;
-        Some(format!(
-            "{} read a set without {element:?}{}, but it had been added and acknowledged {}",
-            read.client.label(),
-            at(read),
-            by(add)
-        ))
+        })?;
+        let start = format!("{} read a set without {element:?}{}", read.client.label(), at(read));
+        Some(format!("{start}, but it had been added and acknowledged {}", by(add)))
     }
 
     fn explain_among(&self, history: &[EntryOf<'_, Self>], impossible: usize) -> Option<String> {

@@ -81,12 +81,8 @@ impl<V: Content> Specification for Stack<V> {
     }
 
     fn explain(&self, history: &[EntryOf<'_, Self>], impossible: usize) -> Option<String> {
-        explain(
-            ["pushed", "popped", "popped", "had been pushed after it"],
-            history,
-            impossible,
-            self.judge(history),
-        )
+        let words = ["pushed", "popped", "popped", "had been pushed after it"];
+        explain(words, history, impossible, self.judge(history))
     }
 
     /// Values that are popped late are pushed early, and pops go before the pushes that they do not need.

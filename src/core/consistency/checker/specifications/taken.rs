@@ -40,7 +40,7 @@ pub(super) type Conflict = (u64, Vec<usize>);
 /// Finds the first response that takes a value more often than it had been put by then. Returns the operations on the
 /// value up to it.
 pub(super) fn find_excess<V: Content>(history: &[QueueEntry<'_, V>]) -> Option<Vec<usize>> {
-    let mut values = Interner::new();
+    let mut values = Interner::default();
     // For each value, the invocations of its puts and the responses that take it.
     let mut times: Vec<[Vec<(u64, usize)>; 2]> = Vec::new();
     for (place, entry) in history.iter().enumerate() {
@@ -73,7 +73,7 @@ pub(super) fn find_excess<V: Content>(history: &[QueueEntry<'_, V>]) -> Option<V
 impl Takes {
     /// Returns `None` if a value is put twice, or if the response to a take that took place is unknown.
     pub(super) fn new<V: Content>(history: &[QueueEntry<'_, V>]) -> Option<Takes> {
-        let mut numbers = Interner::new();
+        let mut numbers = Interner::default();
         let mut takes = Takes { values: Vec::new(), empties: Vec::new(), unknown: Vec::new() };
         for (entry, one) in history.iter().enumerate() {
             if let Put(value) = one.operation {
@@ -205,12 +205,8 @@ impl Takes {
         };
         for (count, value) in values.iter().enumerate() {
             if let (Some(taken), true) = (value.taken, order.is_some()) {
-                judge(
-                    &there,
-                    Span { from: taken.from.max(value.put.from), ..taken },
-                    count,
-                    Some(value.put.entry),
-                );
+                let take = Span { from: taken.from.max(value.put.from), ..taken };
+                judge(&there, take, count, Some(value.put.entry));
             }
             there.add(value.certain());
         }

@@ -92,12 +92,8 @@ impl<V: Content + Ord> Specification for UnorderedQueue<V> {
     }
 
     fn explain(&self, history: &[EntryOf<'_, Self>], impossible: usize) -> Option<String> {
-        explain(
-            ["enqueued", "dequeued", "dequeued", "had been enqueued"],
-            history,
-            impossible,
-            self.judge(history),
-        )
+        let words = ["enqueued", "dequeued", "dequeued", "had been enqueued"];
+        explain(words, history, impossible, self.judge(history))
     }
 
     fn bytes(&self, state: &Vec<Option<V>>) -> usize {

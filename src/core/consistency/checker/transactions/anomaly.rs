@@ -6,6 +6,7 @@ use crate::consistency::checker::object::{LABEL, SHOWN};
 use crate::consistency::checker::text::shortened;
 use crate::consistency::checker::verdict::Verdict;
 use crate::consistency::checker::witness::{Bar, Witness};
+use crate::consistency::history::Operation;
 use crate::nodes::process::Outcome;
 
 /// A violation of an isolation level that all weaker levels allow.
@@ -26,32 +27,18 @@ impl Anomaly {
         shown.sort_unstable();
         let impossible = shown.last().copied().unwrap_or_default();
         let bar = |&index: &usize| {
-            let operation = &history[index];
+            let Operation { client, invoked, responded, .. } = history[index];
             let name =
                 self.transactions.iter().position(|other| *other as usize == index).unwrap_or_default();
             let steps: Vec<String> =
                 numbered.steps(index as u32).iter().map(|step| format!("{step:?}")).collect();
-            Bar {
-                client: operation.client,
-                label: shortened(&format!("T{}: {}", name + 1, steps.join(", ")), LABEL),
-                invoked: operation.invoked,
-                responded: operation.responded,
-                place: None,
-                impossible: index == impossible,
-            }
+            let label = shortened(&format!("T{}: {}", name + 1, steps.join(", ")), LABEL);
+            Bar { client, label, invoked, responded, place: None, impossible: index == impossible }
         };
         let bars = shown.iter().map(bar).collect();
         let responses = history.iter().filter(|operation| operation.outcome == Outcome::Ok).count();
         let sentence = format!("not {}: {}: {}", level.name(), self.name, self.reason);
-        let (order, prefix) = (Vec::new(), None);
-        Verdict::Violated(Box::new(Witness {
-            sentence,
-            operations,
-            impossible,
-            order,
-            prefix,
-            responses,
-            bars,
-        }))
+        let witness = Witness { sentence, operations, impossible, responses, bars, ..Witness::default() };
+        Verdict::Violated(Box::new(witness))
     }
 }

@@ -27,6 +27,7 @@ struct Made {
     reason: Option<u32>,
 }
 
+#[derive(Default)]
 pub(super) struct Choices {
     pairs: Interner<(u32, u32)>,
     trail: Vec<Made>,
@@ -42,18 +43,6 @@ pub(super) struct Choices {
 }
 
 impl Choices {
-    pub(super) fn new() -> Choices {
-        Choices {
-            pairs: Interner::new(),
-            trail: Vec::new(),
-            indices: Vec::new(),
-            applied: 0,
-            conflicts: Vec::new(),
-            watches: Vec::new(),
-            learned_bytes: 0,
-        }
-    }
-
     pub(super) fn bytes(&self) -> usize {
         self.pairs.bytes()
             + size_of_val(&self.watches[..])

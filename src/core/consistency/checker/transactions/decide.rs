@@ -33,7 +33,7 @@ pub(super) fn decide(
     let is_serial = isolation >= Isolation::Snapshot && !has_cycle(isolation.max(Isolation::Serializable));
     let is_cyclic = !is_serial && (isolation > Isolation::Snapshot || has_cycle(isolation));
     for level in Isolation::ALL.into_iter().filter(|level| *level <= isolation) {
-        if let Some(found) = versions.take_found(level) {
+        if let Some(found) = versions.found[level as usize].take() {
             return Decision::Anomaly(level, found);
         }
         if is_cyclic && let Some(cycle) = Graph::new(&edges, level).cycle() {

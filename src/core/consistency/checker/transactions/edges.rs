@@ -236,11 +236,8 @@ impl Edges {
                 Dependency::Write => {
                     // Writes to a register can interleave, so that only the outermost ones are certain to be in this order.
                     let is_register = !numbered.is_list[edge.key as usize];
-                    format!(
-                        "{other} {} after {one} {}",
-                        written(next, is_register),
-                        written(place, !is_register)
-                    )
+                    let later = written(next, is_register);
+                    format!("{other} {later} after {one} {}", written(place, !is_register))
                 }
                 Dependency::Read => format!("{other} saw that {one} {}", written(place, true)),
                 Dependency::Anti => format!("{one} did not see that {other} {}", written(next, false)),

@@ -30,7 +30,7 @@ pub(super) struct Write {
 
 impl<'h> Numbered<'h> {
     pub(super) fn new(history: &'h TransactionHistory) -> Result<Self, String> {
-        let (keys, values) = (Interner::new(), Interner::new());
+        let (keys, values) = (Interner::default(), Interner::default());
         let (is_list, keys_of_steps, writes) = (Vec::new(), Vec::new(), Vec::new());
         let mut numbered = Numbered { history, keys, is_list, keys_of_steps, values, writes };
         // For each key, its latest write.

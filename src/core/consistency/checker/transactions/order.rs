@@ -85,12 +85,11 @@ impl Order {
             return Ok(());
         }
 
-        let result = match self.reach(to) {
-            true => Err(self.cycle(to)),
-            false => {
-                self.nodes[first..=last].sort_by_key(|node| self.reached_by[*node as usize] == NONE);
-                Ok(())
-            }
+        let result = if self.reach(to) {
+            Err(self.cycle(to))
+        } else {
+            self.nodes[first..=last].sort_by_key(|node| self.reached_by[*node as usize] == NONE);
+            Ok(())
         };
         for position in first..=last {
             let node = self.nodes[position] as usize;

@@ -80,12 +80,7 @@ pub(super) struct Polygraph {
 }
 
 impl Polygraph {
-    pub(super) fn new(
-        numbered: &Numbered<'_>,
-        versions: &Versions,
-        edges: &Edges,
-        level: Isolation,
-    ) -> Polygraph {
+    pub(super) fn new(numbered: &Numbered<'_>, versions: &Versions, edges: &Edges, level: Isolation) -> Self {
         let chains = open_chains(numbered, versions, level);
         let snapshots = if level == Isolation::Snapshot { edges.nodes } else { 0 };
         let nodes = edges.nodes.max(snapshots + edges.transactions);

@@ -53,22 +53,14 @@ impl<'p> Search<'p> {
     pub(super) fn new(graph: &'p Polygraph, numbered: &Numbered<'_>, edges: &Edges) -> Self {
         let order =
             Order::new(graph.nodes, graph.known_arcs(edges), &likely_order(numbered, edges, graph.level));
-        let keys = numbered.is_list.len();
+        let placed = vec![Vec::new(); numbered.is_list.len()];
 
         let middle = |chain: &Chain| {
             let ends = chain.readers.iter().map(|reader| order.position(*reader));
             order.position(chain.head) + ends.fold(order.position(chain.tail), usize::max)
         };
         let middles = graph.chains.iter().map(middle).collect();
-        Search {
-            graph,
-            order,
-            choices: Choices::new(),
-            valid: 0,
-            placed: vec![Vec::new(); keys],
-            work: 0,
-            middles,
-        }
+        Search { graph, order, choices: Choices::default(), valid: 0, placed, work: 0, middles }
     }
 
     /// Applies a choice, or guesses the next one. At the end, it returns whether there is a valid order.

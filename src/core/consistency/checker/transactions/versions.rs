@@ -25,6 +25,7 @@ pub(super) struct Touch {
     pub last: u32,
 }
 
+#[derive(Default)]
 pub(super) struct Versions {
     pub all: Vec<Version>,
     /// For each key, its initial version. Those of a list follow, in their order.
@@ -41,8 +42,8 @@ pub(super) struct Versions {
     /// Each version of a register that a transaction has read before its last write to that register.
     pub overwritten: Vec<Use>,
     pub touches: Vec<Touch>,
-    /// For each level, the first anomaly that it excludes.
-    found: [Option<Anomaly>; Isolation::ALL.len()],
+    /// For each level, the first anomaly that it excludes, and weaker ones do not.
+    pub found: [Option<Anomaly>; Isolation::ALL.len()],
 }
 
 /// What a transaction has done so far with a key.
@@ -64,16 +65,9 @@ struct Seen<'h> {
 impl Versions {
     pub(super) fn new(numbered: &Numbered<'_>) -> Versions {
         let mut versions = Versions {
-            all: Vec::new(),
-            initial: Vec::new(),
-            lengths: Vec::new(),
             flawed: vec![None; numbered.is_list.len()],
             of_writes: vec![None; numbered.writes.len()],
-            reads: Vec::new(),
-            updates: Vec::new(),
-            overwritten: Vec::new(),
-            touches: Vec::new(),
-            found: Default::default(),
+            ..Versions::default()
         };
         let lists = longest_lists(numbered);
         for (key, list) in lists.iter().enumerate() {
@@ -97,11 +91,6 @@ impl Versions {
             });
         }
         versions
-    }
-
-    /// Returns the anomaly that this level excludes, and weaker ones do not.
-    pub(super) fn take_found(&mut self, level: Isolation) -> Option<Anomaly> {
-        self.found[level as usize].take()
     }
 
     fn report(
@@ -264,15 +253,11 @@ impl Versions {
         let version = if is_list {
             let Some(list) = elements(&step.value) else { return self.report_garbage(transaction, step) };
             if !order.starts_with(list) {
-                return self.report(
-                    Isolation::ReadCommitted,
-                    "incompatible order",
-                    vec![transaction],
-                    || {
-                        let longest = Datum::List(order.into());
-                        format!("T1 {}, but another transaction read {longest}", step.describe_past())
-                    },
-                );
+                self.report(Isolation::ReadCommitted, "incompatible order", vec![transaction], || {
+                    let longest = Datum::List(order.into());
+                    format!("T1 {}, but another transaction read {longest}", step.describe_past())
+                });
+                return;
             }
             Some(initial + list.len() as u32)
         } else if step.value == Datum::Nil {
@@ -304,16 +289,13 @@ impl Versions {
         at: u32,
     ) {
         let key = numbered.keys_of_steps[at as usize] as usize;
-        let write_of = |version: u32| {
-            let write = self.all[version as usize].write;
-            write.map(|write| numbered.writes[write as usize])
-        };
         // A read of an element also reads those before it.
         let flawed = self.flawed[key].filter(|flawed| version.is_some_and(|version| *flawed <= version));
         let Some(version) = version.map(|version| flawed.unwrap_or(version)) else {
             return self.report_garbage(reader, step);
         };
-        let (name, other, how) = match write_of(version) {
+        let write = self.all[version as usize].write.map(|write| numbered.writes[write as usize]);
+        let (name, other, how) = match write {
             None if version == self.initial[key] => return,
             None => return self.report_garbage(reader, step),
             Some(write) if numbered.outcome(write.transaction) == Outcome::Failed => {
@@ -333,8 +315,7 @@ impl Versions {
             Some(_) => return,
         };
         self.report(Isolation::ReadCommitted, name, vec![reader, other], || {
-            let key = numbered.keys_of_steps[at as usize];
-            let written = numbered.describe_write(other, key, false);
+            let written = numbered.describe_write(other, key as u32, false);
             format!("T1 {}, but T2, which {written}, {how}", step.describe_past())
         });
     }

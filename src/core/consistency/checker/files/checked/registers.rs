@@ -1,7 +1,6 @@
 //! Registers, and what reads of nil mean.
 
-use super::calls;
-use super::names::{CannotCheck, CheckedFile};
+use super::{CannotCheck, CheckedFile, calls};
 use crate::consistency::checker::sessions::Access;
 use crate::consistency::checker::specifications::{Register, RegisterOperation, RegisterResponse};
 use crate::consistency::checker::{Budget, Verdict, Witness};
@@ -23,12 +22,11 @@ impl CheckedFile<'_> {
             RegisterOperation::Read => Access::Read,
             RegisterOperation::CompareAndSet(..) => Access::Other,
         };
-        checked.check_versions(budget, Register { initial: initial.clone() }, &initial, access, |response| {
-            match response {
-                RegisterResponse::Value(value) => Some(value.clone()),
-                _ => None,
-            }
-        })
+        let value = |response: &RegisterResponse<Datum>| match response {
+            RegisterResponse::Value(value) => Some(value.clone()),
+            _ => None,
+        };
+        checked.check_versions(budget, Register { initial: initial.clone() }, &initial, access, value)
     }
 
     /// Says how to ignore reads of nil, if such a read of a register is the violation.

@@ -1,7 +1,7 @@
 //! Eventual consistency of recorded histories: Maelstrom's broadcast, sets and counters promise only that the last reads
 //! return every acknowledged change.
 
-use super::names::{CannotCheck, CheckedFile, Consistency};
+use super::{CannotCheck, CheckedFile, Consistency};
 use crate::base::sorted::Map;
 use crate::consistency::checker::{Budget, Verdict};
 use crate::consistency::history::recorded::{HistoryError, Kind, RecordedHistory};
@@ -28,11 +28,10 @@ impl CheckedFile<'_> {
                         :add or :read";
             return Err(HistoryError { line: event.line, what: what.to_string() }.into());
         }
-        let file = only_final_reads(self.file).ok_or_else(|| {
-            CannotCheck::Asked(
-                "no read follows the last change: expected a final read of each client".to_string(),
-            )
-        })?;
+        let Some(file) = only_final_reads(self.file) else {
+            let what = "no read follows the last change: expected a final read of each client";
+            return Err(CannotCheck::Asked(what.to_string()));
+        };
         CheckedFile { file: &file, consistency: Consistency::Linearizable, ..self.clone() }.check(budget)
     }
 }

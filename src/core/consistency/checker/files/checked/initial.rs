@@ -1,8 +1,7 @@
 //! Finds the initial value from which a history is consistent, if the user has stated none.
 
-use super::names::{CheckedFile, Consistency};
-use super::read;
 use super::transactions::{read_transactions, read_with_nil_for};
+use super::{CheckedFile, Consistency, read};
 use crate::consistency::checker::specifications::{Counter, CounterOperation, CounterResponse};
 use crate::consistency::checker::transactions::{self, Action, Isolation, Step};
 use crate::consistency::checker::{Budget, Witness};

@@ -1,10 +1,45 @@
-//! Parses transactions.
+//! Parses the transactions of a file, and checks them against a level of isolation.
 
-use super::calls;
-use crate::consistency::checker::transactions::{Action, Step, TransactionHistory};
+use super::{CannotCheck, CheckedFile, Consistency, calls};
+use crate::consistency::checker::transactions::{self, Action, Isolation, Step, TransactionHistory};
+use crate::consistency::checker::{Budget, Verdict};
 use crate::consistency::history::recorded::{HistoryError, Kind, RecordedHistory};
 use crate::consistency::history::{Datum, History};
 use crate::nodes::process::Outcome;
+
+impl CheckedFile<'_> {
+    pub(super) fn check_transactions(&self, budget: &Budget<'_>) -> Result<Verdict, CannotCheck> {
+        let Consistency::Isolation(isolation) = self.consistency else {
+            let names = Isolation::ALL.map(Isolation::name).join(", ");
+            let name = self.consistency.name();
+            let problem = format!("{name} does not apply to transactions: expected one of {names}");
+            return Err(CannotCheck::Asked(problem));
+        };
+        let mut history = read_transactions(self.file)?;
+
+        if let Some(initial) = &self.initial {
+            let no_lists =
+                || CannotCheck::Asked("lists are empty at first, and have no other initial value".into());
+            if isolation == Isolation::StrictSerializable {
+                return transactions::registers::check(&history, initial.clone(), budget)
+                    .ok_or_else(no_lists);
+            }
+
+            // The weaker levels tell versions apart by their values, and call the first one nil.
+            let mut steps = history.operations().iter().flat_map(|transaction| &transaction.operation);
+            if steps.clone().any(|step| step.action == Action::Append) {
+                return Err(no_lists());
+            }
+            if steps.any(|step| step.action == Action::Write && step.value == *initial) {
+                return Err(CannotCheck::Asked(format!(
+                    "a transaction writes the initial value {initial} again: only strict-serializable allows that"
+                )));
+            }
+            history = read_with_nil_for(&|step| step.value == *initial, self.file)?;
+        }
+        transactions::check_within(&history, isolation, budget).map_err(CannotCheck::Asked)
+    }
+}
 
 /// Returns the history of transactions in a file.
 pub(super) fn read_transactions(file: &RecordedHistory) -> Result<TransactionHistory, HistoryError> {
@@ -28,9 +63,7 @@ pub(super) fn read_with_nil_for(
     for (event, (client, index)) in file.events().iter().zip(calls(file)) {
         let error = |what| HistoryError { line: event.line, what };
         match event.kind {
-            Kind::Invoke => {
-                history.invoke(client, read(&event.value).map_err(error)?, event.time);
-            }
+            Kind::Invoke => _ = history.invoke(client, read(&event.value).map_err(error)?, event.time),
             Kind::Ok => {
                 let steps = read(&event.value).map_err(error)?;
                 history.respond(index, Outcome::Ok, Some(steps), event.time);

@@ -1,7 +1,6 @@
 //! Banks whose initial balances are not in the file.
 
-use super::names::{CannotCheck, CheckedFile, Consistency};
-use super::{KeyedHistory, meaning, read};
+use super::{CannotCheck, CheckedFile, Consistency, KeyedHistory, meaning, read};
 use crate::consistency::checker::specifications::{Bank, BankOperation, BankResponse, Keyed};
 use crate::consistency::checker::{Budget, Verdict, is_linearizable, linearizable};
 use crate::consistency::history::Datum;

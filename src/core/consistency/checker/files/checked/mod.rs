@@ -1,15 +1,26 @@
 //! Checks a recorded history for a specification and a consistency model given by name.
 
-use super::drain::without_drains;
-use super::transactions::read_transactions;
-use super::{Fail, Recordable, meaning, read};
+mod balances;
+mod drain;
+mod final_reads;
+mod initial;
+mod proposals;
+mod registers;
+mod transactions;
+
+pub use initial::Initial;
+pub use proposals::proposals;
+
+use super::{Fail, KeyedHistory, Recordable, calls, meaning, read};
 use crate::consistency::checker::sessions::{self, Access, Guarantee};
 use crate::consistency::checker::specification::has_observation;
 use crate::consistency::checker::specifications::*;
-use crate::consistency::checker::transactions::{self, Isolation};
+use crate::consistency::checker::transactions::{Isolation, has_read};
 use crate::consistency::checker::{Budget, Verdict, linearizable, sequentially_consistent};
 use crate::consistency::history::Datum;
 use crate::consistency::history::recorded::{HistoryError, Kind, RecordedHistory};
+use drain::without_drains;
+use transactions::read_transactions;
 
 /// The names of all specifications. (Feature `files`.)
 pub const SPECIFICATIONS: &[&str] = &[
@@ -38,7 +49,7 @@ pub enum Consistency {
     Sequential,
     /// See [`sessions`].
     Session(Guarantee),
-    /// See [`transactions`].
+    /// See [`transactions`](crate::checker::transactions).
     Isolation(Isolation),
 }
 
@@ -158,21 +169,17 @@ impl CheckedFile<'_> {
                     CellOperation::Get => Access::Read,
                     CellOperation::Append(_) => Access::Other,
                 };
-                self.check_versions(budget, Cell { initial: initial.clone() }, &initial, access, |response| {
-                    match response {
-                        CellResponse::Value(value) => Some(value.clone()),
-                        CellResponse::Done => None,
-                    }
-                })
+                let value = |response: &CellResponse| match response {
+                    CellResponse::Value(value) => Some(value.clone()),
+                    CellResponse::Done => None,
+                };
+                self.check_versions(budget, Cell { initial: initial.clone() }, &initial, access, value)
             }
-            "counter" => match self.initial {
-                None => self.check_object(Counter::default(), budget),
-                Some(ref initial) => {
-                    let initial =
-                        meaning::integer(initial, "the initial value").map_err(CannotCheck::Asked)?;
-                    self.check_object(Counter { initial }, budget)
-                }
-            },
+            "counter" => {
+                let initial = self.initial.as_ref().unwrap_or(&Datum::Int(0));
+                let initial = meaning::integer(initial, "the initial value").map_err(CannotCheck::Asked)?;
+                self.check_object(Counter { initial }, budget)
+            }
             "bank" => self.check_bank(budget),
             "transactions" => self.check_transactions(budget),
             name if self.initial.is_some() && SPECIFICATIONS.contains(&name) => Err(CannotCheck::Asked(
@@ -213,9 +220,7 @@ impl CheckedFile<'_> {
             "stack" => self.observes(Stack::default()),
             "mutex" => self.observes(Mutex),
             "log" => self.observes(Log::default()),
-            "transactions" => {
-                read_transactions(self.file).ok().map(|history| transactions::has_read(&history))
-            }
+            "transactions" => read_transactions(self.file).ok().map(|history| has_read(&history)),
             _ => None,
         };
         // Each response of a bank depends on its state, and so does a `drain`, which no specification reads by itself.
@@ -228,7 +233,7 @@ impl CheckedFile<'_> {
     }
 
     /// Checks an object with reads and writes, which also has session guarantees.
-    pub(super) fn check_versions<S: Recordable>(
+    fn check_versions<S: Recordable>(
         &self,
         budget: &Budget<'_>,
         object: S,
@@ -245,26 +250,16 @@ impl CheckedFile<'_> {
             .map_err(CannotCheck::Asked)
     }
 
-    pub(super) fn check_object<S: Recordable>(
-        &self,
-        object: S,
-        budget: &Budget<'_>,
-    ) -> Result<Verdict, CannotCheck> {
+    fn check_object<S: Recordable>(&self, object: S, budget: &Budget<'_>) -> Result<Verdict, CannotCheck> {
         let (specification, history) = read(object, self.file, self.fail)?;
-        match self.consistency {
-            Consistency::Linearizable => Ok(linearizable(&specification, &history, budget)),
-            Consistency::Sequential => Ok(sequentially_consistent(&specification, &history, budget)),
-            Consistency::Session(guarantee) => Err(CannotCheck::Asked(format!(
-                "{} applies to register, cas-register and kv, not to {}",
-                guarantee.name(),
-                self.specification
-            ))),
-            Consistency::Isolation(isolation) => Err(CannotCheck::Asked(format!(
-                "{} applies to transactions, not to {}",
-                isolation.name(),
-                self.specification
-            ))),
-        }
+        let supported = match self.consistency {
+            Consistency::Linearizable => return Ok(linearizable(&specification, &history, budget)),
+            Consistency::Sequential => return Ok(sequentially_consistent(&specification, &history, budget)),
+            Consistency::Session(_) => "register, cas-register and kv",
+            Consistency::Isolation(_) => "transactions",
+        };
+        let model = self.consistency.name();
+        Err(CannotCheck::Asked(format!("{model} applies to {supported}, not to {}", self.specification)))
     }
 }
 

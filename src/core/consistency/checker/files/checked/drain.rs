@@ -1,6 +1,5 @@
 //! `:drain` takes all elements of a queue: it is one dequeue for each, and one that finds the queue empty.
 
-use super::calls;
 use crate::consistency::history::Datum;
 use crate::consistency::history::recorded::{HistoryError, Kind, Recorded, RecordedHistory};
 
@@ -16,42 +15,35 @@ pub(super) fn without_drains(
     if !all.iter().any(|event| event.f == "drain") {
         return Ok(None);
     }
-    let invocations: Vec<usize> = (0..all.len()).filter(|index| all[*index].kind == Kind::Invoke).collect();
-    let mut responses = vec![None; invocations.len()];
-    for (place, (_, operation)) in calls(file).into_iter().enumerate() {
-        if all[place].kind != Kind::Invoke {
-            responses[operation] = Some(place);
-        }
-    }
     let mut free = all.iter().map(|event| event.process).max().unwrap_or(0).saturating_add(1)..;
-    let mut operations = invocations.iter().zip(responses);
     let mut events: Vec<Recorded> = Vec::new();
     // For each event, the events that come with it.
     let mut extra: Vec<Vec<Recorded>> = vec![Vec::new(); all.len()];
     let mut owners = Vec::new();
     let dequeue =
         |event: &Recorded, value: Datum| Recorded { f: "dequeue".to_string(), value, ..event.clone() };
-    for (&invoked, responded) in operations.by_ref().filter(|(index, _)| all[**index].f == "drain") {
-        let error = |what: &str| HistoryError { line: all[invoked].line, what: what.to_string() };
-        let responded = responded.filter(|place| all[*place].kind != Kind::Info);
+    let drains = all.iter().enumerate().filter(|(_, event)| event.kind == Kind::Invoke && event.f == "drain");
+    for (invoked, invocation) in drains {
+        let error = |what: &str| Err(HistoryError { line: invocation.line, what: what.to_string() });
+        // A process has one operation open at a time, so its next event is the response.
+        let responded = (invoked + 1..all.len()).find(|place| all[*place].process == invocation.process);
+        let responded = responded.filter(|place| matches!(all[*place].kind, Kind::Ok | Kind::Fail));
         let Some(responded) = responded else {
-            return Err(error(
-                "the outcome of :drain is unknown, so any element can be missing: expected :ok",
-            ));
+            return error("the outcome of :drain is unknown, so any element can be missing: expected :ok");
         };
-        let (invocation, response) = (&all[invoked], &all[responded]);
+        let response = &all[responded];
         let elements = match &response.value {
             _ if response.kind == Kind::Fail => continue,
             Datum::List(elements) => &elements[..],
             Datum::Nil => &[],
-            other => return Err(error(&format!("the response to :drain is {other}: expected a list"))),
+            other => return error(&format!("the response to :drain is {other}: expected a list")),
         };
         let is_alone = responded == invoked + 1;
         if is_ordered && !is_alone {
-            return Err(error(
+            return error(
                 "other operations overlap this :drain, so the order of its elements is unknown: expected \
                  unordered-queue",
-            ));
+            );
         }
         for value in elements.iter().cloned().chain([Datum::Nil]) {
             let process = match value {
