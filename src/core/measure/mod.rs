@@ -12,7 +12,7 @@ pub(crate) mod groups;
 mod levels;
 pub(crate) mod of_sweep;
 pub(crate) mod pool;
-pub(crate) mod pooled;
+mod pooled;
 pub(crate) mod quantity;
 mod ratio;
 pub(crate) mod runs;

@@ -34,6 +34,13 @@ pub(crate) struct Method {
     pub deadline_of_durations: Option<Duration>,
 }
 
+#[cfg(feature = "data")]
+fn read_method<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Method, D::Error> {
+    let mut method: Method = serde::Deserialize::deserialize(deserializer)?;
+    method.latency_includes_processing |= crate::stored::latency::includes_processing(&method.latency);
+    Ok(method)
+}
+
 #[derive(Clone, Debug, Default, PartialEq)]
 #[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
 pub(crate) struct Pooled {
@@ -41,7 +48,7 @@ pub(crate) struct Pooled {
     /// Those that count an operation as served by its deadline alone. Up to version 0.1.3, faults also decided that.
     #[cfg_attr(feature = "data", serde(default))]
     pub runs_by_deadline: u64,
-    #[cfg_attr(feature = "data", serde(deserialize_with = "crate::stored::method::deserialize"))]
+    #[cfg_attr(feature = "data", serde(deserialize_with = "read_method"))]
     pub method: Method,
     pub all: Pool,
     pub groups: [Groups; Grouping::ALL.len()],

@@ -1,7 +1,9 @@
 //! The judge of all runs: it is called after every event and once at the end.
 
+#[cfg(feature = "explorer")]
+pub(crate) use super::verdict::name_of_panic;
 pub use super::verdict::{Breach, CheckKind, Checked, first_violated};
-pub(crate) use super::verdict::{is_name_of_panic, name_of_panic, violation_of};
+pub(crate) use super::verdict::{is_name_of_panic, violation_of};
 
 use super::inconclusive::Inconclusive;
 use super::origin::{Origin, ViolationKind};

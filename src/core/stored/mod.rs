@@ -5,4 +5,4 @@ pub(crate) mod bands;
 pub(crate) mod faults;
 pub(crate) mod kept;
 #[cfg(all(feature = "plot", feature = "data"))]
-pub(crate) mod method;
+pub(crate) mod latency;
