@@ -10,7 +10,7 @@ pub(crate) mod grouping;
 mod levels;
 pub(crate) mod of_sweep;
 pub(crate) mod pool;
-pub(crate) mod pooled;
+mod pooled;
 pub(crate) mod quantity;
 mod ratio;
 pub(crate) mod runs;
