@@ -40,9 +40,8 @@ impl Offset {
 
     /// Adds the time from one reading to another, which may be earlier.
     pub(crate) fn plus_between(self, from: Time, to: Time) -> Offset {
-        self.plus(
-            (nanoseconds(to) - nanoseconds(from)).clamp(i128::from(i64::MIN), i128::from(i64::MAX)) as i64
-        )
+        let difference = nanoseconds(to) - nanoseconds(from);
+        self.plus(difference.clamp(i64::MIN.into(), i64::MAX.into()) as i64)
     }
 
     /// Returns the reading of a clock with this offset.

@@ -48,7 +48,6 @@ pub(crate) struct Random {
 const SLOT_BITS: u64 = 24;
 
 impl Random {
-    /// Creates the generator for `seed`.
     pub(crate) fn new(seed: u64) -> Self {
         let mut state = seed;
         let mut expanded = [0; 32];
@@ -108,7 +107,6 @@ impl Random {
         self.redrawn.get(&(domain, place, count)).unwrap_or(self)
     }
 
-    /// Returns the seed.
     pub(crate) fn seed(&self) -> u64 {
         self.seed
     }

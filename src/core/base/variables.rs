@@ -73,10 +73,8 @@ impl Values {
             };
             if let Some(start) = chain.iter().position(|earlier| *earlier == next) {
                 let cycle = chain[start..].join(" → ");
-                return Some((
-                    next,
-                    FormulaError::Invalid(format!("the variables form a cycle: {cycle} → {next}")),
-                ));
+                let error = FormulaError::Invalid(format!("the variables form a cycle: {cycle} → {next}"));
+                return Some((next, error));
             }
             chain.push(next);
         }

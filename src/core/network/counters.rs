@@ -29,7 +29,6 @@ struct LinkCounter {
 }
 
 impl Counters {
-    /// Adds a node.
     pub(crate) fn add(&mut self) {
         self.nodes += 1;
     }

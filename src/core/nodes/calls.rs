@@ -8,13 +8,12 @@ use super::mail::AnyMail;
 use super::request::{Backoff, NoReply, Reply, RequestId};
 use super::storage::IsReply;
 use super::timers::{Alarm, Timers};
-use super::value::{AnyMessage, AnyValue};
+use super::value::{AnyMessage, AnyValue, Held};
 use crate::base::fingerprint::fingerprint;
 use crate::base::node::NodeId;
 use crate::base::outlined::Outlined;
 use crate::base::sorted::Map;
 use crate::base::time::seconds;
-use crate::nodes::value::Held;
 use std::any::TypeId;
 use std::collections::BTreeMap;
 use std::fmt;
@@ -30,7 +29,7 @@ pub(crate) const FIRST_SLOT: usize = 1 << 30;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Calls(Option<Box<Outlined<Active>>>);
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 struct Active {
     open: BTreeMap<u64, Open>,
     timers: Timers<CallTimer>,
@@ -101,16 +100,16 @@ impl Open {
         if let Some(server) = servers.iter().find(|server| server.index() >= nodes) {
             panic!("call: there is no node {server}: there are {nodes}");
         }
-        let (timeout, backoff, then) = (seconds(1), Backoff::default(), Then::Wake(0));
+
         Open {
             request,
             servers,
-            timeout,
+            timeout: seconds(1),
             attempts: 1,
-            backoff,
+            backoff: Backoff::default(),
             is_open_loop: false,
             is_part: false,
-            then,
+            then: Then::Wake(0),
             attempt: 1,
             server: 0,
             redirects: 0,
@@ -140,16 +139,7 @@ impl Calls {
     }
 
     fn active(&mut self) -> &mut Active {
-        let new = || {
-            Box::new(Outlined::new(Active {
-                open: BTreeMap::new(),
-                timers: Timers::new(),
-                preferred: Map::new(),
-                is_routed: false,
-                operations: Map::new(),
-            }))
-        };
-        self.0.get_or_insert_with(new)
+        self.0.get_or_insert_default()
     }
 
     /// Invokes a call, and sends its first attempt.
@@ -161,10 +151,8 @@ impl Calls {
             past.replies.push(replies);
         }
         if !call.is_part {
-            core.request(Other::Invoke {
-                operation: number,
-                value: Held::Shared(call.request.operation().0),
-            });
+            let value = Held::Shared(call.request.operation().0);
+            core.request(Other::Invoke { operation: number, value });
             core.report_timeout(number, call.timeout);
         }
         if call.is_open_loop {

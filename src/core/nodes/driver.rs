@@ -122,18 +122,10 @@ impl<P: Process> Driver<P> {
     /// Creates node `id` of a system with this number of nodes. Random numbers depend on `seed`, which should come from the
     /// operating system.
     pub fn new(id: NodeId, nodes: usize, process: P, storage: Storage, seed: u64) -> Self {
-        let (timers, mail, storage) = (Timers::new(), Mail::new(), Arc::new(storage));
-        Driver {
-            id,
-            nodes,
-            process,
-            timers,
-            mail,
-            storage,
-            is_dirty: false,
-            random: Random::new(seed),
-            draws: 0,
-        }
+        let timers = Timers::default();
+        let storage = Arc::new(storage);
+        let random = Random::new(seed);
+        Driver { id, nodes, process, timers, mail: Mail::new(), storage, is_dirty: false, random, draws: 0 }
     }
 
     /// Returns the process.
@@ -212,15 +204,8 @@ impl<P: Process> Driver<P> {
                 Other::Respond { operation, outcome, value } => {
                     Some(Effect::Respond { operation, outcome, value: value.shared() })
                 }
-                Other::Note(_)
-                | Other::Fact(_)
-                | Other::Gauge { .. }
-                | Other::Disk(_)
-                | Other::Caveat(..)
-                | Other::Resume
-                | Other::Timing(_)
-                | Other::Timeout(_)
-                | Other::Mark(..) => None,
+                // The others are for observers and async nodes.
+                _ => None,
             },
         }
     }
@@ -246,9 +231,6 @@ impl Environment for Surroundings<'_> {
     }
     fn choose(&mut self, bound: u32) -> u32 {
         scale(self.draw(), u64::from(bound)) as u32
-    }
-    fn chance(&mut self, numerator: u32, denominator: u32) -> bool {
-        self.choose(denominator) < numerator
     }
     fn sample(&mut self, distribution: &Distribution) -> Duration {
         distribution.sample(self.draw())

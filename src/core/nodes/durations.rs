@@ -42,13 +42,8 @@ impl<P: Process> Context<'_, P> {
         replicas: &[NodeId],
     ) {
         if self.core.environment.observed() {
-            self.report_fact(Replication::Write {
-                id: write,
-                key,
-                version,
-                known,
-                replicas: replicas.to_vec(),
-            });
+            let replicas = replicas.to_vec();
+            self.report_fact(Replication::Write { id: write, key, version, known, replicas });
         }
     }
 

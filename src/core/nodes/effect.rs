@@ -226,7 +226,9 @@ pub(crate) trait Environment {
     /// Returns a number below `bound`, which is at least 1.
     fn choose(&mut self, bound: u32) -> u32;
     /// Returns true with probability `numerator / denominator`, which is neither 0 nor 1.
-    fn chance(&mut self, numerator: u32, denominator: u32) -> bool;
+    fn chance(&mut self, numerator: u32, denominator: u32) -> bool {
+        self.choose(denominator) < numerator
+    }
     /// Returns a span drawn from `distribution`.
     fn sample(&mut self, distribution: &Distribution) -> Duration;
     /// Returns the random number at an address of this node as a client, or `None` under exhaustive search.
@@ -298,16 +300,9 @@ pub(crate) struct Core<'a> {
 impl Core<'_> {
     /// Returns a core to lend to a handler, which keeps it for its whole lifetime.
     pub(crate) fn reborrow(&mut self) -> Core<'_> {
-        let Core { id, environment, storage, effects, count, names, stores } = self;
-        Core {
-            id: *id,
-            environment: &mut **environment,
-            storage,
-            effects,
-            count: *count,
-            names: *names,
-            stores,
-        }
+        let Core { id, count, names, stores, .. } = *self;
+        let environment = &mut *self.environment;
+        Core { id, environment, storage: self.storage, effects: self.effects, count, names, stores }
     }
 
     #[inline]

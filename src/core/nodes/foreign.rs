@@ -107,14 +107,11 @@ impl<F: Foreign> Replayed<F> {
     }
 
     fn handle(&mut self, event: Event<F>, ctx: &mut Context<Self>) {
-        let Core { id, environment, storage, effects, count, names, stores } = &mut *ctx.core;
-        let (id, names, count) = (*id, *names, *count);
-        self.at_start.get_or_insert_with(|| AtStart {
-            id,
-            storage: storage.clone(),
-            names: names.share(),
-            count,
-        });
+        let Core { id, count, names, stores, ref mut environment, ref mut storage, ref mut effects } =
+            *ctx.core;
+        if self.at_start.is_none() {
+            self.at_start = Some(AtStart { id, storage: storage.clone(), names: names.share(), count });
+        }
         let mut recorder = Recorder { environment: &mut **environment, answers: RefCell::default() };
         let core = &mut Core { id, environment: &mut recorder, storage, effects, count, names, stores };
         self.apply(&event, &mut Context { core, timers: ctx.timers, mail: ctx.mail, calls: ctx.calls });
@@ -205,7 +202,7 @@ impl<F: Foreign> Clone for Replayed<F> {
             let core =
                 &mut Core { id, environment, storage: &mut storage, effects, count, names: &*names, stores };
             let calls = &mut Calls::default();
-            let ctx = &mut Context { core, timers: &mut Timers::new(), mail: &mut Mail::new(), calls };
+            let ctx = &mut Context { core, timers: &mut Timers::default(), mail: &mut Mail::new(), calls };
             clone.apply(&handled.event, ctx);
         }
         assert!(
@@ -235,51 +232,43 @@ struct Recorder<'a> {
     answers: RefCell<Vec<Answer>>,
 }
 
+impl Recorder<'_> {
+    fn record<T: Copy>(&self, kind: fn(T) -> Answer, answer: T) -> T {
+        self.answers.borrow_mut().push(kind(answer));
+        answer
+    }
+}
+
 impl Environment for Recorder<'_> {
     fn now(&self) -> Option<Time> {
-        let now = self.environment.now();
-        self.answers.borrow_mut().push(Answer::Now(now));
-        now
+        self.record(Answer::Now, self.environment.now())
     }
     fn monotonic(&self) -> Option<Time> {
-        let now = self.environment.monotonic();
-        self.answers.borrow_mut().push(Answer::Now(now));
-        now
+        self.record(Answer::Now, self.environment.monotonic())
     }
     fn paused(&self) -> Duration {
-        let paused = self.environment.paused();
-        self.answers.borrow_mut().push(Answer::Span(paused));
-        paused
+        self.record(Answer::Span, self.environment.paused())
     }
     fn signed_now(&self) -> Option<i128> {
-        let now = self.environment.signed_now();
-        self.answers.borrow_mut().push(Answer::SignedNow(now));
-        now
+        self.record(Answer::SignedNow, self.environment.signed_now())
     }
     fn disk(&self) -> Disk {
-        let disk = self.environment.disk();
-        self.answers.borrow_mut().push(Answer::Disk(disk));
-        disk
+        self.record(Answer::Disk, self.environment.disk())
     }
     fn position(&self) -> Option<(u64, Time)> {
-        let position = self.environment.position();
-        self.answers.borrow_mut().push(Answer::Position(position));
-        position
+        self.record(Answer::Position, self.environment.position())
     }
     fn choose(&mut self, bound: u32) -> u32 {
         let choice = self.environment.choose(bound);
-        self.answers.get_mut().push(Answer::Choice(choice));
-        choice
+        self.record(Answer::Choice, choice)
     }
     fn chance(&mut self, numerator: u32, denominator: u32) -> bool {
         let chance = self.environment.chance(numerator, denominator);
-        self.answers.get_mut().push(Answer::Chance(chance));
-        chance
+        self.record(Answer::Chance, chance)
     }
     fn sample(&mut self, distribution: &Distribution) -> Duration {
         let span = self.environment.sample(distribution);
-        self.answers.get_mut().push(Answer::Span(span));
-        span
+        self.record(Answer::Span, span)
     }
     fn client_number(&mut self, _: u64) -> Option<u64> {
         unreachable!("only `Client` asks for these, and it is no foreign node")

@@ -98,10 +98,8 @@ const TAKEN: &str = "a message is there until it is handled or discarded";
 
 #[cold]
 fn unexpected(AnyMessage(message): &AnyMessage, expected: &str) -> ! {
-    panic!(
-        "a process with messages of type `{expected}` got {message:?}, of type `{}`",
-        message.path_of_type()
-    )
+    let found = message.path_of_type();
+    panic!("a process with messages of type `{expected}` got {message:?}, of type `{found}`")
 }
 
 impl Letter {

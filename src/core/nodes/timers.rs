@@ -57,12 +57,14 @@ impl Index {
     }
 }
 
-/// These are compiled for each type of timer, and loops make less code than iterator adapters.
-impl<T: Eq + Hash> Timers<T> {
-    pub(crate) fn new() -> Self {
+impl<T> Default for Timers<T> {
+    fn default() -> Self {
         Timers { slots: Vec::new(), index: None }
     }
+}
 
+/// These are compiled for each type of timer, and loops make less code than iterator adapters.
+impl<T: Eq + Hash> Timers<T> {
     /// Returns the slot of `timer`. Sets the timer if it is not set.
     #[inline]
     pub(crate) fn set(&mut self, timer: T) -> usize {
@@ -193,7 +195,7 @@ mod tests {
     /// Many timers are found by their hashes.
     #[test]
     fn a_timer_keeps_its_slot_until_it_is_cancelled_and_then_the_slot_is_used_again() {
-        let mut timers = Timers::new();
+        let mut timers = Timers::default();
         for timer in 0..100 {
             assert_eq!(timers.set(timer), timer);
         }

@@ -40,7 +40,7 @@ const PREFETCH_SLOTS_MIN: usize = 2_048;
 /// With at least this number of events, the nodes that handle them do not fit into the cache, and are prefetched.
 const PREFETCH_NODES_MIN: usize = 16_384;
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Calendar {
     /// The number of pending events.
     len: usize,
@@ -86,30 +86,7 @@ pub(super) struct Calendar {
 
 impl Calendar {
     pub(super) fn new() -> Self {
-        Calendar {
-            len: 0,
-            array: Vec::new(),
-            is_array: true,
-            today: Vec::new(),
-            taken: 0,
-            unsorted: Vec::new(),
-            order: Vec::new(),
-            late: BinaryHeap::new(),
-            next_late: 0,
-            day: 0,
-            day_bits: 0,
-            days: Days::new(),
-            horizon: 0,
-            cancelled: 0,
-            far: Far::unused(),
-            day_started: false,
-            is_provisional: false,
-            built_at: 0,
-            built_for: 0,
-            popped: 0,
-            check_after: 0,
-            max_len: ARRAY_MAX,
-        }
+        Calendar { is_array: true, max_len: ARRAY_MAX, ..Calendar::default() }
     }
 
     #[inline]
@@ -352,7 +329,7 @@ impl Calendar {
         let mut entries = Vec::new();
         (0..self.days.count() as u64).for_each(|day| self.days.take(day, &mut entries));
         all.extend(entries.iter().map(|entry| entry.slot));
-        for mut list in std::mem::replace(&mut self.far, Far::unused()).into_lists() {
+        for mut list in std::mem::take(&mut self.far).into_lists() {
             all.extend(std::iter::from_fn(|| slots.pop_front(&mut list)));
         }
         all.retain(|slot| *slot != NONE);

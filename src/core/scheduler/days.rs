@@ -41,11 +41,13 @@ pub(super) struct Days {
     free: u32,
 }
 
-impl Days {
-    pub(super) fn new() -> Self {
+impl Default for Days {
+    fn default() -> Self {
         Days { ring: Vec::new(), len: 0, entries: Vec::new(), links: Vec::new(), free: NONE }
     }
+}
 
+impl Days {
     /// Returns the number of days in the ring.
     #[inline]
     pub(super) fn count(&self) -> usize {

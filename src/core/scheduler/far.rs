@@ -14,7 +14,8 @@ use std::collections::BTreeMap;
 const WHEEL_BITS: u32 = 8;
 const WHEEL: u64 = 1 << WHEEL_BITS;
 
-#[derive(Clone, Debug)]
+/// The default takes no memory, and must not be used.
+#[derive(Clone, Debug, Default)]
 pub(super) struct Far {
     /// The binary logarithm of the length of a tick in nanoseconds.
     tick_bits: u32,
@@ -27,11 +28,6 @@ pub(super) struct Far {
 }
 
 impl Far {
-    /// Creates a wheel that must not be used, which takes no memory.
-    pub(super) fn unused() -> Self {
-        Far { tick_bits: 0, next: 0, wheel: Vec::new(), revolutions: BTreeMap::new() }
-    }
-
     /// Creates a wheel that starts at the tick `next`.
     pub(super) fn new(tick_bits: u32, next: u64) -> Self {
         Far { tick_bits, next, wheel: vec![List::EMPTY; WHEEL as usize], revolutions: BTreeMap::new() }

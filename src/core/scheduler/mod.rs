@@ -42,7 +42,6 @@ impl<E> Scheduler<E> {
         }
     }
 
-    /// Reserves memory for `additional` events.
     pub(crate) fn reserve(&mut self, additional: usize) {
         self.slots.reserve(additional);
     }

@@ -104,13 +104,8 @@ impl Engine {
         let at = self.now + after;
         let until = lasting.map(|span| at + span);
         let number = self.faults.aimed.len();
-        self.faults.aimed.push(AimedFaults {
-            target,
-            at,
-            until,
-            resolve: Some(resolve),
-            resolved: Vec::new(),
-        });
+        let aimed = AimedFaults { target, at, until, resolve: Some(resolve), resolved: Vec::new() };
+        self.faults.aimed.push(aimed);
         // Schedule the repair now, so that it comes in the same order as in a plan.
         for time in [at].into_iter().chain(until) {
             self.scheduler.plan(time, Pending::Aim(number));
@@ -157,11 +152,6 @@ impl Engine {
             .chain(self.event_triggers.targets())
     }
 
-    /// Returns whether the network loses messages.
-    pub(crate) fn loses_messages(&self) -> bool {
-        self.network.loses_messages()
-    }
-
     /// Returns whether nothing has disturbed the run so far, and neither the schedule nor the network will.
     pub(crate) fn is_fault_free(&self) -> bool {
         let has_had_faults = self.faults.last_change > Time::ZERO || !self.resolved().is_empty();
@@ -183,9 +173,8 @@ impl Engine {
 
     fn with_resolved(&self, mut plan: FaultPlan) -> FaultPlan {
         for AimedFaults { at, until, resolved, .. } in &self.faults.aimed {
-            for fault in
-                resolved.iter().filter(|it| !self.checking.replayed.contains(&(*at, *until, it.normalized())))
-            {
+            let is_own = |it: &&Fault| !self.checking.replayed.contains(&(*at, *until, it.normalized()));
+            for fault in resolved.iter().filter(is_own) {
                 plan.add(*at, fault.clone());
                 if let (Some(until), Some(repair)) = (until, fault.repair()) {
                     plan.add(*until, repair);
@@ -210,9 +199,8 @@ impl Engine {
             *resolved = resolve(&self.world);
         }
 
-        let own = resolved
-            .iter()
-            .filter(|fault| !self.checking.replayed.contains(&(*at, *until, fault.normalized())));
+        let is_own = |it: &&Fault| !self.checking.replayed.contains(&(*at, *until, it.normalized()));
+        let own = resolved.iter().filter(is_own);
         let faults: Vec<Fault> =
             if begins { own.cloned().collect() } else { own.filter_map(Fault::repair).collect() };
         for fault in &faults {

@@ -9,7 +9,7 @@ use crate::scheduler::EventHandle;
 use std::collections::VecDeque;
 
 /// The data of all nodes. Most nodes need little of it.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub(super) struct Backlogs {
     nodes: Vec<Node>,
     /// Whether any node has a backlog. Many simulations have none and skip all lookups.
@@ -53,19 +53,6 @@ pub(super) struct Backlog {
 }
 
 impl Backlogs {
-    pub(super) fn new() -> Self {
-        let (nodes, next_draws, released) = (Vec::new(), Vec::new(), VecDeque::new());
-        Backlogs {
-            nodes,
-            has_backlog: false,
-            deferred: 0,
-            released,
-            next_draws,
-            processing_of_roles: Map::new(),
-        }
-    }
-
-    /// Reserves space for more nodes.
     pub(super) fn reserve(&mut self, nodes: usize) {
         self.nodes.reserve(nodes);
     }
@@ -128,12 +115,9 @@ impl Backlogs {
 
     /// Returns the node with the most deferred events, and their number.
     pub(super) fn longest(&self) -> Option<(NodeId, usize)> {
-        let lengths =
-            self.nodes.iter().map(|node| node.backlog.as_ref().map_or(0, |backlog| backlog.waiting.len()));
-        lengths
-            .enumerate()
-            .max_by_key(|(_, length)| *length)
-            .map(|(index, length)| (NodeId::new(index), length))
+        let length = |node: &Node| node.backlog.as_ref().map_or(0, |backlog| backlog.waiting.len());
+        let (index, length) = self.nodes.iter().map(length).enumerate().max_by_key(|(_, length)| *length)?;
+        Some((NodeId::new(index), length))
     }
 
     /// Returns the first deferred event of `node`.
@@ -182,19 +166,14 @@ impl Backlogs {
         if self.released.is_empty() {
             return 0;
         }
-        self.released
-            .iter()
-            .filter_map(|node| self.existing(*node))
-            .map(|backlog| backlog.waiting.len())
-            .sum()
+        let backlogs = self.released.iter().filter_map(|node| self.existing(*node));
+        backlogs.map(|backlog| backlog.waiting.len()).sum()
     }
 
-    /// Returns the number of deferred events.
     pub(super) fn deferred(&self) -> usize {
         self.deferred
     }
 
-    /// Returns all deferred events.
     pub(super) fn all_deferred(&self) -> impl Iterator<Item = &Pending> {
         self.nodes.iter().filter_map(|node| node.backlog.as_ref()).flat_map(|backlog| &backlog.waiting)
     }

@@ -185,7 +185,7 @@ impl Engine {
         }
     }
 
-    pub(super) fn draw_sync_latency(&mut self, node: NodeId) -> Duration {
+    pub(crate) fn draw_sync_latency(&mut self, node: NodeId) -> Duration {
         let syncs = &mut self.backlogs.of(node).syncs;
         *syncs += 1;
         let number = self.random.at(Domain::Sync, self.world.key(node).place(), *syncs)[0];

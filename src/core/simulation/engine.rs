@@ -3,9 +3,9 @@
 use super::backlog::Backlogs;
 use super::bounds::{Bounds, STEP_LIMIT};
 use super::checking::Checking;
-use super::edits::Edits;
 use super::environment::External;
 use super::event_triggers::EventTriggers;
+use super::fates::Edits;
 use super::faults::Faults;
 use super::observers::Detail;
 use super::pending::Pending;
@@ -39,7 +39,7 @@ pub struct Engine {
     pub(super) random: Random,
     pub(super) mail: Box<dyn AnyMail>,
     pub(super) world: World,
-    pub(super) network: Network,
+    pub(crate) network: Network,
     pub(super) transmission: Transmission,
     pub(super) external: External,
 
@@ -99,10 +99,10 @@ impl Engine {
             world: World::new(),
             network: Network::default(),
             transmission: Transmission::default(),
-            external: External::new(),
+            external: External::default(),
             now: Time::ZERO,
             scheduler: Scheduler::new(),
-            backlogs: Backlogs::new(),
+            backlogs: Backlogs::default(),
             timers_set: 0,
             stepped: false,
             bounds: Bounds::default(),

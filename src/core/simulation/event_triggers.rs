@@ -62,11 +62,8 @@ impl EventTrigger {
 
     /// Creates a trigger without a consequence, to which a script passes the events itself.
     pub(crate) fn of_script(text: &str, world: &World) -> Result<EventTrigger, String> {
-        EventTrigger::of_any_verb(
-            text,
-            Reaction::Faults { find: Arc::new(|_| Vec::new()), lasting: None },
-            world,
-        )
+        let reaction = Reaction::Faults { find: Arc::new(|_| Vec::new()), lasting: None };
+        EventTrigger::of_any_verb(text, reaction, world)
     }
 
     fn of_any_verb(text: &str, reaction: Reaction, world: &World) -> Result<EventTrigger, String> {
@@ -106,12 +103,10 @@ impl EventTrigger {
         if let Some(obstacle) = self.obstacle {
             return Err(obstacle.to_string());
         }
+        let names = self.other_names.iter().take(MAX_NAMES).map(String::as_str);
         self.due.ok_or_else(|| match self.count {
             0 if self.other_names.is_empty() => "the event never occurs".to_string(),
-            0 => format!(
-                "the event never occurs, only with {}",
-                quoted(self.other_names.iter().take(MAX_NAMES).map(String::as_str))
-            ),
+            0 => format!("the event never occurs, only with {}", quoted(names)),
             1 => "the event occurs only once".to_string(),
             count => format!("the event occurs only {count} times"),
         })
@@ -136,7 +131,6 @@ impl EventTrigger {
     }
 }
 
-/// The event triggers of a simulation.
 #[derive(Clone, Default)]
 pub(super) struct EventTriggers {
     all: Vec<EventTrigger>,
@@ -236,10 +230,9 @@ impl Engine {
 
     /// Lets the faults of declared event triggers happen from this time on.
     pub(crate) fn arm_event_triggers(&mut self, from: Time) {
-        self.event_triggers
-            .all
-            .iter_mut()
-            .for_each(|trigger| trigger.armed_from = trigger.armed_from.min(from));
+        for trigger in &mut self.event_triggers.all {
+            trigger.armed_from = trigger.armed_from.min(from);
+        }
     }
 
     /// Returns what has occurred instead of a [target](Self::targets) that is an event.
@@ -268,17 +261,13 @@ impl Engine {
         }
         for edit in self.inert_edits() {
             if let Some(caller) = self.edits.callers.get(&edit.address) {
-                warn_once(
-                    caller,
-                    &format!("`{edit}` has no effect: no such message is sent, or it is lost anyway"),
-                );
+                let why = "no such message is sent, or it is lost anyway";
+                warn_once(caller, &format!("`{edit}` has no effect: {why}"));
             }
         }
         for trigger in &self.faults.triggers {
-            warn_once(
-                trigger.caller,
-                "the fault of `schedule_when` has not happened: its condition never holds",
-            );
+            let text = "the fault of `schedule_when` has not happened: its condition never holds";
+            warn_once(trigger.caller, text);
         }
     }
 

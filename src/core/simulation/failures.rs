@@ -59,11 +59,8 @@ impl Engine {
     /// Returns the faults of [`sample_failures`](Self::sample_failures), at their times in the run.
     pub(crate) fn sampled_failures(&self) -> impl Iterator<Item = SampledFault> {
         let start_up = self.world.ready_at().unwrap_or(self.now) - Time::ZERO;
-        self.faults
-            .failing
-            .origins
-            .iter()
-            .map(move |origin| SampledFault { at: origin.at + start_up, ..origin.clone() })
+        let origins = self.faults.failing.origins.iter();
+        origins.map(move |origin| SampledFault { at: origin.at + start_up, ..origin.clone() })
     }
 
     /// Returns whether independent failures go on, so that the system may have had no time to recover.

@@ -2,10 +2,10 @@
 
 use crate::base::node::NodeId;
 use crate::base::time::Time;
+use crate::base::warning::say_uncaptured;
 use crate::observe::record::{Observer, Record, What};
 use std::cell::RefCell;
 use std::fmt::{Debug, Write as _};
-use std::io::Write as _;
 use std::sync::LazyLock;
 use tracing_core::dispatcher::{self, DefaultGuard};
 use tracing_core::field::Field;
@@ -17,7 +17,10 @@ thread_local! {
 }
 
 static DISPATCHER: LazyLock<Dispatch> = LazyLock::new(|| {
-    install_logger();
+    match log::set_logger(&Bridge) {
+        Ok(()) => log::set_max_level(log::LevelFilter::Trace),
+        Err(_) => say_uncaptured("another logger is installed, so reports lack the events of `log`"),
+    }
     // If the test has a subscriber of its own, that gets the events which are not captured.
     _ = dispatcher::set_global_default(Dispatch::new(Bridge));
     Dispatch::new(Bridge)
@@ -26,19 +29,6 @@ static DISPATCHER: LazyLock<Dispatch> = LazyLock::new(|| {
 /// Enables all events in all runs. Otherwise, an argument with a side effect would make a report show another run.
 pub(super) fn install() {
     LazyLock::force(&DISPATCHER);
-}
-
-fn install_logger() {
-    match log::set_logger(&Bridge) {
-        Ok(()) => log::set_max_level(log::LevelFilter::Trace),
-        // Unlike `eprintln!`, this also shows if the test that comes first passes.
-        Err(_) => {
-            _ = writeln!(
-                std::io::stderr(),
-                "netsplit: another logger is installed, so reports lack the events of `log`"
-            )
-        }
-    }
 }
 
 /// Captures the lines of one handler. It records them when it is dropped, so those before a panic are not lost.

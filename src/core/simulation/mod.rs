@@ -7,9 +7,7 @@ mod aims;
 mod backlog;
 mod bounds;
 mod checking;
-mod disks;
 pub(crate) mod drain;
-mod edits;
 mod effects;
 pub(crate) mod engine;
 mod environment;
@@ -18,18 +16,15 @@ mod event_loop;
 pub(crate) mod event_triggers;
 pub(crate) mod explicit;
 pub(crate) mod failures;
+mod fates;
 mod faults;
 mod fork;
-mod gauges;
-mod kinds;
-mod liveness;
 #[cfg(feature = "tracing")]
 mod logs;
 pub(crate) mod manual;
 mod notices;
 pub(crate) mod observers;
 pub(crate) mod operations;
-mod order;
 mod parts;
 pub(crate) mod pattern;
 mod pauses;
@@ -37,9 +32,7 @@ pub(crate) mod pending;
 #[allow(missing_docs, missing_debug_implementations, reason = "internal")]
 pub(crate) mod programs;
 #[cfg(feature = "explorer")]
-mod rehearsal;
-#[cfg(feature = "explorer")]
-mod search_start;
+mod search;
 pub(crate) mod stage;
 pub(crate) mod start_up;
 pub(crate) mod transmission;
@@ -55,11 +48,10 @@ pub use parts::{Checks, Finder};
 pub use pending::Target;
 pub use programs::caveats::Caveats;
 #[cfg(feature = "explorer")]
-pub(crate) use search_start::SearchStart;
+pub(crate) use search::SearchStart;
 
 use crate::nodes::mail::Mail;
 use crate::nodes::process::{AnyMessage, Context, Process, Value};
-use crate::world::initial_processes;
 use std::fmt;
 use std::marker::PhantomData;
 use std::ops::{Deref, DerefMut};
@@ -160,15 +152,15 @@ impl<M: Value> Simulation<M> {
     ) -> Vec<Handle<P>> {
         let first = self.world().ids().count();
         let all: Vec<NodeId> = (first..first + count).map(NodeId::new).collect();
-        let processes = all.iter().map(|&id| make(id, &all)).collect();
-        self.add_processes(role, client, false, initial_processes(processes));
+        let processes: Vec<P> = all.iter().map(|&id| make(id, &all)).collect();
+        self.add_processes(role, client, false, Box::new(processes));
         all.into_iter().map(Handle::new).collect()
     }
 
     /// Adds a node whose name is its role, if it is the first of the role.
     fn add_single<P: Process<Message = M>>(&mut self, role: &str, client: bool, process: P) -> Handle<P> {
         let id = NodeId::new(self.world().ids().count());
-        self.add_processes(role, client, true, initial_processes(vec![process]));
+        self.add_processes(role, client, true, Box::new(vec![process]));
         Handle::new(id)
     }
 

@@ -53,7 +53,6 @@ impl Checks {
     }
 }
 
-/// A part with checks.
 #[derive(Clone)]
 pub(super) struct CheckedPart {
     name: String,
@@ -96,11 +95,8 @@ impl Engine {
 
     /// Returns the name and the nodes of each part that has declared them.
     pub(crate) fn parts(&self) -> impl Iterator<Item = (&str, &[NodeId])> {
-        self.checking
-            .parts
-            .iter()
-            .filter(|part| !part.nodes.is_empty())
-            .map(|part| (&*part.name, &*part.nodes))
+        let declared = self.checking.parts.iter().filter(|part| !part.nodes.is_empty());
+        declared.map(|part| (&*part.name, &*part.nodes))
     }
 
     /// Returns the checks of all parts.

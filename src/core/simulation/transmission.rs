@@ -2,8 +2,7 @@
 //! process there.
 
 use super::Engine;
-use super::kinds::KindDelays;
-use super::order::Order;
+use super::fates::{KindDelays, Order};
 use super::pending::{Message, Pending};
 use crate::base::node::NodeId;
 use crate::base::random::Domain;

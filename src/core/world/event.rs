@@ -67,16 +67,12 @@ impl Event {
         match self {
             Event::Start(node) | Event::Synced(node) | Event::Restart(node) => Some(*node),
             Event::Kill(node) | Event::Pause(node) | Event::Resume(node) => Some(*node),
-            Event::Fire { node, .. } | Event::Crash { node, .. } | Event::Message { to: node, .. } => {
-                Some(*node)
-            }
-            Event::Notice(node, _) | Event::Request { node, .. } | Event::Wipe(node) => Some(*node),
-            Event::Throttle(..) | Event::HealThrottle(..) | Event::LinkFault(..) | Event::HealLink(..) => {
-                None
-            }
-            Event::Clock { .. } | Event::Partition(_) | Event::Slow(..) => None,
-            Event::Heal | Event::HealPartition(_) | Event::HealSlow(..) => None,
-            Event::Impair(..) | Event::Repair(..) => None,
+            Event::Fire { node, .. } | Event::Message { to: node, .. } => Some(*node),
+            Event::Notice(node, _) | Event::Request { node, .. } => Some(*node),
+            Event::Crash { node, .. } | Event::Wipe(node) => Some(*node),
+            Event::Partition(_) | Event::Slow(..) | Event::Throttle(..) | Event::LinkFault(..) => None,
+            Event::Heal | Event::HealPartition(_) | Event::HealSlow(..) | Event::HealThrottle(..) => None,
+            Event::HealLink(..) | Event::Clock { .. } | Event::Impair(..) | Event::Repair(..) => None,
         }
     }
 }

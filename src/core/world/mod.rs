@@ -9,7 +9,6 @@ mod clocks;
 mod event;
 mod health;
 mod inspect;
-mod links;
 mod lookups;
 mod memory;
 mod node;
@@ -35,8 +34,8 @@ pub(crate) use event::Event;
 pub(crate) use lookups::{Lookups, record_lookups};
 use node::{Node, NodeCounters};
 use process::{CowProcess, Input};
+pub(crate) use roster::InitialProcesses;
 use roster::Roster;
-pub(crate) use roster::{InitialProcesses, initial_processes};
 #[cfg(feature = "explorer")]
 pub(crate) use saved_node::SavedNode;
 use std::cell::Cell;
@@ -85,7 +84,7 @@ impl World {
             now: Some(Time::ZERO),
             last_fault: None,
             ready: Some(Time::ZERO),
-            roster: Arc::new(Roster::new()),
+            roster: Arc::default(),
             nodes: Vec::new(),
             absent: 0,
             empty: Arc::default(),
@@ -218,11 +217,8 @@ impl World {
         self.changes.note_all();
         let roster = Arc::make_mut(&mut self.roster);
         let added = roster.add(role, client, is_single, processes);
-        self.nodes.extend(
-            added.clone().map(|at| {
-                Node::new(CowProcess::Owned(roster.process(at)), self.empty.clone(), roster.key(at))
-            }),
-        );
+        let node = |at| Node::new(CowProcess::Owned(roster.process(at)), self.empty.clone(), roster.key(at));
+        self.nodes.extend(added.clone().map(node));
         added.map(NodeId::new)
     }
 
@@ -389,9 +385,7 @@ impl World {
                 effects.extend(held);
                 self.apply_writes(id, first, mail, environment, effects);
             }
-            Event::Crash { node: id, kept, torn } => {
-                self.crash(id, kept, torn);
-            }
+            Event::Crash { node: id, kept, torn } => self.crash(id, kept, torn),
             Event::Kill(id) => {
                 Arc::make_mut(&mut self.nodes[id.index()].storage).sync();
                 let first = effects.len();
@@ -419,17 +413,10 @@ impl World {
             }
             Event::Pause(id) => self.nodes[id.index()].set_paused(true),
             Event::Resume(id) => self.nodes[id.index()].set_paused(false),
-            Event::Clock { node, clock: Some(clock) } => {
-                self.clocks.insert(node, clock);
-            }
-            Event::Clock { node, clock: None } => {
-                self.clocks.remove(&node);
-            }
+            Event::Clock { node, clock: Some(clock) } => _ = self.clocks.insert(node, clock),
+            Event::Clock { node, clock: None } => _ = self.clocks.remove(&node),
             Event::Impair(id, kind) => self.impaired.push((id, kind)),
-            Event::Repair(id, kind) => {
-                let place = self.impaired.iter().position(|other| *other == (id, kind));
-                place.map(|place| self.impaired.swap_remove(place));
-            }
+            Event::Repair(id, kind) => end_one(&mut self.impaired, &(id, kind)),
             Event::Partition(links) => self.partitions.push(links),
             Event::Slow(links, by) => self.slow.push((links, by)),
             Event::Heal => {
@@ -439,24 +426,12 @@ impl World {
                 self.link_faults.clear();
             }
             Event::Throttle(links, rate) => self.throttles.push((links, rate)),
-            Event::HealThrottle(links, rate) => {
-                let place = self.throttles.iter().position(|other| *other == (links.clone(), rate));
-                place.map(|place| self.throttles.swap_remove(place));
-            }
+            Event::HealThrottle(links, rate) => end_one(&mut self.throttles, &(links, rate)),
             Event::LinkFault(links, fault) => self.link_faults.push((links, fault)),
-            Event::HealLink(links, fault) => {
-                let place = self.link_faults.iter().position(|other| *other == (links.clone(), fault));
-                place.map(|place| self.link_faults.swap_remove(place));
-            }
+            Event::HealLink(links, fault) => end_one(&mut self.link_faults, &(links, fault)),
             Event::Wipe(id) => Arc::make_mut(&mut self.nodes[id.index()].storage).wipe(),
-            Event::HealPartition(links) => {
-                let place = self.partitions.iter().position(|other| *other == links);
-                place.map(|place| self.partitions.swap_remove(place));
-            }
-            Event::HealSlow(links, by) => {
-                let place = self.slow.iter().position(|other| *other == (links.clone(), by));
-                place.map(|place| self.slow.swap_remove(place));
-            }
+            Event::HealPartition(links) => end_one(&mut self.partitions, &links),
+            Event::HealSlow(links, by) => end_one(&mut self.slow, &(links, by)),
         }
         self.absent += usize::from(changed.is_some_and(|id| self.nodes[id.index()].is_absent()));
     }
@@ -533,13 +508,19 @@ impl World {
         &self.nodes[self.index(id)]
     }
 
-    /// Returns the index of a node.
     #[track_caller]
     #[inline]
     fn index(&self, id: NodeId) -> usize {
         let count = self.nodes.len();
         assert!(id.index() < count, "there is no node {id}: there are {count}");
         id.index()
+    }
+}
+
+/// Ends one of several equal faults, if there is any.
+fn end_one<T: PartialEq>(faults: &mut Vec<T>, fault: &T) {
+    if let Some(place) = faults.iter().position(|other| other == fault) {
+        faults.swap_remove(place);
     }
 }
 

@@ -112,7 +112,7 @@ pub(crate) struct TypedProcess<P: Process> {
 
 impl<P: Process> TypedProcess<P> {
     pub(crate) fn new(process: P) -> Self {
-        TypedProcess { calls: Calls::default(), process, timers: Timers::new() }
+        TypedProcess { calls: Calls::default(), process, timers: Timers::default() }
     }
 }
 

@@ -5,8 +5,7 @@ use crate::base::names::{Directory, Place, Prefixes, Writes};
 use crate::base::node::{NodeId, NodeKey, RoleKey};
 use crate::nodes::effect::Names;
 use crate::nodes::mail::{AnyMail, Letter};
-use crate::nodes::process::Style;
-use crate::nodes::process::{AnyMessage, Process};
+use crate::nodes::process::{AnyMessage, Process, Style};
 use std::any::TypeId;
 use std::fmt::{Debug, Write};
 use std::ops::Range;
@@ -23,11 +22,6 @@ pub(crate) trait InitialProcesses: Debug + Send + Sync {
     fn process(&self, index: usize) -> Box<dyn AnyProcess>;
     /// Returns the answer to a message for a killed process of this type.
     fn refuse(&self, letter: Letter, mail: &mut dyn AnyMail) -> Option<Letter>;
-}
-
-/// Erases the type of the processes.
-pub(crate) fn initial_processes<P: Process>(processes: Vec<P>) -> Box<dyn InitialProcesses> {
-    Box::new(processes)
 }
 
 impl<P: Process> InitialProcesses for Vec<P> {
@@ -160,7 +154,7 @@ impl Names for Arc<Roster> {
     }
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Roster {
     groups: Vec<Placed>,
     count: usize,
@@ -170,10 +164,6 @@ pub(super) struct Roster {
 }
 
 impl Roster {
-    pub(super) fn new() -> Self {
-        Roster { groups: Vec::new(), count: 0, keys: Vec::new(), prefixes: Prefixes::default() }
-    }
-
     /// Adds a node for each process, named after its role and its index in it. If `is_single`, the name of the first node
     /// has no index.
     pub(super) fn add(

@@ -132,11 +132,9 @@ impl<'de> Visitor<'de> for DistributionVisitor {
             }
             other => return Err(de::Error::unknown_field(other, &KINDS)),
         };
-        match map.next_key::<String>()? {
-            None => Ok(distribution),
-            Some(second) => {
-                Err(de::Error::custom(format!("`{kind}` and `{second}`: expected only one of them")))
-            }
+        if let Some(second) = map.next_key::<String>()? {
+            return Err(de::Error::custom(format!("`{kind}` and `{second}`: expected only one of them")));
         }
+        Ok(distribution)
     }
 }

@@ -31,13 +31,11 @@ impl TryFrom<f64> for Decimal {
         let millionths = number * 1e6;
         let whole = millionths.round();
         let exact = (millionths - whole).abs() <= 1e-3;
-        match (0.0..=1e12).contains(&whole) && exact {
-            true => Ok(Decimal(whole as u64)),
-            false => {
-                let expected = "a number from 0 to 1000000 with at most six decimals";
-                Err(InvalidValue(format!("{number}: expected {expected}")))
-            }
+        if !(0.0..=1e12).contains(&whole) || !exact {
+            let expected = "a number from 0 to 1000000 with at most six decimals";
+            return Err(InvalidValue(format!("{number}: expected {expected}")));
         }
+        Ok(Decimal(whole as u64))
     }
 }
 

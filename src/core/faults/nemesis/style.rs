@@ -115,26 +115,15 @@ impl Style {
 
     /// Returns the style of a walk with long faults, whose nemesis ends at `end`.
     pub(crate) fn long(timeout: u64, end: u64) -> Style {
-        Style {
-            timeout,
-            length: end / 3,
-            end,
-            round: 1,
-            is_long: true,
-            is_mixed: true,
-            liveness: 25,
-            ..Style::default()
-        }
+        let plain = Style { timeout, length: end / 3, end, liveness: 25, ..Style::default() };
+        Style { round: 1, is_long: true, is_mixed: true, ..plain }
     }
 
     /// Moves it to the end of a script.
     pub(crate) fn beginning_at(self, start: u64) -> Style {
-        Style {
-            start,
-            length: start.saturating_add(self.length),
-            end: start.saturating_add(self.end),
-            ..self
-        }
+        let length = start.saturating_add(self.length);
+        let end = start.saturating_add(self.end);
+        Style { start, length, end, ..self }
     }
 
     /// Returns the number of timeouts since it has begun.

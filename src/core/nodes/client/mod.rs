@@ -246,10 +246,8 @@ impl<P: Protocol, W: Workload<Operation = P::Operation>> Client<P, W> {
 
     fn begin(&mut self, id: RequestId, operation: P::Operation, is_manual: bool, ctx: &mut Context<Self>) {
         ctx.invoke(self.operation, operation.clone());
-        ctx.report_timeout(
-            self.operation,
-            if P::HAS_DEADLINE { self.options.timeout } else { Duration::MAX },
-        );
+        let timeout = if P::HAS_DEADLINE { self.options.timeout } else { Duration::MAX };
+        ctx.report_timeout(self.operation, timeout);
         // The limit is the same for all operations.
         if self.operation == 1 {
             let ClientOptions { attempts, timeout, .. } = self.options;

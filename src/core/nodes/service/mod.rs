@@ -4,7 +4,6 @@
 //! [`Context`](crate::process::Context). There is no runtime and no thread: a handler of the process polls its tasks.
 
 mod call;
-mod combinators;
 mod executor;
 mod inbox;
 pub mod map;
@@ -22,8 +21,7 @@ pub use crate::nodes::exchange::{Call, Exchange, Request, TimedOut};
 #[doc(no_inline)]
 pub use crate::nodes::value::AnyMessage;
 pub use call::{Awaited, PendingCall, Rpc};
-pub use combinators::{join, select};
 pub use node::Node;
 pub use process::Async;
 pub use runtime::Wakeup;
-pub use task::Task;
+pub use task::{Task, join, select};

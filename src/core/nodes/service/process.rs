@@ -66,14 +66,9 @@ impl<S: Value> Async<S> {
     {
         let may_keep_memory = needs_drop(&main);
         let main = Arc::new(move || Box::pin(main.clone()(Node::new())) as BoxFuture);
-        let program = Program {
-            main,
-            at: Location::caller(),
-            state: Arc::new(state),
-            is_replayable: false,
-            is_endless: false,
-            may_keep_memory,
-        };
+        let at = Location::caller();
+        let state = Arc::new(state);
+        let program = Program { main, at, state, is_replayable: false, is_endless: false, may_keep_memory };
         Async { executor: Executor::new(program), status: |_| None }
     }
 

@@ -10,8 +10,7 @@ use crate::base::sorted::{LargeMap, Map, Set};
 use crate::nodes::calls::{CallResult, Open};
 use crate::nodes::effect::{Nameless, Names, Other};
 use crate::nodes::forecast::Forecast;
-use crate::nodes::process::Outcome;
-use crate::nodes::process::Unfinished;
+use crate::nodes::process::{Outcome, Unfinished};
 use crate::nodes::station::Station;
 use crate::nodes::storage::Storage;
 use crate::nodes::value::{AnyMessage, AnyValue, without_modules};
@@ -427,9 +426,8 @@ impl Runtime {
             *lines.entry((false, Some(*at), what)).or_default() += 1;
         }
         for (_, task) in self.tasks.iter().filter(|(number, _)| !known.contains(number)) {
-            *lines
-                .entry((false, Some(task.spawned), "another future, in the task started".into()))
-                .or_default() += 1;
+            let what = "another future, in the task started".to_string();
+            *lines.entry((false, Some(task.spawned), what)).or_default() += 1;
         }
         for (_, message, _) in &self.inbox.messages {
             let what = format!("unread {}", without_modules(message.0.path_of_type()));

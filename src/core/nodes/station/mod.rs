@@ -6,7 +6,6 @@
 //! [`Server`](crate::service::server::Server) does all this for an async node.
 
 mod snapshot;
-mod tree;
 mod waiting;
 
 pub(crate) use snapshot::Snapshot;
@@ -129,19 +128,14 @@ impl<J: Copy + Ord> Station<J> {
     /// # Errors
     /// If `batch_size` is zero, or above one with an order that preempts.
     pub fn configure(&mut self, order: Order, batch_size: usize) -> Result<(), String> {
-        match (order, batch_size) {
-            (_, 0) => return Err("batch_size is 0: expected at least 1".to_string()),
-            (Order::ProcessorSharing, 2..) => {
-                return Err(format!(
-                    "batch_size is {batch_size}: expected 1, as no job waits with processor sharing"
-                ));
-            }
-            (Order::ShortestRemaining, 2..) => {
-                return Err(format!(
-                    "batch_size is {batch_size}: expected 1, as a batch cannot be preempted"
-                ));
-            }
-            _ => {}
+        let expected = match (order, batch_size) {
+            (_, 0) => Some("at least 1"),
+            (Order::ProcessorSharing, 2..) => Some("1, as no job waits with processor sharing"),
+            (Order::ShortestRemaining, 2..) => Some("1, as a batch cannot be preempted"),
+            _ => None,
+        };
+        if let Some(expected) = expected {
+            return Err(format!("batch_size is {batch_size}: expected {expected}"));
         }
         self.order = order;
         self.batch_size = batch_size;

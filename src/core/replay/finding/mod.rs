@@ -93,7 +93,7 @@ impl Finding {
             is_preceded: false,
             is_adopted: false,
             tolerance: experiment.faults.tolerance.clone(),
-            has_lossy_network: sim.as_ref().is_some_and(Engine::loses_messages),
+            has_lossy_network: sim.as_ref().is_some_and(|sim| sim.network.loses_messages()),
             caveats: Caveats::default(),
             event_triggers: names.scope(|| sim.iter().flat_map(describe_event_triggers).collect()),
             total_loss: sim.as_ref().and_then(Engine::describe_total_loss),

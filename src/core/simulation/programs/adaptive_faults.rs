@@ -7,7 +7,6 @@ use crate::faults::nemesis::{AdaptiveFault, Drawn, Moment, Seen, Sighting};
 use crate::simulation::Engine;
 use crate::simulation::pending::Pending;
 
-/// The adaptive faults of a run.
 #[derive(Clone, Default)]
 pub(in crate::timed_simulation) struct AdaptiveFaults {
     waiting: Map<usize, AdaptiveFault>,
@@ -74,9 +73,8 @@ impl Engine {
     /// Ends the wait of an adaptive fault, unless it has struck already.
     #[cold]
     pub(in crate::timed_simulation) fn end_adaptive_fault(&mut self, number: usize) {
-        if let Some(adaptive) =
-            self.programs.adaptive_faults.waiting.remove(&number).filter(|adaptive| adaptive.is_timed)
-        {
+        let Some(adaptive) = self.programs.adaptive_faults.waiting.remove(&number) else { return };
+        if adaptive.is_timed {
             self.strike(&adaptive, Duration::ZERO);
         }
     }

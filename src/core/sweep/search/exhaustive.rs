@@ -152,7 +152,8 @@ impl<'e> Exhaustive<'e> {
         }
 
         let sim = caught(|| (experiment.scenario)(0)).ok()?;
-        let budget = Budget { drops: if sim.loses_messages() { TO_REST.drops } else { 0 }, ..TO_REST };
+        let budget =
+            Budget { drops: if sim.network.loses_messages() { TO_REST.drops } else { 0 }, ..TO_REST };
         let searched = caught(|| exploration(experiment, budget, &sim, states, goes_on).dead_end(&checks));
         let path = searched.map_err(|panic| say(Remark::Unsearchable { why: panic.text })).ok()??;
 
@@ -179,7 +180,7 @@ impl<'e> Exhaustive<'e> {
 
         let may_crash = spared(experiment, &sim).len() < sim.world().count();
         let is_possible = |Budget { crashes, drops, .. }: &&mut Budget| {
-            (*crashes == 0 || may_crash) && (*drops == 0 || sim.loses_messages())
+            (*crashes == 0 || may_crash) && (*drops == 0 || sim.network.loses_messages())
         };
         let budgets: Vec<&mut Budget> = budgets.iter_mut().filter(is_possible).collect();
         let share = states / budgets.len();
@@ -347,7 +348,8 @@ fn possible(
     }
 
     // Default delays are no claim about the user's network.
-    let is_unbounded = |from, to| !experiment.faults.limits_slow_links() && sim.has_default_delay(from, to);
+    let is_unbounded =
+        |from, to| !experiment.faults.limits_slow_links() && sim.network.has_default_delay(from, to);
     let needs_delays = || Untimed::RuledOut("other delays".to_string());
     let nearest_delay = |from, to, delay| {
         if is_unbounded(from, to)

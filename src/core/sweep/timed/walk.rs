@@ -280,7 +280,7 @@ impl Walk {
                     self.times.cancelled.extend(cancelled.map(|Alarm { due, .. }| (due.0, now, due.1)));
                 }
                 Effect::Sync { writes } if writes > 0 => {
-                    *sync = Some((now, Wait::Sync(self.sim.rehearse_sync(node))));
+                    *sync = Some((now, Wait::Sync(self.sim.draw_sync_latency(node))));
                 }
                 Effect::Sync { .. } | Effect::Other(_) => {}
             }

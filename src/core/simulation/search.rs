@@ -1,12 +1,20 @@
-//! The start of an exhaustive search: a simulation before its first step, or the current state of a run.
+//! The engine's part in exhaustive search: the state in which it begins, and dry runs that find times for its paths.
 
 use super::Engine;
+use super::environment::{NextDraw, NodeEnvironment};
 use super::pending::{Message, Pending};
+use crate::base::caught::caught;
 use crate::base::node::NodeId;
 use crate::base::sort::ColdSort;
+use crate::base::time::Time;
+use crate::network::{Address, Fate};
+use crate::nodes::effect::Effect;
 use crate::nodes::mail::{AnyMail, Letter};
+use crate::nodes::process::AnyValue;
 use crate::scheduler::Scheduler;
-use crate::world::World;
+use crate::world::{Event, World};
+use std::ops::RangeInclusive;
+use std::time::Duration;
 
 /// The state in which an exhaustive search begins.
 pub(crate) struct SearchStart<'s> {
@@ -17,6 +25,9 @@ pub(crate) struct SearchStart<'s> {
     /// Whether the nodes have started.
     pub(crate) has_started: bool,
 }
+
+/// The number of delays that are drawn to find their range.
+const SAMPLES: u64 = 1_000;
 
 impl Engine {
     /// Returns whether a fault is still to come, which a search does not allow.
@@ -82,5 +93,66 @@ impl Engine {
         self.scheduler = Scheduler::new();
         self.faults.triggers.clear();
         self
+    }
+
+    /// Returns whether the network loses messages of this link.
+    pub(crate) fn is_lossy(&self, from: NodeId, to: NodeId) -> bool {
+        self.network.fate(from, to, [0; 2], || [0; 2]) == Fate::Lost
+    }
+
+    /// Returns about the shortest and the longest delay that the network can draw for a message.
+    pub(crate) fn delays(&self, from: NodeId, to: NodeId) -> RangeInclusive<Duration> {
+        let drawn = |delay| match self.network.fate(from, to, [u64::MAX, delay], || [u64::MAX; 2]) {
+            Fate::Arrives { after, .. } => Duration::from_nanos(after),
+            Fate::Lost => Duration::ZERO,
+        };
+        // In a mixture, the extremes can belong to any random number.
+        let delays = || (0..=SAMPLES).map(|sample| drawn(u64::MAX / SAMPLES * sample));
+        delays().min().unwrap_or_default()..=delays().max().unwrap_or_default()
+    }
+
+    /// Sets the time that the next handler reads.
+    pub(crate) fn turn_to(&mut self, now: Time) {
+        self.now = now;
+    }
+
+    /// Applies an event outside of the schedule, with the random numbers that the node would draw next. Returns
+    /// the effects without performing them.
+    ///
+    /// # Errors
+    /// Returns the panic message if the handler panics.
+    pub(crate) fn rehearse(&mut self, node: NodeId, event: Event) -> Result<Vec<Effect>, String> {
+        let mut effects = Vec::new();
+        let Engine { now, world, random, external, .. } = self;
+        let next_draw = NextDraw::default();
+        let mut environment = NodeEnvironment::new(node, *now, world, random, external, next_draw, false);
+        environment.is_rehearsal = true;
+        let happened = caught(|| self.world.apply(event, &mut *self.mail, &mut environment, &mut effects));
+        self.world.counters_mut(node).draws = environment.draws;
+        happened.map(|()| effects).map_err(|panic| panic.text)
+    }
+
+    pub(crate) fn message(&self, letter: Letter) -> &dyn AnyValue {
+        self.mail.stored(letter)
+    }
+
+    pub(crate) fn copy_letter(&mut self, letter: Letter) -> Letter {
+        self.mail.copy(letter)
+    }
+
+    pub(crate) fn node_fingerprint(&self, node: NodeId) -> u128 {
+        self.world.node_fingerprint(node, &*self.mail)
+    }
+
+    /// Like [`rehearse`](Self::rehearse) for a crash. Draws which writes survive.
+    pub(crate) fn rehearse_crash(&mut self, node: NodeId) -> Result<Vec<Effect>, String> {
+        let (kept, torn) = self.draw_crash(node);
+        self.rehearse(node, Event::Crash { node, kept, torn })
+    }
+
+    /// Returns the address of the next message from `from` to `to`.
+    pub(crate) fn rehearse_send(&mut self, from: NodeId, to: NodeId) -> Address {
+        let number = self.next_number(from, to).0;
+        Address { from, to, number }
     }
 }
