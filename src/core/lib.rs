@@ -170,7 +170,7 @@ pub mod check {
         //! Random numbers are addressed, so removing one item does not change the others. The seed still determines the random
         //! choices of processes, the duration of syncs and processing, and which unsynced writes survive a crash.
 
-        pub use crate::base::caught::Site;
+        pub use crate::base::site::Site;
         pub use crate::properties::origin::{Origin, ViolationKind};
         pub use crate::replay::shrink::{Options, Shrunk, Size};
         pub use crate::run::case::{Base, Case, Drawn, Failure, FaultInterval, ParseCaseError, Redraw};

@@ -15,6 +15,7 @@ pub(crate) mod node;
 pub(crate) mod number;
 pub(crate) mod outlined;
 pub(crate) mod random;
+pub(crate) mod site;
 pub(crate) mod sort;
 pub mod sorted;
 #[cfg(all(test, debug_assertions))]

@@ -204,8 +204,15 @@ impl<P: Process> Driver<P> {
                 Other::Respond { operation, outcome, value } => {
                     Some(Effect::Respond { operation, outcome, value: value.shared() })
                 }
-                // The others are for observers and async nodes.
-                _ => None,
+                Other::Note(_)
+                | Other::Fact(_)
+                | Other::Gauge { .. }
+                | Other::Disk(_)
+                | Other::Caveat(..)
+                | Other::Resume
+                | Other::Timing(_)
+                | Other::Timeout(_)
+                | Other::Mark(..) => None,
             },
         }
     }

@@ -1,7 +1,8 @@
 //! The kind and the site of a violation. They are set where it arises, so no decision depends on its words.
 
-use crate::base::caught::{Panic, Site};
+use crate::base::caught::Panic;
 use crate::base::node::NodeId;
+use crate::base::site::Site;
 
 /// How and where a violation arises.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -99,7 +99,7 @@ impl Engine {
             world: World::new(),
             network: Network::default(),
             transmission: Transmission::default(),
-            external: External::default(),
+            external: External::new(),
             now: Time::ZERO,
             scheduler: Scheduler::new(),
             backlogs: Backlogs::default(),

@@ -1,14 +1,15 @@
 //! The environment that handlers see in simulation: clocks, random numbers, disks and schedules.
 
+use super::disks::Disks;
 use super::pauses::Pauses;
 use super::programs::host_faults::HostFaults;
 use crate::base::clock::Offset;
-use crate::base::distribution::{Distribution, constant};
+use crate::base::distribution::Distribution;
 use crate::base::node::{NodeId, NodeKey};
 use crate::base::random::{Domain, Random, scale};
 use crate::base::sorted::LargeMap;
-use crate::base::time::{Time, milliseconds};
-use crate::faults::fault::{DiskFault, Fault, ThreadFault};
+use crate::base::time::Time;
+use crate::faults::fault::{Fault, ThreadFault};
 use crate::nodes::disk::Disk;
 use crate::nodes::effect::Environment;
 use crate::nodes::forecast::{Forecast, Numbers};
@@ -17,53 +18,18 @@ use crate::world::World;
 use std::cell::Cell;
 use std::time::Duration;
 
-/// The disks of all nodes.
-#[derive(Clone, Debug)]
-pub(super) struct Disks {
-    pub(super) sync_latency: Distribution,
-    pub(super) ignores_syncs: bool,
-    /// The faults in force, oldest first.
-    pub(super) faults: Vec<(NodeId, DiskFault)>,
-}
-
-impl Default for Disks {
-    fn default() -> Disks {
-        Disks { sync_latency: constant(milliseconds(1)), ignores_syncs: false, faults: Vec::new() }
-    }
-}
-
-impl Disks {
-    /// Returns how the disk of `node` behaves now. Its latency is sampled with the random number `number`.
-    pub(super) fn of(&self, node: NodeId, number: u64) -> Disk {
-        let mut disk = Disk { ignores_syncs: self.ignores_syncs, ..Disk::default() };
-        let mut latency = self.sync_latency.sample(number);
-        for (_, fault) in self.faults.iter().filter(|(faulty, _)| *faulty == node) {
-            match fault {
-                DiskFault::Slow(by) => latency = latency.saturating_add(*by),
-                DiskFault::WriteErrors => disk.fails_writes = true,
-                DiskFault::SyncErrors => disk.fails_syncs = true,
-                DiskFault::Full => disk.is_full = true,
-            }
-        }
-        if !self.ignores_syncs {
-            disk.sync_latency = latency;
-        }
-        disk
-    }
-
-    /// Ends one such fault. Returns false if there is none.
-    pub(super) fn repair(&mut self, node: NodeId, fault: DiskFault) -> bool {
-        let place = self.faults.iter().position(|other| *other == (node, fault));
-        place.map(|place| self.faults.remove(place)).is_some()
-    }
-}
-
 /// State outside of the nodes that their handlers can read. It is one struct because each event builds a
 /// [`NodeEnvironment`], and pays for each reference in it.
-#[derive(Clone, Default)]
+#[derive(Clone)]
 pub(super) struct External {
     pub(super) disks: Disks,
     pub(super) schedules: Schedules,
+}
+
+impl External {
+    pub(super) fn new() -> External {
+        External { disks: Disks::new(), schedules: Schedules::default() }
+    }
 }
 
 pub(super) struct NodeEnvironment<'a> {

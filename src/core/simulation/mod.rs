@@ -7,6 +7,7 @@ mod aims;
 mod backlog;
 mod bounds;
 mod checking;
+mod disks;
 pub(crate) mod drain;
 mod effects;
 pub(crate) mod engine;
@@ -19,6 +20,8 @@ pub(crate) mod failures;
 mod fates;
 mod faults;
 mod fork;
+mod gauges;
+mod liveness;
 #[cfg(feature = "tracing")]
 mod logs;
 pub(crate) mod manual;

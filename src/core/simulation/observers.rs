@@ -1,6 +1,7 @@
-//! Attaching observers to a simulation, reading them, and the records of states and gauges that only they need.
+//! Attaching observers to a simulation and reading them.
 
 use super::Engine;
+use super::gauges::Gauges;
 use crate::base::names::Names;
 use crate::base::node::NodeId;
 use crate::base::time::Time;
@@ -8,7 +9,6 @@ use crate::nodes::client::KeyValueOperation;
 use crate::nodes::process::AnyValue;
 use crate::observe::diagram::Line;
 use crate::observe::digest::Digest;
-use crate::observe::metrics::slot;
 use crate::observe::record::{Observer, Record, What};
 use crate::observe::story::Story;
 use crate::observe::trace::Label;
@@ -24,14 +24,7 @@ pub(crate) struct Detail {
     pub(crate) label: Option<Label>,
     /// See [`Context::is_compared`](crate::process::Context::is_compared).
     pub(crate) is_compared: bool,
-    /// The gauges that each node has set, by the index of the node.
-    pub(super) gauges: Vec<Vec<Gauge>>,
-}
-
-#[derive(Clone, Copy)]
-pub(super) struct Gauge {
-    name: &'static str,
-    is_durable: bool,
+    pub(crate) gauges: Gauges,
 }
 
 /// A handle to an attached observer; see [`Engine::observer`].
@@ -187,34 +180,6 @@ impl Engine {
     pub(super) fn notify(observers: &mut [Box<dyn Observer>], record: Record<'_>) {
         for observer in observers {
             observer.observe(record);
-        }
-    }
-
-    pub(super) fn set_gauge(&mut self, node: NodeId, name: &'static str, value: u64, is_durable: bool) {
-        let gauges = slot(&mut self.detail.gauges, node.index());
-        match gauges.iter_mut().find(|gauge| gauge.name == name) {
-            Some(gauge) => gauge.is_durable = is_durable,
-            None => gauges.push(Gauge { name, is_durable }),
-        }
-        self.record(What::Gauge { node, name, value });
-    }
-
-    /// Resets the gauges of a node whose process has ended.
-    pub(super) fn reset_volatile_gauges(&mut self, node: NodeId) {
-        self.reset_gauges(node, |gauge| !gauge.is_durable);
-    }
-
-    /// Resets the gauges of a node whose disk is erased.
-    pub(super) fn reset_all_gauges(&mut self, node: NodeId) {
-        self.reset_gauges(node, |_| true);
-    }
-
-    /// A reset is an ordinary record, so all observers agree without knowing the rule.
-    fn reset_gauges(&mut self, node: NodeId, is_lost: fn(&Gauge) -> bool) {
-        let Some(gauges) = self.detail.gauges.get_mut(node.index()) else { return };
-        let lost = Vec::from_iter(gauges.extract_if(.., |gauge| is_lost(gauge)));
-        for Gauge { name, .. } in lost {
-            self.record(What::Gauge { node, name, value: 0 });
         }
     }
 }

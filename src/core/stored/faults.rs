@@ -1,6 +1,6 @@
 //! Converts the faults of earlier engines, in which the first repair of a node ended all its faults.
 
-use crate::faults::fault::Nesting;
+use crate::faults::fault::nesting::Nesting;
 use crate::faults::fault::{Fault, FaultPlan, PlannedFault};
 use crate::run::case::Case;
 

@@ -169,7 +169,7 @@ impl<'a> Sweep<'a> {
             None => nemesis,
         };
         self.nemesis = Some(nemesis.clone());
-        let has_end = nemesis.has_end;
+        let has_end = nemesis.has_end();
 
         // The nemesis is fitted to a run whose length must not depend on earlier calls.
         let settled = std::mem::replace(&mut self.experiment.end, End::At(Time::ZERO + nemesis.end()));

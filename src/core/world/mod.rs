@@ -9,6 +9,7 @@ mod clocks;
 mod event;
 mod health;
 mod inspect;
+mod links;
 mod lookups;
 mod memory;
 mod node;

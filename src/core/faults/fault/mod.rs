@@ -6,14 +6,19 @@
 mod disk;
 pub(crate) mod failures;
 mod in_force;
+mod lasting;
 mod link;
+pub(crate) mod nesting;
 mod programs;
 
 pub use disk::DiskFault;
 pub use failures::Failures;
-pub(crate) use in_force::{InForce, Lasting, Nesting, describe, smaller_side};
+pub(crate) use in_force::InForce;
+pub(crate) use lasting::{Lasting, describe, smaller_side};
 pub use link::LinkFault;
-pub use programs::{DnsFault, Stall, ThreadFault};
+pub(crate) use nesting::Nesting;
+pub use programs::dns::DnsFault;
+pub use programs::threads::{Stall, ThreadFault};
 
 use crate::base::clock::{LOWEST_DRIFT, Offset};
 use crate::base::node::NodeId;

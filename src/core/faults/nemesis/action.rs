@@ -2,7 +2,7 @@
 
 use super::Drawn;
 use super::kind::{DRIFTS, Kind, MILLISECOND, SLOWEST, magnitude, one_of};
-use super::programs::Companion;
+use super::programs::lookups::Companion;
 use crate::base::node::NodeId;
 use crate::base::random::Stream;
 use crate::base::time::{Duration, Time, nanoseconds_of, seconds};
@@ -133,6 +133,10 @@ impl Action {
             }
             time = end;
         }
+    }
+
+    pub(super) fn slows_links(&self) -> bool {
+        self.kind == Kind::SlowLinks
     }
 
     pub(super) fn hits_clients(&self, has_server_traffic: bool, splits_clients: bool) -> bool {

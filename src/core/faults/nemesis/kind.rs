@@ -141,7 +141,7 @@ impl Kind {
             Kind::MissingNames | Kind::SlowLookups | Kind::UnansweredLookups => {
                 Fault::Dns { node: one_of(nodes, stream), fault: self.draw_dns(stream) }
             }
-            // They have no times to sample: see `programs::draw_stalls`.
+            // They have no times to sample: see `stalls::draw`.
             Kind::Stalls => return Vec::new(),
         };
         vec![fault]

@@ -13,7 +13,6 @@ use crate::network::{Address, Fate};
 use std::time::Duration;
 
 /// The message faults of one walk.
-#[derive(Clone)]
 pub(crate) struct MessageFaults {
     pub(crate) random: Random,
     pub(crate) style: Style,

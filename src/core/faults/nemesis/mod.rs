@@ -29,7 +29,9 @@ pub use kind::Kind;
 pub(crate) use kind::{SLOWEST, magnitude};
 pub(crate) use message_faults::MessageFaults;
 pub(crate) use programs::adaptive::{AdaptiveFault, Moment, Seen, Sighting};
-pub use programs::{for_programs, missing_names, programs, slow_lookups, stalls, unanswered_lookups};
+pub use programs::few::{for_programs, programs};
+pub use programs::lookups::{missing_names, slow_lookups, unanswered_lookups};
+pub use programs::stalls::stalls;
 pub(crate) use reactive::{Reactive, Step};
 pub(crate) use style::Style;
 pub use tolerance::{Assumption, Tolerance};
@@ -53,11 +55,11 @@ pub struct Nemesis {
     actions: Vec<Action>,
     until: Duration,
     /// Whether [`until`](Self::until) was called.
-    pub(crate) has_end: bool,
+    has_end: bool,
     /// The end of its [long] runs, if that is later than `until`.
     horizon: Duration,
     /// Whether servers send each other messages, so that faults of their links can have an effect.
-    pub(crate) has_server_traffic: bool,
+    has_server_traffic: bool,
     /// Whether a random walk may extend a crash of [`all`] to all servers.
     pub(crate) may_cut_power: bool,
     /// Whether [`without`](Self::without) has removed [`slow_links`].
@@ -288,7 +290,7 @@ impl Nemesis {
         }
 
         self.may_cut_power &= other.actions.iter().all(|unwanted| unwanted.kind != Kind::PowerFailures);
-        self.excludes_slow_links |= other.actions.iter().any(|unwanted| unwanted.kind == Kind::SlowLinks);
+        self.excludes_slow_links |= other.actions.iter().any(Action::slows_links);
         self.actions.retain(|own| !other.actions.iter().any(|unwanted| unwanted.covers(own)));
         if self.actions.is_empty() {
             return Err("no kind of fault is left".to_string());
@@ -420,11 +422,15 @@ impl Nemesis {
     pub(crate) fn limits_slow_links(&self) -> bool {
         let is_limited = |action: &Action| action.victims.is_some() || action.target.is_some();
         self.excludes_slow_links
-            || self.actions.iter().any(|action| action.kind == Kind::SlowLinks && is_limited(action))
+            || self.actions.iter().any(|action| action.slows_links() && is_limited(action))
     }
 
     pub(crate) fn end(&self) -> Duration {
         self.until
+    }
+
+    pub(crate) fn has_end(&self) -> bool {
+        self.has_end
     }
 
     /// Returns whether it includes [`all`].
@@ -438,6 +444,10 @@ impl Nemesis {
         self.actions.iter().filter(|action| action.victims.is_none() && action.weight().is_none()).any(needs)
     }
 
+    pub(crate) fn expect_no_server_traffic(&mut self) {
+        self.has_server_traffic = false;
+    }
+
     /// Extends the kinds that hit the links of clients to `all` nodes. `splits_clients` asks that of the partitions of [`all`], too.
     pub(crate) fn with_clients(
         &self,
@@ -448,7 +458,7 @@ impl Nemesis {
         let all = LazyCell::new(|| Vec::from_iter(all));
         let mut nemesis = self.clone();
         if nemesis.actions.iter().any(|action| action.weight().is_some()) {
-            programs::aim(&mut nemesis.actions, servers, &all);
+            programs::few::aim(&mut nemesis.actions, servers, &all);
         }
 
         let has_server_traffic = self.has_server_traffic && servers.len() > 1;
@@ -494,13 +504,13 @@ impl Nemesis {
     pub(crate) fn draw(&self, random: &Random, nodes: &[NodeId]) -> Drawn {
         let mut drawn = Drawn::default();
         let whole = nanoseconds_of(self.until);
-        let actions = programs::with_companions(&self.actions, random);
-        programs::draw(&actions, random, whole, &mut drawn);
+        let actions = programs::lookups::with_companions(&self.actions, random);
+        programs::few::draw(&actions, random, whole, &mut drawn);
 
         let mut repeated = Vec::new();
         for (index, action) in actions.iter().enumerate() {
             if action.kind == Kind::Stalls {
-                programs::draw_stalls(action, random, nodes, self.until, &mut drawn);
+                programs::stalls::draw(action, random, nodes, self.until, &mut drawn);
             } else if action.weight().is_none() {
                 let earlier = actions[..index].iter().filter(|other| other.kind == action.kind).count();
                 repeated.push((action, table::place(action.kind, earlier)));

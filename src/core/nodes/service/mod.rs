@@ -4,6 +4,7 @@
 //! [`Context`](crate::process::Context). There is no runtime and no thread: a handler of the process polls its tasks.
 
 mod call;
+mod combinators;
 mod executor;
 mod inbox;
 pub mod map;
@@ -21,7 +22,8 @@ pub use crate::nodes::exchange::{Call, Exchange, Request, TimedOut};
 #[doc(no_inline)]
 pub use crate::nodes::value::AnyMessage;
 pub use call::{Awaited, PendingCall, Rpc};
+pub use combinators::{join, select};
 pub use node::Node;
 pub use process::Async;
 pub use runtime::Wakeup;
-pub use task::{Task, join, select};
+pub use task::Task;

@@ -1,9 +1,10 @@
 //! [`Node`]: everything that the tasks of an async node can do.
 
 use super::call::PendingCall;
+use super::combinators::select;
 use super::inbox::{Accepts, Wanted};
 use super::runtime::{Action, Kind, Place, Purpose, Receiving, Runtime, Waiting, Wakeup, with};
-use super::task::{Task, select};
+use super::task::Task;
 use crate::base::caught::expect_time;
 use crate::base::distribution::Distribution;
 use crate::base::names;

@@ -6,6 +6,7 @@
 //! [`Server`](crate::service::server::Server) does all this for an async node.
 
 mod snapshot;
+mod tree;
 mod waiting;
 
 pub(crate) use snapshot::Snapshot;

@@ -197,7 +197,7 @@ pub(super) fn fitted(experiment: &Experiment<'_>, mut nemesis: Nemesis, goes_on:
         && !sim.programs().are_costly
         && !dry_run("which links have traffic", || finds_server_traffic(experiment, &nemesis, &sim, goes_on))
     {
-        nemesis.has_server_traffic = false;
+        nemesis.expect_no_server_traffic();
     }
     nemesis
 }
