@@ -327,7 +327,10 @@ proptest! {
             let mut sim = Simulation::new(seed);
             let nodes = sim.add_group("node", 6, |_, _| Async::new(async |_| {}));
             sim.add_quorum(&nodes[..5], size as usize);
-            cuts.iter().for_each(|(from, to)| sim.apply(&Fault::Partition(Links { from: vec![nodes[*from].id()], to: vec![nodes[*to].id()], one_way: true })));
+            for (from, to) in cuts.iter() {
+                let links = Links { from: vec![nodes[*from].id()], to: vec![nodes[*to].id()], one_way: true };
+                sim.apply(&Fault::Partition(links));
+            }
             sim
         };
         let sweep = netsplit::check(scenario).seeds(0..1).properties([Property::progress_of("never", |_| 0)]);

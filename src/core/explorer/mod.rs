@@ -344,8 +344,8 @@ impl<'a> Exploration<'a> {
     /// apart. The verdict stays the same, but the path to a violation may not be a shortest one.
     ///
     /// All properties must be added with [`always_of_each`](Exploration::always_of_each) or
-    /// [`always_stable`](Exploration::always_stable). If the search keeps histories or has a budget other than
-    /// `timers(0)`, nothing is skipped.
+    /// [`always_stable`](Exploration::always_stable). If the search keeps histories or has a budget other
+    /// than `timers(0)`, nothing is skipped.
     #[must_use]
     pub fn reduced(mut self) -> Self {
         self.reduces = true;

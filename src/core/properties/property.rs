@@ -200,7 +200,7 @@ impl<'a> Property<'a> {
         Property::of_condition(when, name, Memory(Some(Arc::new(start))), holds)
     }
 
-    /// Like [`always_remembering`](Self::always_remembering), where a violation has its origin beside its reason.
+    /// Like [`always_remembering`](Self::always_remembering), where a violation also has an origin.
     pub fn blaming<T: Value>(
         when: When,
         name: &str,

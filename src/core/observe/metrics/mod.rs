@@ -199,7 +199,7 @@ impl Metrics {
         Metrics { latency_label: Some(label), ..self }
     }
 
-    /// Says whether a queue confirms a message only after it is processed. Figures then do not contrast the two.
+    /// Says whether a queue confirms a message only after it is processed.
     #[must_use]
     pub fn with_processing_in_latency(self, latency_includes_processing: bool) -> Self {
         Metrics { latency_includes_processing, ..self }

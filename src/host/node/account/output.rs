@@ -23,8 +23,8 @@ const MAX_PLAIN: usize = 4;
 const LONGEST: usize = 130;
 
 impl Account<'_> {
-    /// Returns at most `room` rows. Lines that differ only in their numbers share a row. The subject's line at
-    /// `shown` has one already.
+    /// Returns at most `room` rows. Lines that differ only in their numbers share a row. The subject's line
+    /// at `shown` has one already.
     pub(super) fn new_lines(&self, room: usize, shown: Option<Time>) -> Vec<Entry> {
         let mut chosen = self.choose(self.new_groups(), room);
         chosen.retain(|group| Some((group.first.node, group.first.at)) != self.subject.zip(shown));
@@ -48,7 +48,7 @@ impl Account<'_> {
                 known.insert((line.node, shape));
                 continue;
             }
-            // The last row has the violation, which may quote the line. No words need to be on the screen twice.
+            // The last row has the violation, which may already quote the line.
             if known.contains(&(line.node, shape.clone())) || self.how.contains(&line.text) {
                 continue;
             }
