@@ -35,8 +35,6 @@ pub mod internal {
     #[cfg(not(target_family = "wasm"))]
     pub use crate::results::book::book_chapter;
     pub use crate::results::change::Portable;
-    #[cfg(not(target_family = "wasm"))]
-    pub use crate::results::text::manual_pages;
 
     /// The command for the playground.
     #[cfg(target_os = "wasi")]

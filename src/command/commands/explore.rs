@@ -13,6 +13,7 @@ use crate::system::output::Directory;
 use crate::system::terminal::{program_name, progress_bar, report, say, say_fitted, say_under, warn};
 use crate::system::{interrupt, progress};
 use anyhow::{Result, bail};
+use clap::builder::{PossibleValuesParser, TypedValueParser};
 use netsplit::check::shrink::Case;
 use netsplit::check::{Promise, Property, Way, When};
 use netsplit::explorer::{Bound, Explored, MOST_SPLIT, Messages, Progress, Verdict};
@@ -61,8 +62,8 @@ pub(crate) struct Options {
     #[arg(long, value_name = "N")]
     timers: Option<u32>,
     /// How links deliver messages: once in any order, any number of times, or in order [default: multiset, but ordered where the scenario says so]
-    #[arg(long, value_enum)]
-    network: Option<NetworkOption>,
+    #[arg(long, value_parser = networks())]
+    network: Option<Messages>,
     /// Also check eventual properties, in all fair runs. This needs more memory
     #[arg(long)]
     eventually: bool,
@@ -81,21 +82,12 @@ pub(crate) struct Options {
     shrink: ShrinkOptions,
 }
 
-#[derive(Clone, Copy, clap::ValueEnum)]
-enum NetworkOption {
-    Multiset,
-    Set,
-    Ordered,
-}
-
-impl From<NetworkOption> for Messages {
-    fn from(network: NetworkOption) -> Messages {
-        match network {
-            NetworkOption::Multiset => Messages::Multiset,
-            NetworkOption::Set => Messages::Set,
-            NetworkOption::Ordered => Messages::Ordered,
-        }
-    }
+fn networks() -> impl TypedValueParser<Value = Messages> {
+    PossibleValuesParser::new(["multiset", "set", "ordered"]).map(|name| match &*name {
+        "set" => Messages::Set,
+        "ordered" => Messages::Ordered,
+        _ => Messages::Multiset,
+    })
 }
 
 /// Leaves the flags that [`refuse_timed`] refuses out of the help.
@@ -262,6 +254,8 @@ pub struct Looked {
     pub distinct: usize,
     /// The duration of the search.
     pub took: Duration,
+    /// Whether a bound was reached before there was a verdict.
+    pub bounded: bool,
     /// Whether a run of the timed simulation takes the same steps.
     pub in_time: bool,
 }
@@ -286,7 +280,8 @@ pub fn look_for(models: &Models, bug: &KnownBug, flags: &str) -> Result<Looked, 
         Verdict::Violated(path) => Some(path.steps.len()),
         _ => None,
     };
-    Ok(Looked { steps, distinct: explored.distinct, took, in_time: matches!(timed, Some(Ok(_))) })
+    let in_time = matches!(timed, Some(Ok(_)));
+    Ok(Looked { steps, distinct: explored.distinct, took, bounded: explored.stopped.is_some(), in_time })
 }
 
 /// Parses the options without the rest of the command line.
@@ -329,7 +324,7 @@ fn search(options: &Options, runner: &Runner, watch: &dyn Fn(&Progress) -> bool)
         .promises(promises)
         .watch(watch);
     search = if reduces { model.symmetries(search) } else { search };
-    search = options.network.into_iter().fold(search, |search, network| search.messages(network.into()));
+    search = options.network.into_iter().fold(search, |search, network| search.messages(network));
     search = options.timers.into_iter().fold(search, |search, timers| search.timers(timers));
     search = options.max_depth.into_iter().fold(search, |search, depth| search.max_depth(depth as usize));
 

@@ -3,6 +3,7 @@
 use crate::Exit;
 use crate::results::failure::replay_line;
 use crate::results::lessons::Lesson;
+use crate::system::paths_in;
 use crate::system::terminal::{quoted_path, say, say_wrapped};
 use anyhow::{Result, bail};
 use netsplit::simulation::page::Parameter;
@@ -12,8 +13,8 @@ use netsplit_scenario::internal::failure::file::{FailureFile, SavedViolation, is
 use netsplit_scenario::internal::file::{Scenario, shipped};
 use netsplit_scenario::internal::models::{AnyModel, Registry};
 use netsplit_scenario::internal::runner::{names, optional_promises};
+use std::io;
 use std::path::{Path, PathBuf};
-use std::{fs, io};
 
 /// The arguments of `netsplit list`.
 #[derive(clap::Args)]
@@ -199,21 +200,15 @@ fn say_scenario(models: &Models, listed @ Listed { name, scenario }: &Listed) {
 /// Returns the scenario files of a directory, in alphabetical order. If the default directory has none, these are the scenarios inside
 /// the command.
 pub(crate) fn scenario_files(directory: &Path) -> io::Result<Vec<PathBuf>> {
-    let files = files_ending_in(directory, "toml");
+    let mut files = paths_in(directory, &["toml"]);
+    if let Ok(files) = &mut files {
+        files.retain(|path| path.is_file());
+    }
+
     let inside = shipped::names();
     let has_none = files.as_ref().map_or(true, Vec::is_empty);
     if has_none && directory == Path::new(shipped::DIRECTORY) && !inside.is_empty() {
-        Ok(inside)
-    } else {
-        files
+        return Ok(inside);
     }
-}
-
-fn files_ending_in(directory: &Path, extension: &str) -> io::Result<Vec<PathBuf>> {
-    let paths = fs::read_dir(directory)?.filter_map(|entry| Some(entry.ok()?.path()));
-    let mut files: Vec<PathBuf> = paths
-        .filter(|path| path.is_file() && path.extension().is_some_and(|found| found == extension))
-        .collect();
-    files.sort();
-    Ok(files)
+    files
 }

@@ -4,6 +4,7 @@ use super::root::root;
 use super::signature::is_own;
 use crate::inspection::is_exported;
 use crate::scenario_file::scenario_of;
+use crate::system::paths_in;
 use anyhow::{Result, ensure};
 use netsplit_scenario::Models;
 use netsplit_scenario::internal::failure::file::{FailureFile, sources_of};
@@ -114,19 +115,15 @@ fn directories(root: &Path) -> Vec<PathBuf> {
     };
     let (mut found, mut next) = (vec![root.to_path_buf()], 0);
     while next < found.len() && found.len() < MAX_DIRECTORIES {
-        found.extend(entries(&found[next]).into_iter().filter(is_searched));
+        let paths = fs::read_dir(&found[next]).into_iter().flatten().flatten().map(|entry| entry.path());
+        found.extend(BTreeSet::from_iter(paths.filter(|path| !path.is_symlink() && is_searched(path))));
         next += 1;
     }
     found
 }
 
+/// Returns the files in a directory that have one of these extensions, except links.
 fn files(directory: &Path, extensions: &[&str]) -> Vec<PathBuf> {
-    let fits = |path: &PathBuf| path.extension().is_some_and(|own| extensions.iter().any(|it| own == *it));
-    entries(directory).into_iter().filter(|path| fits(path) && path.is_file()).collect()
-}
-
-/// Returns the entries of a directory, except links.
-fn entries(directory: &Path) -> BTreeSet<PathBuf> {
-    let paths = fs::read_dir(directory).into_iter().flatten().flatten().map(|entry| entry.path());
-    paths.filter(|path| !path.is_symlink()).collect()
+    let paths = paths_in(directory, extensions).unwrap_or_default();
+    paths.into_iter().filter(|path| path.is_file() && !path.is_symlink()).collect()
 }

@@ -25,16 +25,6 @@ pub(crate) fn single_lesson_page(name: &str, markdown: &str, address: Address<'_
     (render(name, markdown, &mut links).document(), links.used)
 }
 
-/// Returns the pages of the manual, which belong beside the lessons: the name of each file, and its HTML.
-pub fn manual_pages() -> impl Iterator<Item = (String, String)> {
-    manual_files().map(|(file, markdown)| (file, manual_page(markdown)))
-}
-
-/// Returns the file name and the Markdown of each page of the manual.
-pub(crate) fn manual_files() -> impl Iterator<Item = (String, &'static str)> {
-    manual::PAGES.iter().map(|(name, markdown)| (format!("guide-{name}.html"), *markdown))
-}
-
 pub(crate) fn manual_page(markdown: &str) -> String {
     let mut page = render("netsplit", markdown, &mut Links::new("docs", &|_| None));
     page.body.insert_str(0, HOME);

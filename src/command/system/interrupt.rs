@@ -13,8 +13,6 @@
 
 #![allow(clippy::disallowed_types, clippy::disallowed_methods, reason = "signals come in real time")]
 
-#[cfg(target_family = "wasm")]
-use super::no_terminal::ctrlc;
 use super::terminal::say_aside;
 use super::unfinished::leave;
 use crate::Exit;
@@ -55,6 +53,7 @@ pub(crate) fn handle_signals() {
         let _ = SigSet::from(Signal::SIGHUP).thread_block();
     }
     let mut first = None;
+    #[cfg_attr(target_family = "wasm", expect(unused_variables, reason = "a browser has no signals"))]
     let handler = move || {
         let first: &mut Instant = first.get_or_insert_with(Instant::now);
         HAPPENED.get_or_init(|| true);
@@ -64,6 +63,7 @@ pub(crate) fn handle_signals() {
         thread::spawn(enforce);
     };
     // Without a handler, signals end the process as usual.
+    #[cfg(not(target_family = "wasm"))]
     let _ = ctrlc::set_handler(handler);
 }
 

@@ -1,4 +1,4 @@
-//! Stand-ins for `indicatif` and `ctrlc` in builds for the browser, which have no terminal.
+//! Stand-ins for `indicatif` in builds for the browser, which have no terminal.
 
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
@@ -36,10 +36,4 @@ impl ProgressBar {
         self.position.load(Relaxed)
     }
     pub(crate) fn finish_and_clear(&self) {}
-}
-
-pub(crate) mod ctrlc {
-    pub(crate) fn set_handler(_: impl FnMut()) -> Result<(), std::fmt::Error> {
-        Ok(())
-    }
 }

@@ -168,8 +168,13 @@ fn the_lab_serves_the_manual_and_all_that_it_links() {
     let lab = Lab::with(&[]);
     let get = |path: &str| lab.ask(&format!("GET /{path}"), &lab.host(), "");
     assert!(get("raft.html").1.contains("href=\"guide-course.html\""));
-    for (file, page) in netsplit_command::internal::manual_pages() {
-        assert_eq!(get(&file), (200, page.clone()));
+    let docs = std::fs::read_dir(netsplit_tests::root().join("docs")).expect("the manual");
+    for name in docs.flatten().map(|entry| entry.file_name().display().to_string()) {
+        let Some(name) = name.strip_suffix(".md").filter(|name| *name != "SUMMARY") else { continue };
+        let file = format!("guide-{name}.html");
+        let (status, page) = get(&file);
+        assert_eq!(status, 200, "{file}");
+
         let targets =
             page.split(" href=\"").chain(page.split(" src=\"")).filter_map(|rest| rest.split('"').next());
         for target in targets.filter(|target| !target.contains([':', '<'])) {

@@ -7,7 +7,7 @@ use crate::Exit;
 use crate::arguments::Jobs;
 use crate::results::junit;
 use crate::system::terminal::{has_lost_output, note, program, quoted, quoted_path, report, say, say_aside};
-use crate::system::{interrupt, progress};
+use crate::system::{interrupt, paths_in, progress};
 use anyhow::{Context, Result, bail};
 use formats::Format;
 use netsplit::check::seeds::Part;
@@ -20,7 +20,6 @@ use netsplit_course::test::{self, Test};
 use netsplit_course::{compiler, executable, solution};
 use netsplit_scenario::Models;
 use serde_json::{Value, json};
-use std::fs;
 use std::path::{Path, PathBuf};
 
 /// The public tests, in the directory of the program.
@@ -246,7 +245,7 @@ impl Options {
             None => submission::program(&self.directory)?.join(PUBLIC),
         };
         let shown = directory.display();
-        let entries = fs::read_dir(&directory).with_context(|| match self.tests {
+        let mut files = paths_in(&directory, &["toml"]).with_context(|| match self.tests {
             Some(_) => format!("--tests {shown}"),
             None => {
                 format!(
@@ -254,13 +253,7 @@ impl Options {
                 )
             }
         })?;
-        let paths = entries.map(|entry| Ok(entry?.path())).collect::<Result<Vec<PathBuf>>>()?;
         let name = |path: &Path| path.file_name().unwrap_or_default().to_string_lossy().into_owned();
-        let mut files: Vec<PathBuf> = paths
-            .into_iter()
-            .filter(|path| path.extension().is_some_and(|extension| extension == "toml"))
-            .collect();
-        files.sort();
         for metadata in files.extract_if(.., |path| name(path).starts_with("._")) {
             note(&format!("skipped {}, which macOS adds to archives", metadata.display()));
         }

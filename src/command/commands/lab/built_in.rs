@@ -4,7 +4,8 @@ use super::site::{File, INDEX, Item, Lab, Run, Site};
 use crate::commands::list::scenario_files;
 use crate::results::document::{document, escaped};
 use crate::results::lessons::Lesson;
-use crate::results::text::{lesson_page, manual_files, single_lesson_page};
+use crate::results::manual;
+use crate::results::text::{lesson_page, single_lesson_page};
 use anyhow::Result;
 use netsplit_scenario::internal::file::{Scenario, shipped};
 use netsplit_scenario::internal::models::Registry;
@@ -73,9 +74,9 @@ fn with_scenarios(lab: &Lab<'_>, files: &[PathBuf], contents: &str) -> Site {
     let mut site = Site::default();
     let runs = (1..=lab.models.zoo().len()).map(exercise).chain(files.iter().map(|file| named(file)));
     site.items.extend(runs.map(|(name, run)| (lab.path_of(&name), Item::Run(run))));
-    site.items.extend(
-        manual_files().map(|(path, markdown)| (path, Item::File(File::Manual(lab.linked(markdown))))),
-    );
+    for (name, markdown) in manual::PAGES {
+        site.items.insert(format!("guide-{name}.html"), Item::File(File::Manual(lab.linked(markdown))));
+    }
 
     let head = "<h1>netsplit lab</h1>\n<p>Open a scenario to watch its run and to change it, or read the \
                 <a href=\"guide-README.html\">manual</a>.</p>\n<h2>Scenarios</h2>\n";

@@ -9,6 +9,7 @@ use super::row::Row;
 use crate::stored::fingerprints::Fingerprints;
 use crate::stored::header::{FORMAT, Header, Identity, invalid};
 use crate::stored::rows::{self, Line};
+use crate::system::paths_in;
 use anyhow::{Context, Result, ensure};
 use netsplit::ENGINE;
 use netsplit::check::seeds::Part;
@@ -16,7 +17,7 @@ use netsplit::internal::mask::masked;
 use netsplit::internal::tally::Tally;
 use netsplit_scenario::internal::stored::{StoredScenario, Values};
 use serde_json::json;
-use std::fs::{self, File};
+use std::fs::File;
 use std::io::{self, BufRead, BufReader, ErrorKind, Write};
 use std::path::{Path, PathBuf};
 
@@ -154,27 +155,23 @@ fn check_values(path: &Path, index: usize, line: &serde_json::Value, values: &[S
 
 /// Returns the files of parts in a directory. If `path` is a file, returns it unless it cannot be a part.
 pub(crate) fn parts_in(path: &Path) -> Result<Vec<PathBuf>> {
-    let is_part = |path: &PathBuf| {
-        let name = path.file_name().and_then(|name| name.to_str());
-        let number = name.and_then(|name| name.strip_prefix("part")?.strip_suffix(".jsonl"));
-        number.is_some_and(|number| number.is_empty() || number.ends_with(|c: char| c.is_ascii_digit()))
-    };
     if path.is_file() {
-        let is_other = path.extension().is_none_or(|extension| extension != "jsonl")
-            || path
-                .file_stem()
-                .is_some_and(|name| name.to_string_lossy().contains("-old") || name == "sweep");
+        let stem = path.file_stem().unwrap_or_default().to_string_lossy();
+        let is_other =
+            path.extension().is_none_or(|it| it != "jsonl") || stem.contains("-old") || stem == "sweep";
         return Ok(if is_other { Vec::new() } else { vec![path.to_path_buf()] });
     }
-    let files = match fs::read_dir(path) {
-        Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::InvalidFilename) => {
-            return Ok(Vec::new());
-        }
+
+    let files = match paths_in(path, &["jsonl"]) {
+        Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::InvalidFilename) => Vec::new(),
         files => files.with_context(|| path.display().to_string())?,
     };
-    let mut files: Vec<PathBuf> = files.flatten().map(|file| file.path()).filter(is_part).collect();
-    files.sort();
-    Ok(files)
+    Ok(files.into_iter().filter(|file| is_part(file)).collect())
+}
+
+fn is_part(file: &Path) -> bool {
+    let number = file.file_stem().and_then(|stem| stem.to_str()?.strip_prefix("part"));
+    number.is_some_and(|number| number.is_empty() || number.ends_with(|c: char| c.is_ascii_digit()))
 }
 
 /// Gives saved checks their names back, in which a secret may be masked.
