@@ -37,11 +37,9 @@ impl<'a> Promise<'a> {
     pub fn linearizable_as<K: Value + Eq, V: Value + Eq>(meaning: impl FnOnce() -> MapCalls<K, V>) -> Self {
         let calls = Arc::new(meaning());
         let observed = calls.clone();
+        let types = without_modules(&format!("{calls:?}"));
         Promise {
-            needs: format!(
-                "completed read among calls of the types {}",
-                without_modules(&format!("{calls:?}"))
-            ),
+            needs: format!("completed read among calls of the types {types}"),
             has_enough: of_history(move |history, _| observed.is_observed(history)),
             ..Self::of_every_moment("the calls are linearizable", move |it, skips_minimizing| {
                 calls.linearizable(it, skips_minimizing)
@@ -212,24 +210,21 @@ fn of_history<'a, O: Value, R: Value>(
 }
 
 fn breach(verdict: Verdict, now: Time) -> Decision {
-    let moments;
-    let (how, at, drawing) = match verdict {
+    let witness = match verdict {
         Verdict::Holds => return Ok(None),
-        Verdict::Violated(witness) => {
-            let impossible = witness.bars.iter().find(|bar| bar.impossible);
-            let at = impossible.and_then(|bar| bar.responded?.time);
-            let pending = |bar: &Bar| Some(bar.invoked.time? + Duration::from_nanos(1));
-            let time = |bar: &Bar| bar.responded.map_or_else(|| pending(bar), |moment| moment.time);
-            let seen = |bar: &Bar| Some((NodeId::new(bar.client.node as usize), time(bar)?));
-            let (wrong, others): (Vec<&Bar>, Vec<&Bar>) = witness.bars.iter().partition(|bar| bar.impossible);
-            moments = others.into_iter().chain(wrong).filter_map(seen).collect();
-            let drawing = witness.draw_whole().unwrap_or_else(|| witness.list()).trim_end().to_string();
-            (witness.sentence, at, drawing)
-        }
+        Verdict::Violated(witness) => witness,
         Verdict::Unknown(progress) => {
             return Err(Lack::Budget.because(format!("the checker gave up: {progress}")));
         }
     };
-    let breach = Breach::new(Origin::new(ViolationKind::History), how, at.unwrap_or(now));
+
+    let (wrong, others): (Vec<&Bar>, Vec<&Bar>) = witness.bars.iter().partition(|bar| bar.impossible);
+    let at = wrong.first().and_then(|bar| bar.responded?.time);
+    let pending = |bar: &Bar| Some(bar.invoked.time? + Duration::from_nanos(1));
+    let time = |bar: &Bar| bar.responded.map_or_else(|| pending(bar), |moment| moment.time);
+    let seen = |bar: &Bar| Some((NodeId::new(bar.client.node as usize), time(bar)?));
+    let moments = others.into_iter().chain(wrong).filter_map(seen).collect();
+    let drawing = witness.draw_whole().unwrap_or_else(|| witness.list()).trim_end().to_string();
+    let breach = Breach::new(Origin::new(ViolationKind::History), witness.sentence, at.unwrap_or(now));
     Ok(Some(Breach { drawing, moments, ..breach }))
 }

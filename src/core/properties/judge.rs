@@ -23,25 +23,27 @@ pub(crate) const NAMES_LIMIT: &str = " (`within` sets the limit)";
 ///
 /// Those of [`Property::eventually_after_heal`] must all hold at one moment after everything has healed. The three kinds of liveness
 /// are [decided](Self::decide) by the caller.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub(crate) struct Judge<'j> {
     /// When everything has healed. Eventual properties are not evaluated before.
     healed: Time,
     judged: Vec<Judged<'j>>,
-    settled: bool,
+    /// Whether all eventual properties have held at one moment after everything had healed.
+    pub(crate) is_settled: bool,
     /// The number of events so far.
-    events: usize,
+    pub(crate) events: usize,
     /// Whether the properties are evaluated next time, even if they are sampled.
     is_due: bool,
     /// Whether all nodes but clients have been down since time zero.
-    servers_never_ran: bool,
+    pub(crate) servers_never_ran: bool,
     pub(crate) early_verdict: EarlyVerdict,
-    on_violation: Option<OnViolation<'j>>,
+    pub(crate) on_violation: Option<OnViolation<'j>>,
 }
 
 /// When liveness checks give their verdict after a shorter wait than usual.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) enum EarlyVerdict {
+    #[default]
     Never,
     /// They hold sooner, because a search only looks for violations.
     IfHolds,
@@ -120,20 +122,7 @@ impl<'j> Judge<'j> {
             relapses: Relapses::default(),
             stopwatch: Stopwatch::default(),
         };
-        Judge {
-            healed,
-            judged: properties.iter().map(judged).collect(),
-            settled: false,
-            events: 0,
-            is_due: false,
-            servers_never_ran: false,
-            early_verdict: EarlyVerdict::Never,
-            on_violation: None,
-        }
-    }
-
-    pub(crate) fn on_violation(self, on_violation: OnViolation<'j>) -> Self {
-        Judge { on_violation: Some(on_violation), ..self }
+        Judge { healed, judged: properties.iter().map(judged).collect(), ..Judge::default() }
     }
 
     /// Returns a copy for a run in which everything heals at `healed`.
@@ -141,7 +130,7 @@ impl<'j> Judge<'j> {
         let mut judge = self.clone();
         if healed != self.healed {
             judge.healed = healed;
-            judge.settled = false;
+            judge.is_settled = false;
             let eventual = judge.judged.iter_mut().filter(|it| it.property.when == When::EventuallyAfterHeal);
             eventual.for_each(|it| it.was_true = false);
         }
@@ -169,8 +158,8 @@ impl<'j> Judge<'j> {
             self.servers_never_ran = !world.is_whole() && are_servers_down(world);
         }
 
-        let asks_eventual = !self.settled && now >= self.healed && world.is_whole();
-        self.settled |= asks_eventual;
+        let asks_eventual = !self.is_settled && now >= self.healed && world.is_whole();
+        self.is_settled |= asks_eventual;
         !self.judged.is_empty() && self.ask_each(world, now, is_due, asks_eventual)
     }
 
@@ -181,7 +170,7 @@ impl<'j> Judge<'j> {
             if judged.property.skips(self.events) && !is_due {
                 // All eventual properties must be seen to hold together.
                 let is_eventual = judged.property.when == When::EventuallyAfterHeal;
-                self.settled &= !(asks_eventual && is_eventual && judged.property.liveness.is_none());
+                self.is_settled &= !(asks_eventual && is_eventual && judged.property.liveness.is_none());
                 continue;
             }
             if judged.property.liveness.is_some() {
@@ -210,15 +199,11 @@ impl<'j> Judge<'j> {
                         on_violation(Checked::violated(&property.name, When::Always, *breach.clone()), world);
                     }
                 }
-                Err(_) if is_eventual => self.settled = false,
+                Err(_) if is_eventual => self.is_settled = false,
                 Err(_) => {}
             }
         }
         has_new_violation
-    }
-
-    pub(crate) fn events(&self) -> usize {
-        self.events
     }
 
     pub(crate) fn property(&self, index: usize) -> &'j Property<'j> {
@@ -291,11 +276,6 @@ impl<'j> Judge<'j> {
         self.judged.iter().map(why).collect()
     }
 
-    /// Returns whether all eventual properties have held at one moment after everything had healed.
-    pub(crate) fn is_settled(&self) -> bool {
-        self.settled
-    }
-
     /// Returns what the property called `name` remembers.
     pub(crate) fn memory(&self, name: &str) -> Memory {
         self.judged.iter().find(|it| it.property.name == name).map(|it| it.memory.clone()).unwrap_or_default()
@@ -309,20 +289,13 @@ impl<'j> Judge<'j> {
     /// Returns what each property remembers. A copy costs time, so those of liveness have none before their verdict.
     pub(crate) fn memories(&self) -> Vec<Memory> {
         let is_needed = |it: &Judged<'_>| it.property.liveness.is_none() || it.decision.is_some();
-        self.judged
-            .iter()
-            .map(|it| if is_needed(it) { it.memory.clone() } else { Memory::default() })
-            .collect()
+        let memory = |it: &Judged<'_>| if is_needed(it) { it.memory.clone() } else { Memory::default() };
+        self.judged.iter().map(memory).collect()
     }
 
     /// Returns whether the property called `name` is known to be violated.
     pub(crate) fn is_violated(&self, name: &str) -> bool {
         self.judged.iter().any(|judged| judged.is_violated() && judged.property.name == name)
-    }
-
-    /// Returns whether all nodes but clients have been down since time zero.
-    pub(crate) fn servers_never_ran(&self) -> bool {
-        self.servers_never_ran
     }
 
     /// Returns the lookups of each property.
@@ -353,7 +326,7 @@ impl<'j> Judge<'j> {
                     }
                     Some((Decision::Inconclusive(_), _)) | None => check.reached = false,
                 },
-                When::EventuallyAfterHeal if self.settled => {}
+                When::EventuallyAfterHeal if self.is_settled => {}
                 When::EventuallyAfterHeal if !is_over => check.reached = false,
                 When::EventuallyAfterHeal => {
                     if let Err(objection) = property.examine(&mut memory, world) {

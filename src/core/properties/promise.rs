@@ -37,7 +37,7 @@ pub struct Promise<'a> {
     /// Whether it must hold for every prefix of the run, and not only at the end.
     pub(super) holds_before: bool,
     /// How long a run must go on after everything has healed. [`Duration::MAX`]: to its end.
-    pub(super) watch: Duration,
+    pub(crate) watch: Duration,
     /// Creates the observer whose records are judged, with or without the calls of servers.
     pub(super) observer: fn(bool) -> Box<dyn Observer>,
     pub(super) keeps_server_calls: bool,
@@ -143,11 +143,6 @@ impl Promise<'_> {
     /// Returns whether it must hold at every moment of a run, and not only at the end.
     pub fn holds_before(&self) -> bool {
         self.holds_before
-    }
-
-    /// Returns how long a run must go on after everything has healed.
-    pub(crate) fn watch(&self) -> Duration {
-        self.watch
     }
 
     pub(crate) fn observer(&self) -> Box<dyn Observer> {

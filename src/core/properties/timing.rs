@@ -73,12 +73,10 @@ impl<'a> Property<'a> {
                 return Ok(());
             }
             let begun = *since.get_or_insert(now);
-            match now.since(begun) <= span {
-                true => Ok(()),
-                false => {
-                    Err(format!("it has been waiting since {begun}, for longer than {}", format_span(span)))
-                }
+            if now.since(begun) <= span {
+                return Ok(());
             }
+            Err(format!("it has been waiting since {begun}, for longer than {}", format_span(span)))
         })
     }
 }

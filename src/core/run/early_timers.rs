@@ -5,7 +5,6 @@ use super::start::Started;
 use crate::base::caught::caught;
 use crate::faults::fault::FaultPlan;
 use crate::observe::early_timers::{EarlyTimer, EarlyTimers};
-use crate::simulation::Engine;
 
 /// Enough for hundreds of operations, and few enough to take milliseconds.
 const MAX_EVENTS: usize = 20_000;
@@ -16,7 +15,7 @@ impl Experiment<'_> {
     pub fn early_timers(&self, seed: u64, is_stuck: bool) -> Vec<EarlyTimer> {
         let no_faults = FaultPlan::default();
         let trial = Trial { faults: Faults::Plan(&no_faults), ..Trial::of(seed) };
-        let Ok(Started { mut sim, .. }) = Started::new(self, &trial, &mut Engine::detach_all) else {
+        let Ok(Started { mut sim, .. }) = Started::unobserved(self, &trial) else {
             return Vec::new();
         };
 

@@ -72,17 +72,13 @@ pub struct Heard {
 impl Observer for Listener {
     fn observe(&mut self, record: Record<'_>) {
         match record.what {
-            What::Added { node, client, .. } => match client {
-                true => self.clients.push(node),
-                false => self.nodes.push(node),
-            },
+            What::Added { node, client: true, .. } => self.clients.push(node),
+            What::Added { node, .. } => self.nodes.push(node),
             What::Sent { address, message } => {
                 let (kind, sent) = (kind_of(message), record.time);
                 self.messages.push(Message { address, kind, sent, arrived: None });
             }
-            What::Delivered { address, .. } => {
-                self.arrivals.entry(address).or_insert(record.time);
-            }
+            What::Delivered { address, .. } => _ = self.arrivals.entry(address).or_insert(record.time),
             What::Dropped { address, reason: DropReason::Loss, .. } => {
                 let is_severed = self.severed.iter().any(|links| links.affects(address.from, address.to));
                 if is_severed { &mut self.of_faults } else { &mut self.lost }.insert(address);
@@ -94,12 +90,8 @@ impl Observer for Listener {
                 self.severed.retain(|it| *it != links.clone().normalized())
             }
             What::Fault { fault: Fault::Heal, .. } => self.severed.clear(),
-            What::Duplicated { address } => {
-                self.doubled.insert(address);
-            }
-            What::Slowed { address } => {
-                self.of_faults.insert(address);
-            }
+            What::Duplicated { address } => _ = self.doubled.insert(address),
+            What::Slowed { address } => _ = self.of_faults.insert(address),
             What::Drew { node, count } => {
                 self.numbers.entry(node).or_default().resize(count as usize, record.time);
             }
@@ -155,6 +147,11 @@ impl Listener {
 }
 
 impl Heard {
+    /// Returns the recording of a run, which is empty without a [`Listener`].
+    pub(crate) fn of(sim: &Engine) -> Heard {
+        sim.find_observer::<Listener>().map(|listener| listener.heard(sim)).unwrap_or_default()
+    }
+
     /// Returns the case with its stale edits moved to the nearest message of the same kind on the same link, or `None`
     /// if nothing can be moved. A change of the code may shift message numbers, for example by one more heartbeat.
     pub fn follow(&self, case: &Case, stale: &[Edit]) -> Option<Case> {
@@ -163,16 +160,9 @@ impl Heard {
             let is_taken = |address| moved.edits.iter().any(|other| other.address == address);
             let link = |address: Address| (address.from, address.to);
             let distance = |address: Address| address.number.abs_diff(edit.address.number);
-            let mut nearest: Option<Address> = None;
-            for Edit { address, kind, .. } in self.unusual.iter().chain(&self.delays) {
-                if link(*address) == link(edit.address)
-                    && *kind == edit.kind
-                    && !is_taken(*address)
-                    && nearest.is_none_or(|nearest| distance(*address) < distance(nearest))
-                {
-                    nearest = Some(*address);
-                }
-            }
+            let alike = self.unusual.iter().chain(&self.delays).filter(|other| other.kind == edit.kind);
+            let on_link = alike.map(|other| other.address).filter(|it| link(*it) == link(edit.address));
+            let nearest = on_link.filter(|it| !is_taken(*it)).min_by_key(|it| distance(*it));
             let place = moved.edits.iter().position(|other| other == edit);
             if let (Some(address), Some(place)) = (nearest, place) {
                 moved.edits[place].address = address;

@@ -60,7 +60,8 @@ impl Judgement {
                 at_once(violated);
             }
         };
-        let judge = Judge::new(&experiment.properties, healed).on_violation(&on_violation);
+        let mut judge = Judge::new(&experiment.properties, healed);
+        judge.on_violation = Some(&on_violation);
 
         let seen = observe_promises(experiment, sim);
         let mut judgement =
@@ -151,7 +152,7 @@ impl Ending<'_> {
         let healed = if is_starting { now } else { quiet_from };
 
         let lookups = judge.lookups();
-        let servers_never_ran = judge.servers_never_ran();
+        let servers_never_ran = judge.servers_never_ran;
         let skips_minimizing = judge.early_verdict != EarlyVerdict::Never;
         let undecided = judge.inconclusive();
         let expects_faults = is_starting || sim.keeps_failing() || last_triggered > Some(now);

@@ -16,7 +16,6 @@ mod phases;
 pub(crate) mod pulse;
 pub(crate) mod script;
 pub(crate) mod start;
-mod trace;
 pub mod twice;
 pub(crate) mod variables;
 
@@ -24,12 +23,14 @@ pub(crate) use judgement::{Judgement, observe_promises};
 pub(crate) use naming::Naming;
 pub(crate) use phases::{Purpose, Runner};
 pub(crate) use start::{Started, healed};
-pub(crate) use trace::run_to_violation;
 
+use crate::base::caught::caught;
 use crate::base::time::Time;
+use crate::observe::record::Observer;
 use crate::properties::inconclusive::Lack;
 use crate::properties::judge::{Checked, EarlyVerdict, Judge};
-use crate::run::experiment::{Experiment, Reporting, Run, Trial};
+use crate::properties::property::{Memory, When};
+use crate::run::experiment::{Experiment, Reporting, Run, Stop, Trial};
 use crate::simulation::Engine;
 use judgement::{Evidence, unrepaired};
 
@@ -101,6 +102,14 @@ impl Experiment<'_> {
     }
 }
 
+impl Engine {
+    /// Replaces all observers by one, which [`find_observer`](Self::find_observer) then returns.
+    pub(crate) fn observe_only(&mut self, observer: impl Observer) {
+        self.detach_all();
+        self.observe(observer);
+    }
+}
+
 impl Run {
     /// Returns why some checks are not [judged](Checked::is_judged), such as `crash of replica-2 lasts to the end`.
     /// Returns `None` if all are.
@@ -108,4 +117,32 @@ impl Run {
         let is_partly = !self.checks.iter().all(Checked::is_judged);
         is_partly.then(|| unrepaired(&self.sim).why)
     }
+}
+
+/// Runs a simulation up to a known violation, or until `is_over` after an event. Returns the memory with which the property is
+/// violated.
+pub(crate) fn run_to_violation(
+    experiment: &Experiment<'_>,
+    sim: &mut Engine,
+    healed: Time,
+    violated: &Checked,
+    is_over: &mut dyn FnMut(&Engine) -> bool,
+) -> Memory {
+    let name = &violated.name;
+    let at = violated.breach.as_ref().map_or(Time::ZERO, |breach| breach.at);
+    let mut judge = Judge::new(&experiment.properties, healed);
+    let mut before = judge.memory(name);
+
+    let mut watch = |sim: &Engine, judge: &mut Judge<'_>| {
+        // A copy for each event would take long: the memory may grow.
+        if sim.now() >= at && violated.must_hold(When::Always) {
+            before = judge.memory(name);
+        }
+        judge.ask(sim.world(), sim.now());
+        is_over(sim) || judge.is_violated(name)
+    };
+    let trial = Trial { stop: Stop::At(name), limit: at, ..Trial::of(sim.seed()) };
+    _ = caught(|| Runner::new(experiment, &trial, sim, &mut judge, &mut watch, Purpose::Trace).run(healed));
+
+    if violated.must_hold(When::Always) { before } else { judge.memory(name) }
 }

@@ -3,8 +3,8 @@
 //! Verdicts are reached with ids, so that names cannot change one. A violated check is then asked again, only for its reason.
 
 use super::phases::{Purpose, Runner};
+use super::run_to_violation;
 use super::start::Started;
-use super::trace::run_to_violation;
 use crate::base::caught::caught;
 use crate::base::names::Names;
 use crate::base::time::Time;
@@ -68,9 +68,7 @@ impl Naming<'_> {
             if self.lacking_names(check, world).is_none() {
                 continue;
             }
-            let Ok(Started { mut sim, healed, .. }) =
-                Started::new(self.experiment, trial, &mut Engine::detach_all)
-            else {
+            let Ok(Started { mut sim, healed, .. }) = Started::unobserved(self.experiment, trial) else {
                 continue;
             };
 
@@ -86,9 +84,7 @@ impl Naming<'_> {
         if check.name != SCRIPT_PASSES || unnamed(&breach.how, world).is_empty() {
             return;
         }
-        let Ok(Started { mut sim, healed, .. }) =
-            Started::new(self.experiment, trial, &mut Engine::detach_all)
-        else {
+        let Ok(Started { mut sim, healed, .. }) = Started::unobserved(self.experiment, trial) else {
             return;
         };
 
@@ -121,10 +117,8 @@ impl Naming<'_> {
     /// Returns the property of a check whose reason may have ids. Other checks are not worth asking again.
     fn lacking_names(&self, check: &Checked, world: &World) -> Option<&Property<'_>> {
         check.breach.as_ref().filter(|breach| !unnamed(&breach.how, world).is_empty())?;
-        self.experiment
-            .properties
-            .iter()
-            .find(|property| property.name == check.name && property.liveness.is_none())
+        let is_meant = |it: &&Property<'_>| it.name == check.name && it.liveness.is_none();
+        self.experiment.properties.iter().find(is_meant)
     }
 }
 

@@ -79,13 +79,9 @@ impl Pulse {
         static START: Once = Once::new();
         START.call_once(|| _ = thread::Builder::new().spawn(monitor));
 
-        let pulse = Arc::new(Pulse {
-            on_hang,
-            subject: Mutex::new(subject),
-            added: Mutex::default(),
-            beats: 0.into(),
-            time: 0.into(),
-        });
+        let subject = Mutex::new(subject);
+        let added = Mutex::default();
+        let pulse = Arc::new(Pulse { on_hang, subject, added, beats: 0.into(), time: 0.into() });
         let mut watched = lock(&WATCHED);
         watched.retain(|it| it.pulse.strong_count() > 0);
         watched.push(Watched { pulse: Arc::downgrade(&pulse), beats: 0, seconds: 0 });

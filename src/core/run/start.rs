@@ -46,20 +46,18 @@ impl Started {
         observe(&mut sim);
         experiment.follow_operations(&mut sim);
 
-        let lasts = |seed| experiment.has_lasting_faults(seed);
+        let schedule = |sim: &mut Engine, from, seed| {
+            experiment.faults.schedule(sim, from, seed, experiment.has_lasting_faults(seed))
+        };
         let (plan, drawn) = match trial.faults {
-            Faults::Scheduled => {
-                experiment.faults.schedule(&mut sim, Time::ZERO, trial.seed, lasts(trial.seed))
-            }
+            Faults::Scheduled => schedule(&mut sim, Time::ZERO, trial.seed),
             Faults::Plan(plan) => {
                 sim.schedule_plan(plan);
                 (plan.clone(), Drawn::default())
             }
             Faults::Case(case) => {
                 case.apply(&mut sim).map_err(|problem| failed(CASE_FITS, Origin::default(), problem))?;
-                let later = case
-                    .redrawn_from()
-                    .map(|(from, seed)| experiment.faults.schedule(&mut sim, from, seed, lasts(seed)));
+                let later = case.redrawn_from().map(|(from, seed)| schedule(&mut sim, from, seed));
                 let (mut plan, drawn) = later.unwrap_or_default();
                 plan.extend(&case.plan());
                 (plan, drawn)
@@ -67,6 +65,10 @@ impl Started {
         };
         let healed = self::healed(experiment, &plan, &drawn, trial);
         Ok(Started { sim, plan, drawn, healed })
+    }
+
+    pub(crate) fn unobserved(experiment: &Experiment<'_>, trial: &Trial<'_>) -> Result<Started, Checked> {
+        Started::new(experiment, trial, &mut Engine::detach_all)
     }
 }
 

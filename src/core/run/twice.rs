@@ -122,7 +122,7 @@ fn trace(
     in_detail: bool,
     change: &dyn Fn(&mut Engine),
 ) -> Result<Trace, Checked> {
-    let Started { mut sim, healed, .. } = Started::new(experiment, trial, &mut Engine::detach_all)?;
+    let Started { mut sim, healed, .. } = Started::unobserved(experiment, trial)?;
     change(&mut sim);
     sim.detail.is_compared = in_detail;
     // The first comparison is the verdict, which names must not affect.

@@ -4,7 +4,7 @@ use crate::base::time::Time;
 #[cfg(feature = "explorer")]
 use crate::explorer::Counterexample;
 use crate::properties::judge::Checked;
-use crate::replay::explain::{Comparison, Effort, Explainer, SingleFault, SingleFaults};
+use crate::replay::explain::{Effort, Explainer, SingleFault, SingleFaults};
 use crate::replay::programs::memo::Memo;
 use crate::replay::reproduce::Reproduction;
 use crate::replay::shrink::{Options, Progress, Shrinking, Shrunk};
@@ -13,7 +13,7 @@ use crate::run::experiment::Experiment;
 #[cfg(feature = "explorer")]
 use crate::sweep::search::exhaustive;
 use crate::sweep::search::perturbation::Spread;
-use crate::sweep::search::{Habits, Phases, Walks};
+use crate::sweep::search::{Caller, GoesOn, Habits, Phases, Sampler, Walks};
 #[cfg(feature = "explorer")]
 use crate::sweep::timed::Obstacle;
 use std::ops::Range;
@@ -21,14 +21,9 @@ use std::ops::Range;
 impl Experiment<'_> {
     /// Takes the random walks with these numbers, while `goes_on` returns true. Returns a run that violates a property and that could
     /// have been one of the sweep.
-    pub fn walk(
-        &self,
-        walks: Range<u64>,
-        threads: usize,
-        goes_on: &(dyn Fn() -> bool + Sync),
-    ) -> Option<(Case, Checked)> {
+    pub fn walk(&self, walks: Range<u64>, threads: usize, goes_on: GoesOn<'_>) -> Option<(Case, Checked)> {
         let habits = Habits::of_seed(self, walks.start, goes_on)?;
-        Walks::new(self, &habits, Phases::IfStuck)?.search(walks, threads, goes_on)
+        Walks::new(self, &habits, Phases::IfStuck)?.first_violation(walks, Caller::printing(threads, goes_on))
     }
 
     /// Runs a seed to see how far its delays can be spread. Returns `None` unless the nemesis makes links slow.
@@ -41,8 +36,11 @@ impl Experiment<'_> {
     /// process reads its clock.
     #[cfg(feature = "explorer")]
     pub fn opening(&self, states: usize, threads: usize) -> Option<(Case, Checked)> {
-        (states > 0)
-            .then(|| exhaustive::Exhaustive::new(self, states).search(0, threads, &|| true, &|_| {}))?
+        if states == 0 {
+            return None;
+        }
+        exhaustive::Exhaustive::new(self, states)
+            .search(0, Caller { threads, goes_on: &|| true, say: &|_| {} })
     }
 
     /// Returns a timed run that takes the steps of `path` and violates the same property.
@@ -80,18 +78,5 @@ impl Experiment<'_> {
         effort: &Effort<'_>,
     ) -> Result<SingleFaults, Failure> {
         Explainer { experiment: self, effort: *effort }.single_faults(case, faults, end)
-    }
-
-    /// Runs a case, and another one of another experiment, which may be this one. Returns their difference until the first
-    /// violation in the first run.
-    ///
-    /// # Errors
-    /// Returns a failed check if a case does not fit its scenario.
-    pub fn compare(
-        &self,
-        one: &Case,
-        (others, other): (&Experiment<'_>, &Case),
-    ) -> Result<Comparison, Checked> {
-        Comparison::of_cases([(self, one), (others, other)])
     }
 }

@@ -86,12 +86,8 @@ impl Sweep<'_> {
         let Swept { tally, finding, stuck, .. } = self.sweep(&self.driver());
         let seeds = if self.time_limit.is_some() { tally.seeds } else { self.seeds.end - self.seeds.start };
         if let Some(finding) = finding {
-            return Report {
-                seeds,
-                violation: Some(self.violation(finding)),
-                unreached: Vec::new(),
-                inert: Vec::new(),
-            };
+            let violation = Some(self.violation(finding));
+            return Report { seeds, violation, unreached: Vec::new(), inert: Vec::new() };
         }
 
         let unreached = self.verdicts(&tally, Extent::Whole).gaps.into_iter().filter_map(|gap| match gap {
@@ -100,12 +96,8 @@ impl Sweep<'_> {
             other => Some(other.to_string()),
         });
         let inert = tally.inert_kinds().filter(|_| seeds >= SEEDS_FOR_ALL_KINDS).map(str::to_string);
-        Report {
-            seeds,
-            violation: None,
-            unreached: unreached.chain(stuck.map(describe_stuck)).collect(),
-            inert: inert.collect(),
-        }
+        let unreached = unreached.chain(stuck.map(describe_stuck)).collect();
+        Report { seeds, violation: None, unreached, inert: inert.collect() }
     }
 
     /// Shrinks the failure of `seed`. Returns `None` if the seed does not fail or shrinking is disabled. See

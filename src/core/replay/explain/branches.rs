@@ -69,7 +69,7 @@ impl Explainer<'_> {
 
     fn trunk(&self, case: &Case) -> Option<Trunk<'_>> {
         let Started { mut sim, healed, .. } =
-            Started::new(self.experiment, &Trial::case(case), &mut Engine::detach_all).ok()?;
+            Started::unobserved(self.experiment, &Trial::case(case)).ok()?;
         let seen = observe_promises(self.experiment, &mut sim);
         Some(Trunk { sim, judge: Judge::new(&self.experiment.properties, healed), seen })
     }

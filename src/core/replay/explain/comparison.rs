@@ -42,11 +42,19 @@ impl Row {
     }
 }
 
-impl Comparison {
-    /// Runs a case of each experiment, and returns their difference until the first violation in the first run.
-    pub(crate) fn of_cases([one, other]: [(&Experiment<'_>, &Case); 2]) -> Result<Comparison, Checked> {
-        let one = events(one.0, &Trial { stop: Stop::AtFirst, ..Trial::case(one.1) })?;
-        let other = events(other.0, &Trial::case(other.1))?;
+impl Experiment<'_> {
+    /// Runs a case, and another one of another experiment, which may be this one. Returns their difference until the first
+    /// violation in the first run.
+    ///
+    /// # Errors
+    /// Returns a failed check if a case does not fit its scenario.
+    pub fn compare(
+        &self,
+        one: &Case,
+        (others, other): (&Experiment<'_>, &Case),
+    ) -> Result<Comparison, Checked> {
+        let one = events(self, &Trial { stop: Stop::AtFirst, ..Trial::case(one) })?;
+        let other = events(others, &Trial::case(other))?;
 
         let end = one.last().map_or(Time::ZERO, |(_, event, _)| event.time);
         let mut left: LargeMap<&Key, &Event> = other.iter().map(|(key, event, _)| (key, event)).collect();

@@ -74,9 +74,8 @@ impl Explainer<'_> {
         };
         let cases: Vec<Case> =
             times.iter().flat_map(|at| (1..=RUNS).map(|more| redrawn(*at, more))).collect();
-        let failed = self
-            .effort
-            .map(&cases, |case| Reproduction::new(self.experiment, violated).repeat(case, false).0.is_some());
+        let reproduction = Reproduction::new(self.experiment, violated);
+        let failed = self.effort.map(&cases, |case| reproduction.repeat(case, false).0.is_some());
         let all = times.iter().zip(failed.chunks(RUNS as usize));
         let count = |failed: &[bool]| failed.iter().filter(|failed| **failed).count();
         all.map(|(at, failed)| Moment { at: *at, runs: failed.len(), failed: count(failed) }).collect()
@@ -85,9 +84,9 @@ impl Explainer<'_> {
 
 /// Returns the two moments in succession between which the probability of the failure rises most.
 fn steepest(moments: &[Moment]) -> Option<[Moment; 2]> {
-    let rise = |pair: &&[Moment]| pair[1].failed.saturating_sub(pair[0].failed);
+    let rise = |[before, after]: &[Moment; 2]| after.failed.saturating_sub(before.failed);
     // Of equal ones, `max_by_key` returns the last.
-    moments.windows(2).max_by_key(rise).map(|pair| [pair[0], pair[1]])
+    moments.array_windows().copied().max_by_key(rise)
 }
 
 impl Decided {

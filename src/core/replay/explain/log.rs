@@ -29,12 +29,8 @@ pub(super) fn events(
     experiment: &Experiment<'_>,
     trial: &Trial<'_>,
 ) -> Result<Vec<(Key, Event, bool)>, Checked> {
-    let mut trace = None;
-    let run = experiment.run(trial, &mut |sim| {
-        sim.detach_all();
-        trace = Some(sim.observe(Trace::whole(Names::of(sim.world()))));
-    })?;
-    let trace = run.sim.observer(trace.expect("the run has begun"));
+    let run = experiment.run(trial, &mut |sim| sim.observe_only(Trace::whole(Names::of(sim.world()))))?;
+    let trace: &Trace = run.sim.find_observer().expect("the run has begun");
 
     let named = Vec::from_iter((0..trace.rows.len()).filter_map(|row| Some((row, name(trace, row)?))));
     let past = trace.past(named.last().iter().map(|(row, _)| (trace.rows[*row].node, row + 1)).collect());

@@ -67,11 +67,8 @@ impl Explainer<'_> {
         end: Time,
     ) -> Result<SingleFaults, Failure> {
         let heard = self.passes(case).map_err(|check| Failure::from(&check))?;
-        let arrivals: Set<(NodeId, Time)> = heard
-            .messages
-            .iter()
-            .filter_map(|message| Some((message.address.to, message.arrived?)))
-            .collect();
+        let arrival = |message: &Message| Some((message.address.to, message.arrived?));
+        let arrivals: Set<(NodeId, Time)> = heard.messages.iter().filter_map(arrival).collect();
         let mut all = Vec::new();
         for &fault in faults {
             let messages =
@@ -112,16 +109,11 @@ impl Explainer<'_> {
 
     /// Returns the recording of a case that passes.
     fn passes(&self, case: &Case) -> Result<Heard, Checked> {
-        let mut listener = None;
-        let run = self.experiment.run(&Trial::case(case), &mut |sim| {
-            sim.detach_all();
-            listener = Some(sim.observe(Listener::default()));
-        })?;
-        match (run.violated(), listener) {
-            (Some(violated), _) => Err(violated.clone()),
-            (None, listener) => {
-                Ok(listener.map(|listener| run.sim.observer(listener).heard(&run.sim)).unwrap_or_default())
-            }
+        let run =
+            self.experiment.run(&Trial::case(case), &mut |sim| sim.observe_only(Listener::default()))?;
+        match run.violated() {
+            Some(violated) => Err(violated.clone()),
+            None => Ok(Heard::of(&run.sim)),
         }
     }
 }
@@ -198,9 +190,8 @@ impl fmt::Display for SingleFaults {
             for ((kind, property), group) in groups {
                 let all = self.tried[&(fault, kind.to_string())];
                 write!(f, "\n    {} of {all} {kind}: `{property}` is violated", group.len())?;
-                for Weakness { message: Message { address, sent, .. }, failure, .. } in
-                    group.iter().take(SHOWN)
-                {
+                for Weakness { message, failure, .. } in group.iter().take(SHOWN) {
+                    let Message { address, sent, .. } = message;
                     let how = failure.how.lines().next().unwrap_or_default();
                     write!(f, "\n      {}, sent at {}: {how}", address.in_words(), readable(*sent))?;
                 }

@@ -9,11 +9,8 @@ impl Finding {
     /// Returns a sentence for each assumption of the protocol that the smallest run breaks.
     pub fn broken_assumptions(&self) -> Vec<String> {
         let assumptions = self.tolerance.iter().flat_map(Tolerance::assumptions);
-        let broken =
-            assumptions.filter(|assumption| assumption.applies_to(self.check()) && self.breaks(assumption));
-        broken
-            .map(|assumption| format!("outside the model's assumptions, which allow {assumption}"))
-            .collect()
+        let broken = assumptions.filter(|it| it.applies_to(self.check()) && self.breaks(it));
+        broken.map(|it| format!("outside the model's assumptions, which allow {it}")).collect()
     }
 
     fn breaks(&self, assumption: &Assumption) -> bool {

@@ -36,7 +36,7 @@ impl LeadUp {
         is_shrunk: bool,
     ) -> Option<LeadUp> {
         let trial = &Trial { stop: Stop::At(check), ..*trial };
-        let account = account(experiment, trial, check);
+        let account = account(experiment, trial, check).unwrap_or_default();
         if !account.is_empty() {
             return Some(LeadUp::Account(account));
         }
@@ -68,11 +68,8 @@ fn end_of_long_run(experiment: &Experiment<'_>, trial: &Trial<'_>, check: &str) 
     if sim.programs().are_costly {
         return None;
     }
-    let (watchdog, mut story) = (Watchdog::new(&|| true), None);
-    let run = watchdog.run(experiment, trial, &mut |sim| {
-        sim.detach_all();
-        story = Some(sim.observe(Story::default()));
-    })?;
+    let watchdog = Watchdog::new(&|| true);
+    let run = watchdog.run(experiment, trial, &mut |sim| sim.observe_only(Story::default()))?;
 
     let world = run.sim.world();
     let largest = world.ids().filter_map(|node| Some(world.state(node)?.len())).max()?;
@@ -80,7 +77,7 @@ fn end_of_long_run(experiment: &Experiment<'_>, trial: &Trial<'_>, check: &str) 
         return None;
     }
 
-    let story = run.sim.observer(story?);
+    let story: &Story = run.sim.find_observer()?;
     let footnote = Some("the last events; a shrunk run also shows the states and the causes".to_string());
     let diagram = Diagram { footnote, ..Names::of(world).scope(|| story.diagram()) };
     let breach = violation_of(&run.checks, check)?.breach.as_ref()?;

@@ -3,7 +3,6 @@
 //! Rust and every command take the same steps, [`shrink`](Finding::shrink) and [`describe`](Finding::describe). Each adds to the
 //! finding, which can be reported before or after any of them.
 
-mod adopt;
 mod assumptions;
 mod lead_up;
 mod repeat;
@@ -81,7 +80,7 @@ impl Finding {
         let names = world.map(Names::of).unwrap_or_default();
         Finding {
             way,
-            case: adopt::as_read(case),
+            case: repeat::as_read(case),
             violated,
             shrunk: None,
             not_shrunk: None,
@@ -114,11 +113,8 @@ impl Finding {
 
     /// Returns the seed, if its run violates a liveness check without any fault.
     pub fn seed_stuck_without_faults(&self) -> Option<u64> {
-        if self.case.faults.is_empty() && self.violated.must_hold(When::EventuallyAfterHeal) {
-            self.seed()
-        } else {
-            None
-        }
+        let is_stuck = self.violated.must_hold(When::EventuallyAfterHeal);
+        if is_stuck && self.case.faults.is_empty() { self.seed() } else { None }
     }
 
     /// Returns the run as it was found.
@@ -172,7 +168,7 @@ impl Finding {
         }
 
         if let Some(shrunk) = &mut self.shrunk {
-            shrunk.case = adopt::as_read(shrunk.case.clone());
+            shrunk.case = repeat::as_read(shrunk.case.clone());
             if !is_stopped() {
                 self.adopt(experiment);
             }

@@ -45,11 +45,8 @@ impl Finding {
 
     /// Returns the reason of the violation in the smallest run, in one line.
     pub fn summary(&self) -> String {
-        let prefix = if self.nondeterminism.is_some() {
-            "the scenario is not deterministic; in one run: "
-        } else {
-            ""
-        };
+        let is_flaky = self.nondeterminism.is_some();
+        let prefix = if is_flaky { "the scenario is not deterministic; in one run: " } else { "" };
         format!("{prefix}{}", self.failure().how.lines().next().unwrap_or_default())
     }
 
@@ -81,10 +78,8 @@ impl Finding {
         }
     }
 
-    fn describe_nondeterminism(
-        &self,
-        Nondeterminism { repeats, violating, difference }: &Nondeterminism,
-    ) -> String {
+    fn describe_nondeterminism(&self, nondeterminism: &Nondeterminism) -> String {
+        let Nondeterminism { repeats, violating, difference } = nondeterminism;
         let (seed, origin) = (self.case.seed, self.origin());
         let detail = twice::describe(difference.as_ref(), self.programs);
         format!(

@@ -9,13 +9,9 @@ use crate::run::experiment::{Experiment, Run, Stop, Trial};
 use crate::simulation::programs::Violated;
 use crate::world::World;
 
-/// Repeats a run of programs that violates `check`, and returns its account in the order of time. It is empty without programs,
+/// Repeats a run of programs that violates `check`, and returns its account in the order of time. There is none without programs,
 /// beside async nodes, which only a diagram shows, and if the check holds this time.
-pub(in crate::replay) fn account(experiment: &Experiment<'_>, trial: &Trial<'_>, check: &str) -> Vec<Entry> {
-    try_account(experiment, trial, check).unwrap_or_default()
-}
-
-fn try_account(experiment: &Experiment<'_>, trial: &Trial<'_>, name: &str) -> Option<Vec<Entry>> {
+pub(crate) fn account(experiment: &Experiment<'_>, trial: &Trial<'_>, check: &str) -> Option<Vec<Entry>> {
     let unstarted = caught(|| (experiment.scenario)(trial.seed)).ok()?;
     if unstarted.world().has_async_nodes() {
         return None;
@@ -24,13 +20,13 @@ fn try_account(experiment: &Experiment<'_>, trial: &Trial<'_>, name: &str) -> Op
     let mut observer = Some((programs.observer)(unstarted.world())?);
 
     let mut attached = None;
-    let run = experiment.run(&Trial { stop: Stop::At(name), ..*trial }, &mut |sim| {
+    let run = experiment.run(&Trial { stop: Stop::At(check), ..*trial }, &mut |sim| {
         sim.detach_all();
         attached = observer.take().map(|observer| sim.observe_any(observer));
     });
     let Run { sim, checks, .. } = run.ok()?;
 
-    let check = violation_of(&checks, name)?;
+    let check = violation_of(&checks, check)?;
     let (world, observer) = (sim.world(), sim.observer_at(attached?));
     let culprit = check.breach.as_ref()?.origin.culprit;
     let subject = culprit.or_else(|| subject(experiment, check, world));

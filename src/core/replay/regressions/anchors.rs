@@ -105,9 +105,7 @@ impl Observer for Timeline {
             What::Fired { node, timer } => self.add_kind(node, Action::Fires, timer, 0),
             What::Dropped { address, reason: DropReason::Partition | DropReason::Loss, .. }
             | What::Slowed { address }
-            | What::Duplicated { address } => {
-                self.hit.push((record.time, address));
-            }
+            | What::Duplicated { address } => self.hit.push((record.time, address)),
             _ => {}
         }
     }
@@ -211,12 +209,8 @@ impl Timeline {
             Some((event, all.partition_point(|occurrence| occurrence.time < time).checked_sub(1)?))
         });
         last.max_by_key(|&(event, index)| {
-            (
-                self.of(event)[index].time,
-                event.action == Action::Writes,
-                Reverse(index),
-                event.names_request(),
-            )
+            let is_write = event.action == Action::Writes;
+            (self.of(event)[index].time, is_write, Reverse(index), event.names_request())
         })
     }
 }

@@ -8,20 +8,19 @@ mod anchors;
 mod earlier;
 mod neighbours;
 mod text;
-mod triggers;
 
 pub(crate) use text::{field, lines, one_line};
 
 pub(super) use earlier::EARLIER;
 pub(super) use neighbours::Bounds;
-pub(crate) use triggers::with_triggers;
 
 use crate::base::time::Time;
 use crate::faults::fault::Fault;
-use crate::properties::judge::{Checked, first_violated, is_name_of_panic};
+use crate::properties::judge::{Checked, first_violated, is_name_of_panic, violation_of};
 use crate::properties::property::When;
 use crate::run::case::{Case, Failure, FaultInterval};
 use crate::run::experiment::{Experiment, NO_PANIC, NO_SPIN, Run, SCRIPT_PASSES, Stop, Trial};
+use crate::simulation::Engine;
 use crate::sweep::tally::Tally;
 use anchors::{Anchor, Timeline};
 use neighbours::Neighbour;
@@ -199,12 +198,26 @@ fn check_names(experiment: &Experiment<'_>, mut anchors: Vec<&Anchor>) -> Result
 }
 
 fn run_timed(experiment: &Experiment<'_>, trial: &Trial<'_>) -> Result<(Run, Timeline, Tally), Misfit> {
-    let mut observed = None;
-    let run = Tally::of_trial(experiment, trial, &mut |sim| {
-        sim.detach_all();
-        observed = Some(sim.observe(Timeline::default()));
-    });
+    let run = Tally::of_trial(experiment, trial, &mut |sim| sim.observe_only(Timeline::default()));
     let (run, tally) = run.map_err(|check| Misfit { name: None, problem: Failure::from(&check).how })?;
-    let timeline = run.sim.observer(observed.expect("the run has begun")).clone();
+    let timeline = run.sim.find_observer::<Timeline>().expect("the run has begun").clone();
     Ok((run, timeline, tally))
+}
+
+/// Returns a case with active triggers in place of their faults, for a regression test. After a fix, the conditions may hold at
+/// other times, and a fault at the old time could fail a correct system.
+pub(crate) fn with_triggers(experiment: &Experiment<'_>, listed: &Case, check: &str) -> Case {
+    if !listed.cancels_triggers {
+        return listed.clone();
+    }
+
+    let case = Case { cancels_triggers: false, ..listed.clone() };
+    let fails = |case: &Case| {
+        let trial = Trial { stop: Stop::At(check), ..Trial::case(case) };
+        let run = experiment.run_with_ids(&trial, &mut Engine::detach_all);
+        run.is_ok_and(|(_, checks)| violation_of(&checks, check).is_some())
+    };
+    // The triggered faults are listed last.
+    let prefix = |count: usize| Case { faults: case.faults[..count].to_vec(), ..case.clone() };
+    (0..=case.faults.len()).map(prefix).find(fails).unwrap_or_else(|| listed.clone())
 }

@@ -99,11 +99,8 @@ fn intervals_of(started: &Started) -> Vec<FaultInterval> {
     let world = started.sim.world();
     let Some(server) = world.ids().find(|node| !world.is_client(*node)) else { return intervals };
     for aimed in &started.drawn.aimed {
-        intervals.push(FaultInterval {
-            at: aimed.at,
-            until: Some(aimed.until),
-            fault: aimed.hitting(server),
-        });
+        let fault = aimed.hitting(server);
+        intervals.push(FaultInterval { at: aimed.at, until: Some(aimed.until), fault });
     }
     intervals
 }
@@ -128,10 +125,8 @@ impl Aim {
         distance: impl Fn(&Occurrence) -> u64,
     ) -> Option<Occurrence> {
         let all = timeline.of(&anchor.event);
-        let index = match self.by_ordinal {
-            true => anchor.ordinal - 1,
-            false => (0..all.len()).min_by_key(|index| distance(&all[*index]))?,
-        };
+        let nearest = || (0..all.len()).min_by_key(|index| distance(&all[*index]));
+        let index = if self.by_ordinal { anchor.ordinal - 1 } else { nearest()? };
         all.get(index.saturating_add_signed(self.shift)).copied()
     }
 
@@ -309,9 +304,6 @@ fn scaled(span: Duration, percent: u64) -> Duration {
 
 /// Returns a fault of the same duration that begins `at`.
 pub(super) fn moved(interval: &FaultInterval, at: Time) -> FaultInterval {
-    FaultInterval {
-        at,
-        until: interval.until.map(|until| at + (until - interval.at)),
-        fault: interval.fault.clone(),
-    }
+    let until = interval.until.map(|until| at + (until - interval.at));
+    FaultInterval { at, until, fault: interval.fault.clone() }
 }

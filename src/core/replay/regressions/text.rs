@@ -16,6 +16,7 @@ use super::anchors::{Action, Anchor, Event, quotable};
 use crate::base::node::NodeId;
 use crate::base::time::{Time, format_span, parse_span};
 use crate::faults::event::{EventText, ONLY_IN_SCRIPTS, Verb};
+use crate::network::Address;
 use crate::run::case::{Case, ParseCaseError, read_line};
 use crate::world::World;
 use std::time::Duration;
@@ -169,11 +170,8 @@ impl Kept {
                 let line = words.join(" ");
                 self.starts_late |= word == "without" && !line.ends_with(FOR_GOOD);
                 read_line(&mut self.case, line.trim_end_matches(FOR_GOOD)).ok_or(EXPECTED_LINE)?;
-                if self
-                    .case
-                    .faults
-                    .last()
-                    .is_some_and(|interval| interval.until.is_some_and(|until| until < interval.at))
+                if let Some(last) = self.case.faults.last()
+                    && last.until.is_some_and(|until| until < last.at)
                 {
                     return Err("the fault ends before it begins".to_string());
                 }
@@ -189,12 +187,9 @@ impl Kept {
     fn add_anchor(&mut self, word: &str, anchor: Anchor) -> Result<(), String> {
         let begins = |line: String| line.split(' ').next() == Some(word);
         let Anchor { event: Event { node, action, .. }, offset, .. } = anchor;
+        let is_sending = |link: Address| (node, action, offset) == (link.from, Action::Sends(link.to), 0);
         let place = match self.case.edits.last().filter(|edit| begins(edit.to_string())) {
-            Some(edit)
-                if (node, action, offset) == (edit.address.from, Action::Sends(edit.address.to), 0) =>
-            {
-                self.edits.last_mut()
-            }
+            Some(edit) if is_sending(edit.address) => self.edits.last_mut(),
             Some(_) => return Err("an edit must be tied to the sending of a message on its link".to_string()),
             None if self.case.faults.last().is_some_and(|interval| begins(interval.to_string())) => {
                 self.faults.last_mut()

@@ -5,7 +5,6 @@ mod document;
 mod progress;
 pub mod shell;
 pub mod terminal;
-mod wrap;
 
 pub use crate::observe::cause::CausalHistory;
 pub use document::Document;

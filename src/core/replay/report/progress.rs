@@ -35,13 +35,7 @@ impl ProgressLog {
     }
 
     fn start(prefix: String, is_hidden: bool) -> ProgressLog {
-        ProgressLog {
-            prefix,
-            is_hidden,
-            began: Instant::now(),
-            due: AtomicU64::new(PAUSE),
-            last: AtomicU64::new(0),
-        }
+        ProgressLog { prefix, is_hidden, began: Instant::now(), due: PAUSE.into(), last: 0.into() }
     }
 
     pub fn seconds(&self) -> u64 {

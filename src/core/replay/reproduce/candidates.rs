@@ -1,6 +1,5 @@
 //! Runs the smaller cases that the shrinker proposes, and rejects those that could fail for another reason.
 
-use super::smallest::Smallest;
 use super::{Reproduction, limit_after};
 use crate::base::node::NodeId;
 use crate::base::time::Time;
@@ -8,13 +7,14 @@ use crate::faults::fault::{Fault, FaultKind};
 use crate::properties::judge::CheckKind;
 use crate::properties::property::When;
 use crate::replay::programs::memo::Memo;
-use crate::replay::shrink::{Mode, Ran, Shrinking};
-use crate::run::case::{Case, Failure, FaultInterval};
+use crate::replay::shrink::{Mode, Progress, Ran, Shrinking};
+use crate::run::case::{Base, Case, Failure, FaultInterval};
 use crate::run::experiment::{End, Trial};
 use crate::simulation::Engine;
 use crate::sweep::search::is_unsafe;
-use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::sync::{Mutex, OnceLock, PoisonError};
+use std::thread::{self, ThreadId};
 
 pub(super) struct Candidates<'c> {
     reproduction: Reproduction<'c>,
@@ -78,7 +78,7 @@ impl<'c> Candidates<'c> {
         };
 
         let inspect = |sim: &Engine| _ = self.earliest.get_or_init(|| self.end_of_start_up(sim));
-        let ran = self.memo.reuse(|| self.reproduction.repeat_and_inspect(&trial, mode, &inspect));
+        let ran = self.memo.reuse(|| self.reproduction.repeat_trial(&trial, mode, &inspect));
         let ran = ran.only_if(|_| !is_cancelled());
         self.smallest.add(case, mode, &ran);
         ran
@@ -113,4 +113,54 @@ fn removes_for_good(case: &Case, node: NodeId) -> bool {
 fn first_fault(case: &Case) -> Time {
     let timed = case.faults.iter().filter(|interval| interval.fault.kind() != Some(FaultKind::Threads));
     timed.map(|interval| interval.at).min().unwrap_or(Time::MAX)
+}
+
+/// The smallest case that shrinking has seen to fail, for its progress. Shrinking has several stages and starts, each with a best
+/// case of its own. This one never grows.
+struct Smallest<'s> {
+    shrinking: &'s Shrinking<'s>,
+    /// Only this thread reports, because it has the name of the test.
+    caller: ThreadId,
+    known: Mutex<Option<Known>>,
+}
+
+struct Known {
+    progress: Progress,
+    case: Case,
+    target: Failure,
+    /// The number of messages that the first run has lost or duplicated at random. They count as long as a case does not list them.
+    unlisted: usize,
+}
+
+impl<'s> Smallest<'s> {
+    fn new(shrinking: &'s Shrinking<'s>) -> Self {
+        Smallest { shrinking, caller: thread::current().id(), known: Mutex::new(None) }
+    }
+
+    /// Counts a run, and reports the progress. The first run is that of the original case.
+    fn add(&self, case: &Case, mode: Mode, ran: &Ran) {
+        let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
+        if known.is_none() {
+            *known = ran.failure.clone().map(|target| Known {
+                progress: Progress { runs: 0, items: usize::MAX },
+                case: case.clone(),
+                target,
+                unlisted: ran.heard.unusual.len(),
+            });
+        }
+        let Some(known) = &mut *known else { return };
+
+        let items = case.items() + if case.base == Base::Drawn { known.unlisted } else { 0 };
+        let fails = mode != Mode::Quick && ran.failure.as_ref().is_some_and(|it| it.is_like(&known.target));
+        if fails && items <= known.progress.items {
+            known.progress.items = items;
+            known.case = case.clone();
+        }
+
+        // Runs that threads have made in vain count, too.
+        known.progress.runs = (known.progress.runs + 1).min(self.shrinking.options.runs);
+        if thread::current().id() == self.caller {
+            (self.shrinking.progress)(known.progress, &known.case);
+        }
+    }
 }

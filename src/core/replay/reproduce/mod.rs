@@ -2,7 +2,6 @@
 
 mod candidates;
 mod services;
-mod smallest;
 mod triggers;
 mod walks;
 
@@ -50,30 +49,28 @@ impl<'r> Reproduction<'r> {
     /// Runs a case. Returns how it violates the check, if it does, and a recording of the run if `listens`. The reason
     /// has ids.
     pub(super) fn repeat(&self, case: &Case, listens: bool) -> (Option<Failure>, Heard) {
-        let ran = self.repeat_trial(&self.trial(case), if listens { Mode::Listening } else { Mode::Full });
+        let mode = if listens { Mode::Listening } else { Mode::Full };
+        let ran = self.repeat_trial(&self.trial(case), mode, &|_| {});
         (ran.failure, ran.heard)
     }
 
-    pub(super) fn repeat_trial(&self, trial: &Trial<'_>, mode: Mode) -> Ran {
-        self.repeat_and_inspect(trial, mode, &|_| {})
-    }
-
-    /// Like [`repeat_trial`](Self::repeat_trial), but shows the end of the run to `inspect`.
-    fn repeat_and_inspect(&self, trial: &Trial<'_>, mode: Mode, inspect: &dyn Fn(&Engine)) -> Ran {
+    /// Runs a trial, and shows the end of the run to `inspect`.
+    fn repeat_trial(&self, trial: &Trial<'_>, mode: Mode, inspect: &dyn Fn(&Engine)) -> Ran {
         let watchdog = Watchdog::new(&|| true);
         let count = || watchdog.tick() || trial.is_interrupted();
         let counted = Trial { interrupted: Some(&count), ..*trial };
         let early_verdict = if mode == Mode::Quick { EarlyVerdict::Always } else { EarlyVerdict::Never };
 
-        let mut listener = None;
         let run = self.experiment.run_with_early_verdict(&counted, early_verdict, &mut |sim| {
             sim.detach_all();
-            listener = (mode == Mode::Listening).then(|| sim.observe(Listener::default()));
+            if mode == Mode::Listening {
+                sim.observe(Listener::default());
+            }
         });
         let Ok((sim, checks)) = run else { return Default::default() };
         inspect(&sim);
         let same = violation_of(&checks, &self.violated.name);
-        let heard = listener.map(|listener| sim.observer(listener).heard(&sim)).unwrap_or_default();
+        let heard = if mode == Mode::Listening { Heard::of(&sim) } else { Heard::default() };
         Ran { failure: same.map(Failure::from), heard, events: watchdog.events() }
     }
 
@@ -154,7 +151,7 @@ impl<'r> Reproduction<'r> {
     /// Returns whether the check needs time to recover, before a fixed end of the run.
     fn needs_recovery(&self) -> bool {
         let mut own = self.experiment.promises.iter().filter(|promise| promise.name() == self.violated.name);
-        let waits = own.any(|promise| !promise.watch().is_zero());
+        let waits = own.any(|promise| !promise.watch.is_zero());
         matches!(self.experiment.end, End::At(_))
             && (waits || self.violated.must_hold(When::EventuallyAfterHeal))
     }

@@ -75,14 +75,8 @@ pub(in crate::replay) fn shrink(
 
     let Best { case, failure, calls } = search.best;
     let after = Size { faults: case.faults.len(), edits: case.edits.len(), operations: calls, ..last.after };
-    Some(Shrunk {
-        case,
-        failure,
-        before: Size { operations: before, ..first.before },
-        after,
-        runs: search.runs,
-        is_minimal: last.is_minimal,
-    })
+    let before = Size { operations: before, ..first.before };
+    Some(Shrunk { case, failure, before, after, runs: search.runs, is_minimal: last.is_minimal })
 }
 
 /// Returns whether the sweep of the `original` case could have a run like `case`. Its network has these `delays`.
@@ -148,7 +142,7 @@ impl Search<'_> {
             let short = Trial { limit, interrupted: Some(is_cancelled), ..reproduction.trial(case) };
             let mut events = 0;
             if limit < Time::MAX && mode != Mode::Listening {
-                let ran = reproduction.repeat_trial(&short, mode);
+                let ran = reproduction.repeat_trial(&short, mode, &|_| {});
                 if ran.failure.is_none() {
                     return ran;
                 }

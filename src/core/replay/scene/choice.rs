@@ -113,13 +113,11 @@ impl Ending<'_> {
         // The last states that it knows are not the final ones.
         states.retain(|_| !trace.forgets_states());
 
+        let with_name = |node: &NodeId| (format!("n{}", node.index()), world.name(*node).to_string());
         names.scope(|| CausalHistory {
             headline: how.lines().next().unwrap_or_default().to_string(),
             check: violated.name.clone(),
-            ids: ids
-                .iter()
-                .map(|node| (format!("n{}", node.index()), world.name(*node).to_string()))
-                .collect(),
+            ids: ids.iter().map(with_name).collect(),
             steps: steps.text,
             diagram,
             waiting: is_eventual.then(|| world.waiting_tasks()).flatten(),
@@ -209,10 +207,8 @@ impl Focus {
 
         // If something did not happen, any node may be the reason.
         let nodes = (0..trace.nodes.len()).map(NodeId::new);
-        focus.ends = nodes
-            .filter(|node| !is_by_event || focus.shown.contains_key(node))
-            .map(|node| (node, len))
-            .collect();
+        let nodes = nodes.filter(|node| !is_by_event || focus.shown.contains_key(node));
+        focus.ends = nodes.map(|node| (node, len)).collect();
         focus
     }
 }

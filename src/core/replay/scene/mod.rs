@@ -52,7 +52,7 @@ impl CausalHistory {
         trial: &Trial<'_>,
         violated: &Checked,
     ) -> CausalHistory {
-        let started = Started::new(experiment, trial, &mut Engine::detach_all);
+        let started = Started::unobserved(experiment, trial);
         let of_run =
             |it: Started| CausalHistory::of_run(experiment, it.sim, it.healed, violated, trial.as_case());
         started.map(of_run).unwrap_or_default()

@@ -82,11 +82,7 @@ fn times_of(case: &mut Case) -> Vec<&mut Time> {
         times.push(&mut interval.at);
         times.extend(&mut interval.until);
     }
-    for list in case.operations.values_mut() {
-        for (_, at) in list {
-            times.push(at);
-        }
-    }
+    times.extend(case.operations.values_mut().flatten().map(|(_, at)| at));
     times
 }
 
@@ -132,12 +128,6 @@ pub(super) fn without_node(case: &Case, node: NodeId) -> Case {
     case.faults
         .retain(|interval| interval.fault.links().is_some() || !interval.fault.nodes().contains(&node));
     case
-}
-
-pub(super) fn set_links(fault: &mut Fault, to: Links) {
-    if let Some(links) = fault.links_mut() {
-        *links = to;
-    }
 }
 
 /// Returns smaller sets of links: one direction only, or one node less on a side.

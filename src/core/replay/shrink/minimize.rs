@@ -4,8 +4,8 @@
 //! so the result does not depend on the number of threads. Only an interrupt depends on time.
 
 use super::candidates::{
-    in_whole_seconds, median_delay, merged, round, set_links, shifted, smaller_links, subset_count, subsets,
-    with_items, without, without_node, without_operations, without_operations_and_messages,
+    in_whole_seconds, median_delay, merged, round, shifted, smaller_links, subset_count, subsets, with_items,
+    without, without_node, without_operations, without_operations_and_messages,
 };
 use super::retime::retimed;
 use super::{Mode, Options, Ran, Shrunk, Size, Subject};
@@ -44,15 +44,6 @@ struct Minimizer<'a> {
 enum RemovalOrder {
     Back,
     Front,
-}
-
-impl RemovalOrder {
-    fn reversed(self) -> RemovalOrder {
-        match self {
-            RemovalOrder::Back => RemovalOrder::Front,
-            RemovalOrder::Front => RemovalOrder::Back,
-        }
-    }
 }
 
 /// Shrinks `case`. Returns `None` if it does not fail.
@@ -101,12 +92,11 @@ pub(crate) fn shrink(
     let usual = median_delay(&heard.delays);
     let mut starts = Vec::new();
     if case.base == Base::Drawn {
-        let rounder = round(usual);
+        let mut constants = round(usual);
+        constants.extend([usual, 1_000_000, 5_000_000, 10_000_000, 20_000_000]);
         // A slower network can stall a correct system, too.
         let is_fair = |delay: &&u64| subject.phase.is_none() || **delay <= usual;
-        for delay in
-            rounder.iter().chain(&[usual, 1_000_000, 5_000_000, 10_000_000, 20_000_000]).filter(is_fair)
-        {
+        for delay in constants.iter().filter(is_fair) {
             starts.push(with(Base::Constant(Duration::from_nanos(*delay)), &[kept, &unusual]));
         }
     } else {
@@ -127,18 +117,10 @@ pub(crate) fn shrink(
     let required = found.absent.iter().filter(must_be_absent).count();
     let before =
         Size { faults: explicit.faults.len(), edits: kept.len() + unusual.len(), ..size(&heard, case) };
-    Some(Shrunk {
-        failure: failure.unwrap_or_else(|| target.clone()),
-        before,
-        after: Size {
-            faults: found.faults.len() + required,
-            edits: found.edits.len(),
-            ..size(&small, &found)
-        },
-        runs: search.runs,
-        is_minimal,
-        case: found,
-    })
+    let after =
+        Size { faults: found.faults.len() + required, edits: found.edits.len(), ..size(&small, &found) };
+    let failure = failure.unwrap_or_else(|| target.clone());
+    Some(Shrunk { case: found, failure, before, after, runs: search.runs, is_minimal })
 }
 
 /// The search goes on from a case with no more faults and edits than this, and tries no other start.
@@ -291,12 +273,7 @@ impl Minimizer<'_> {
     /// Tries cases in order and keeps the first that fails in the same way.
     fn first(&mut self, candidates: &[Case]) -> bool {
         let fresh: Vec<&Case> = candidates.iter().filter(|case| !self.is_rejected(case)).collect();
-        for batch in fresh.chunks(self.options.threads.max(1)) {
-            if self.try_batch(batch).is_some() {
-                return true;
-            }
-        }
-        false
+        fresh.chunks(self.options.threads.max(1)).any(|batch| self.try_batch(batch).is_some())
     }
 
     fn shortens_recovery(&self, case: &Case) -> bool {
@@ -425,21 +402,19 @@ impl Minimizer<'_> {
 
     fn remove_faults(&mut self) {
         // The last faults are the likeliest causes, so beginning with the others saves runs.
-        let order = if self.subject.is_costly() { self.order.reversed() } else { self.order };
-        self.reduce(
-            order,
-            |case| case.faults.len(),
-            |case, range| Case { faults: without(&case.faults, range), ..case.clone() },
-        );
+        let order = match self.order {
+            RemovalOrder::Back if self.subject.is_costly() => RemovalOrder::Front,
+            RemovalOrder::Front if self.subject.is_costly() => RemovalOrder::Back,
+            order => order,
+        };
+        let fewer = |case: &Case, range| Case { faults: without(&case.faults, range), ..case.clone() };
+        self.reduce(order, |case| case.faults.len(), fewer);
     }
 
     fn remove_items(&mut self) {
         self.remove_faults();
-        self.reduce(
-            self.order,
-            |case| case.edits.len(),
-            |case, range| Case { edits: without(&case.edits, range), ..case.clone() },
-        );
+        let fewer = |case: &Case, range| Case { edits: without(&case.edits, range), ..case.clone() };
+        self.reduce(self.order, |case| case.edits.len(), fewer);
         let count = |case: &Case| case.operations.values().map(Vec::len).sum();
         self.reduce(self.order, count, without_operations);
         // Fewer operations send fewer messages, which changes the numbers of later messages and thus of their edits.
@@ -540,7 +515,7 @@ impl Minimizer<'_> {
                 let mut candidates = Vec::new();
                 for links in smaller_links(links) {
                     let mut case = self.best.clone();
-                    set_links(&mut case.faults[place].fault, links);
+                    *case.faults[place].fault.links_mut().expect("the fault has links") = links;
                     candidates.push(case);
                 }
                 if !self.first(&candidates) {

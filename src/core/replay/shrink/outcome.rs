@@ -35,13 +35,8 @@ pub struct Shrinking<'s> {
 
 impl Shrinking<'_> {
     pub(crate) fn new(options: Options) -> Self {
-        Shrinking {
-            options,
-            events: u64::MAX,
-            progress: &|_, _| {},
-            is_stopped: &|| false,
-            is_cancelled: &|| false,
-        }
+        let never = &|| false;
+        Shrinking { options, events: u64::MAX, progress: &|_, _| {}, is_stopped: never, is_cancelled: never }
     }
 }
 

@@ -49,13 +49,8 @@ pub(crate) struct Budget {
 
 impl Budget {
     pub(crate) fn new(events: u64) -> Budget {
-        Budget {
-            events,
-            max: events,
-            spent: 0.into(),
-            spent_at_gain: 0.into(),
-            smallest: Mutex::new((usize::MAX, 0)),
-        }
+        let smallest = Mutex::new((usize::MAX, 0));
+        Budget { events, max: events, spent: 0.into(), spent_at_gain: 0.into(), smallest }
     }
 
     /// Lets gains renew it.

@@ -1,14 +1,11 @@
 //! Cases: runs in explicit form, and their text. Shrinking edits a case, and a replay applies it.
 
 mod describe;
-mod line;
 mod text;
 
 pub use describe::describe_case;
-pub(crate) use line::as_item;
-pub use line::call_of_case;
-pub use text::ParseCaseError;
-pub(crate) use text::read_line;
+pub use text::{ParseCaseError, call_of_case};
+pub(crate) use text::{as_item, read_line};
 
 use crate::base::distribution::constant;
 use crate::base::node::NodeId;

@@ -3,7 +3,7 @@
 use super::{Base, Case, Drawn, FaultInterval, Redraw};
 use crate::base::clock::Offset;
 use crate::base::node::NodeId;
-use crate::base::time::{Time, format_span, parse_span};
+use crate::base::time::{Duration, Time, format_span, parse_span};
 use crate::faults::fault::{Change, DiskFault, DnsFault, Edit, Fault, LinkFault};
 use crate::network::links::Links;
 use std::fmt;
@@ -115,9 +115,7 @@ pub(crate) fn read_line(case: &mut Case, line: &str) -> Option<()> {
     match word {
         "seed" => case.seed = rest.parse().ok()?,
         "lose" => case.base = (rest == "nothing").then_some(Base::Lossless)?,
-        "without" => {
-            case.absent.insert(rest.parse().ok()?);
-        }
+        "without" => _ = case.absent.insert(rest.parse().ok()?),
         "operations" => {
             let (client, list) = rest.strip_prefix("of ")?.split_once(':')?;
             let mut operations = Vec::new();
@@ -127,8 +125,8 @@ pub(crate) fn read_line(case: &mut Case, line: &str) -> Option<()> {
             }
             case.operations.insert(client.parse().ok()?, operations);
         }
-        "delay" if rest.starts_with("of all ") => {
-            case.base = Base::Constant(parse_span(rest.strip_prefix("of all ")?).ok()?);
+        "delay" if let Some(span) = rest.strip_prefix("of all ") => {
+            case.base = Base::Constant(parse_span(span).ok()?)
         }
         "cancel" if rest == "triggers" => case.cancels_triggers = true,
         "redraw" => case.redraws.push(redraw(rest)?),
@@ -248,11 +246,32 @@ fn links(text: &str) -> Option<Links> {
     let one_way = text.contains('>');
     let (from, to) = text.split_once(if one_way { '>' } else { '|' })?;
     let side = |text: &str| -> Option<Vec<NodeId>> {
-        let mut nodes = Vec::new();
-        for node in text.trim().strip_prefix('{')?.strip_suffix('}')?.split_whitespace() {
-            nodes.push(node.parse().ok()?);
-        }
-        Some(nodes)
+        let nodes = text.trim().strip_prefix('{')?.strip_suffix('}')?;
+        nodes.split_whitespace().map(|node| node.parse().ok()).collect()
     };
     Some(Links { from: side(from)?, to: side(to)?, one_way })
+}
+
+impl Case {
+    /// Returns its text after the length of the first phase and the violated check, with semicolons between the items.
+    pub(crate) fn in_one_line(&self, check: Option<&str>, duration: Option<Duration>) -> String {
+        let mut items =
+            Vec::from_iter(duration.map(|duration| format!("duration {}", format_span(duration))));
+        items.extend(check.map(|check| format!("check {}", as_item(check))));
+
+        // The text of a timer may have a semicolon of its own.
+        items.extend(self.to_string().lines().map(|line| line.replace(';', r"\;")));
+        items.join("; ")
+    }
+}
+
+/// Returns the name of a check as a replay line has it.
+pub(crate) fn as_item(check: &str) -> String {
+    check.replace([';', '\n', '\\'], ",").trim().to_string()
+}
+
+/// Returns the lines of a call of [`Sweep::case`](crate::check::Sweep::case).
+pub fn call_of_case(case: &Case, check: &str, duration: Option<Duration>) -> Vec<String> {
+    let literal = format!("{:?}", case.in_one_line(Some(check), duration)).replace("; ", "; \\\n     ");
+    format!(".case(\n    {literal},\n)").lines().map(String::from).collect()
 }

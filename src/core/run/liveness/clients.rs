@@ -7,6 +7,7 @@ use crate::base::time::{Duration, Time};
 use crate::simulation::Engine;
 use crate::simulation::operations::{Ended, Operation, Operations, Step};
 
+#[derive(Default)]
 pub(super) struct Clients {
     /// The clients that reach the core. Other nodes count if no client has invoked anything.
     counted: Set<NodeId>,
@@ -45,14 +46,8 @@ pub(super) struct Wait {
 
 impl Wait {
     fn new(operation: &Operation, now: Moment, is_first: bool) -> Wait {
-        Wait {
-            since: now,
-            is_first,
-            failures: 0,
-            pauses: Duration::ZERO,
-            last: operation.clone(),
-            last_invoked: now,
-        }
+        let last = operation.clone();
+        Wait { since: now, is_first, failures: 0, pauses: Duration::ZERO, last, last_invoked: now }
     }
 
     /// Returns the start of the time for which the system is to blame. After only a few failures, the client's pauses do not count.
@@ -78,14 +73,7 @@ impl Clients {
         let counts = |node: &NodeId| (world.is_client(*node) || !has_clients) && world.can_join(*node, core);
         let counted = world.ids().filter(counts).collect();
 
-        let mut clients = Clients {
-            counted,
-            callers,
-            news: Vec::new(),
-            waits: LargeMap::new(),
-            start,
-            last_steps: LargeMap::new(),
-        };
+        let mut clients = Clients { counted, callers, start, ..Clients::default() };
         for last in Vec::from_iter(clients.open(sim).cloned()) {
             clients.waits.insert(last.client, Some(Wait::new(&last, start, true)));
         }
@@ -113,9 +101,8 @@ impl Clients {
                     wait.last_invoked = now;
                     wait.pauses += now.time - before.time;
                 }
-                (Step::Failed | Step::Erred | Step::TimedOut, wait) => {
-                    wait.into_iter().for_each(|wait| wait.failures += 1)
-                }
+                (Step::Failed | Step::Erred | Step::TimedOut, Some(wait)) => wait.failures += 1,
+                (Step::Failed | Step::Erred | Step::TimedOut, None) => {}
                 (Step::Succeeded | Step::Refused | Step::Late, _) => _ = self.waits.insert(client, None),
             }
         }

@@ -33,7 +33,7 @@ const NEVER: Duration = Duration::from_secs(365 * 86_400);
 const EVENTS_PER_POLL: usize = 16;
 
 /// A point in the liveness phases.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Default)]
 pub(super) struct Moment {
     pub(super) time: Time,
     pub(super) events: usize,
@@ -66,7 +66,7 @@ impl Clock {
             longest: Duration::ZERO,
             length_of_run: sim.now() - Time::ZERO,
             nodes: sim.world().count(),
-            max_events: MAX_EVENTS + MAX_RUNS * judge.events(),
+            max_events: MAX_EVENTS + MAX_RUNS * judge.events,
             stable_time: STABLE_TIME,
             early_verdict: judge.early_verdict,
         }

@@ -63,11 +63,8 @@ impl<'p> Finishing<'p> {
             && view.is_long(wait)
         {
             let how = || {
-                format!(
-                    "{name} is never served: it last tries {}{}",
-                    view.describe(&wait.last),
-                    view.about_errors()
-                )
+                let operation = view.describe(&wait.last);
+                format!("{name} is never served: it last tries {operation}{}", view.about_errors())
             };
             return if is_late && wait.counts_from(sim).is_some_and(|since| view.has_stopped(since)) {
                 violation(how(), wait.since)

@@ -70,9 +70,8 @@ impl Watcher for Following<'_> {
             (self.leads_to.outstanding)(memory, self.cutoff.unwrap_or(now.time))
         else {
             self.since = now;
-            return self
-                .cutoff
-                .map(|_| inconclusive(Lack::Precondition, "the run has no item for it to follow"));
+            let why = "the run has no item for it to follow";
+            return self.cutoff.map(|_| inconclusive(Lack::Precondition, why));
         };
 
         // A backlog that shrinks is slow, and not stuck. Between two readings, as many items can begin as end.

@@ -14,6 +14,7 @@ use crate::simulation::operations::{Operation, Step};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Watches each kind of operation, so that reads cannot make up for writes.
+#[derive(Default)]
 pub(super) struct Serving {
     /// The start of the phase, or of the recovery if that came late.
     start: Moment,
@@ -101,15 +102,7 @@ impl Demand {
 
 impl Serving {
     pub(super) fn new<'o>(open: impl Iterator<Item = &'o Operation>, start: Moment) -> Self {
-        let mut serving = Serving {
-            start,
-            has_recovered: false,
-            kinds: BTreeMap::new(),
-            stable_at: None,
-            served: BTreeSet::new(),
-            excused: BTreeSet::new(),
-            abandoned: BTreeMap::new(),
-        };
+        let mut serving = Serving { start, ..Serving::default() };
         open.for_each(|operation| serving.count(Step::Invoked, operation, start));
         serving
     }
@@ -314,13 +307,10 @@ fn on_silence(silence: &Silence<'_>, view: &View<'_>) -> Option<Decision> {
 
 /// Back pressure looks like a workload that has ended, so only a limit makes silence a violation.
 fn falls_silent(what: &str, since: Moment, view: &View<'_>) -> Decision {
-    match view.within() {
-        Some(_) => view.violation(what, since),
-        None => inconclusive(
-            Lack::Time,
-            format!("{what}; a client that has finished must return, or stop its timers"),
-        ),
+    if view.within().is_some() {
+        return view.violation(what, since);
     }
+    inconclusive(Lack::Time, format!("{what}; a client that has finished must return, or stop its timers"))
 }
 
 /// Returns the verdict if each kind succeeds for some client, or is `unwanted`. Once all faults are repaired, no other client may be
@@ -350,10 +340,8 @@ fn on_starvation(view: &View<'_>) -> Option<Decision> {
     let client = sim.world().name(wait.last.client);
     let operation = view.describe(&wait.last);
     let waited = view.waited(wait.since);
-    Some(view.ends_badly(
-        ViolationKind::Liveness,
-        format!("{client} is never served, although others are: it last tries {operation}; {waited}"),
-    ))
+    let how = format!("{client} is never served, although others are: it last tries {operation}; {waited}");
+    Some(view.ends_badly(ViolationKind::Liveness, how))
 }
 
 fn name_of(kind: &str) -> String {

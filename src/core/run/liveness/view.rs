@@ -102,10 +102,12 @@ impl View<'_> {
         if !needs_load || !self.clients.have_ended(self.sim) {
             return None;
         }
-        let gave_up = self.property.is_progress().then(|| self.gave_up(&|_| true)).flatten();
-        gave_up.or_else(|| {
-            Some(inconclusive(Lack::Operations, "it needs load, and no client has operations left"))
-        })
+        if self.property.is_progress()
+            && let Some(verdict) = self.gave_up(&|_| true)
+        {
+            return Some(verdict);
+        }
+        Some(inconclusive(Lack::Operations, "it needs load, and no client has operations left"))
     }
 
     /// Returns the verdict if a failed operation `is_given_up`, although no fault or loss touched it.
@@ -146,12 +148,10 @@ impl View<'_> {
 
     /// Returns a clause that says why responses have not counted as successes, or an empty string.
     pub(super) fn about_errors(&self) -> &'static str {
-        match self.clients.end_in_errors(self.sim) {
-            true => {
-                "; an `Err` is no success, and a correct one needs `Request::is_failure` and `is_refusal`"
-            }
-            false => "",
+        if !self.clients.end_in_errors(self.sim) {
+            return "";
         }
+        "; an `Err` is no success, and a correct one needs `Request::is_failure` and `is_refusal`"
     }
 
     pub(super) fn lasting_faults(&self) -> Option<String> {

@@ -74,13 +74,8 @@ impl<'p> Watch<'p> {
                     Kind::AtEnd(_) => unreachable!("these have a phase of their own"),
                 };
             judge.hand_over(index);
-            self.checks.push(Watched {
-                index,
-                property,
-                watcher,
-                holds: false,
-                stopwatch: Stopwatch::default(),
-            });
+            let stopwatch = Stopwatch::default();
+            self.checks.push(Watched { index, property, watcher, holds: false, stopwatch });
 
             if property.phase() == Some(Phase::Drain) && !property.awaits_clients() {
                 sim.stop_clients();
@@ -122,15 +117,8 @@ impl<'p> Watch<'p> {
         let Watch { clock, clients, checks, .. } = self;
         let before = checks.len();
         checks.retain_mut(|check| {
-            let view = View {
-                sim,
-                clock,
-                clients,
-                property: check.property,
-                awaits_clients,
-                awaits_others,
-                reference,
-            };
+            let property = check.property;
+            let view = View { sim, clock, clients, property, awaits_clients, awaits_others, reference };
             let Some(verdict) = check.look(&view, judge, is_disturbed) else { return true };
             judge.decide(check.index, verdict, sim.now());
             false

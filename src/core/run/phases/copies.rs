@@ -63,7 +63,7 @@ fn blame_panic(sim: &Engine, judge: &mut Judge<'_>, checks: &[usize], panic: &Pa
 
 /// Repeats a run that cannot be copied, such as one of async nodes.
 fn repeat_to_end(experiment: &Experiment<'_>, trial: &Trial<'_>) -> Option<Engine> {
-    let Started { mut sim, healed, .. } = Started::new(experiment, trial, &mut Engine::detach_all).ok()?;
+    let Started { mut sim, healed, .. } = Started::unobserved(experiment, trial).ok()?;
     let mut judge = Judge::new(&[], healed);
     let mut is_over = |_: &Engine, _: &mut Judge<'_>| trial.is_interrupted();
 

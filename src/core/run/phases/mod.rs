@@ -12,7 +12,6 @@ use crate::faults::fault::FaultPlan;
 use crate::faults::nemesis::table;
 use crate::properties::inconclusive::Lack;
 use crate::properties::judge::Judge;
-use crate::properties::promise::Promise;
 use crate::properties::property::liveness::{Decision, Phase};
 use crate::run::experiment::{End, Experiment, Faults, Trial};
 use crate::run::liveness::{USUAL_WAIT, Watch};
@@ -76,7 +75,7 @@ impl<'r, 'j> Runner<'r, 'j> {
         }
 
         // No check has seen the state that a set-up has run into.
-        if self.sim.stepped && self.judge.events() == 0 {
+        if self.sim.stepped && self.judge.events == 0 {
             self.ask_at_end()?;
         }
 
@@ -202,7 +201,7 @@ impl<'r, 'j> Runner<'r, 'j> {
         let mut within = self.judge.early_verdict.shorten(within);
         self.sim.schedule_repairs();
         let healed = self.sim.now();
-        let for_promises = self.experiment.promises.iter().map(Promise::watch).max().unwrap_or_default();
+        let for_promises = self.experiment.promises.iter().map(|it| it.watch).max().unwrap_or_default();
 
         // Without all its nodes, a system never settles.
         if !self.sim.faults.left_out.is_empty() {
@@ -210,21 +209,18 @@ impl<'r, 'j> Runner<'r, 'j> {
         }
 
         self.ask()?;
-        while !self.judge.is_settled() || self.sim.now().since(healed) < for_promises {
+        while !self.judge.is_settled || self.sim.now().since(healed) < for_promises {
             if !self.step(healed + within)? {
                 self.ask_at_end()?;
                 break;
             }
         }
-        Ok(self.judge.is_settled() || !self.sim.world().is_whole())
+        Ok(self.judge.is_settled || !self.sim.world().is_whole())
     }
 
     fn liveness(&mut self, phases: &[Phase]) -> Result<(), Cut> {
         let checks = self.judge.undecided(phases);
-        match self.has_fixed_end() {
-            true => copies::watch(self, &checks),
-            false => self.watch(&checks),
-        }
+        if self.has_fixed_end() { copies::watch(self, &checks) } else { self.watch(&checks) }
     }
 
     /// Adds liveness checks to those that are watched, and runs on until all are stable together.
@@ -286,7 +282,7 @@ impl<'r, 'j> Runner<'r, 'j> {
         loop {
             let still_spins = spinner.is_some() && (programs.spinner)(self.sim.world()) == spinner;
             let for_spinner = if still_spins { SPIN_TIMEOUT } else { Duration::ZERO };
-            let for_stalls = if self.judge.is_settled() { Duration::ZERO } else { stalled };
+            let for_stalls = if self.judge.is_settled { Duration::ZERO } else { stalled };
             let end = start + for_stalls.max(for_spinner);
             if end == start || end > self.trial.limit {
                 return Ok(());
@@ -314,8 +310,7 @@ fn finite_clients(experiment: &Experiment<'_>) -> Set<String> {
 fn finished_clients(experiment: &Experiment<'_>, seed: u64) -> Vec<String> {
     let no_faults = FaultPlan::default();
     let trial = Trial { faults: Faults::Plan(&no_faults), ..Trial::of(seed) };
-    let Ok(Started { mut sim, healed, .. }) = Started::new(experiment, &trial, &mut Engine::detach_all)
-    else {
+    let Ok(Started { mut sim, healed, .. }) = Started::unobserved(experiment, &trial) else {
         return Vec::new();
     };
 

@@ -63,9 +63,8 @@ impl Script<'_> {
     fn earlier_match(&self, pattern: &Pattern) -> String {
         let log = self.log();
         let earlier = log.events[..log.first_of_step].iter().rfind(|event| event.matches(pattern));
-        earlier
-            .map(|event| format!("; it has occurred before this step, last at {}", event.time.brief()))
-            .unwrap_or_default()
+        let Some(event) = earlier else { return String::new() };
+        format!("; it has occurred before this step, last at {}", event.time.brief())
     }
 
     /// Ends a step whose events are those for which `is_cause` holds. The next step sees what their handlers have done.

@@ -98,10 +98,8 @@ impl Script<'_> {
         let running = Vec::from_iter(running.into_iter().map(|(_, name)| name));
         let kind = |name: &str| name.split(['(', ' ']).next().unwrap_or_default().to_string();
         let Some(name) = running.iter().find(|name| *name == timer || kind(name) == timer) else {
-            panic!(
-                "{node} has no timer `{timer}`; {},",
-                list("running timers", running.iter().map(String::as_str))
-            );
+            let known = list("running timers", running.iter().map(String::as_str));
+            panic!("{node} has no timer `{timer}`; {known},");
         };
 
         self.log_mut().timer_continues = false;

@@ -186,11 +186,8 @@ impl Observer for Log {
             What::Fired { node, timer } => self.add(time, node, Action::Fires(timer.to_shared())),
             What::Synced { node } => {
                 let synced = self.unsynced.extract_if(.., |(writer, _)| *writer == node);
-                self.events.extend(synced.map(|(_, record)| Event {
-                    time,
-                    node,
-                    action: Action::Syncs(record),
-                }));
+                let actions = synced.map(|(_, record)| Action::Syncs(record));
+                self.events.extend(actions.map(|action| Event { time, node, action }));
             }
             What::Responded { client, operation, outcome, value } => {
                 self.add(time, client, Action::Responds(operation, outcome, value.to_shared()));

@@ -99,10 +99,8 @@ impl Script<'_> {
                 Ok(result) => return result,
                 Err(error) => error,
             };
-            assert!(
-                self.now() > began,
-                "the attempt ends with {error:?} at once, so a retry changes nothing,"
-            );
+            let took_time = self.now() > began;
+            assert!(took_time, "the attempt ends with {error:?} at once, so a retry changes nothing,");
             assert!(self.now() < end, "{}, each attempt ends with {error:?},", self.within());
         }
     }
@@ -131,12 +129,8 @@ impl Script<'_> {
         }
         let (_, response) = self.answers().responses.get(&request)?;
         let typed = response.downcast_ref::<T>();
-        assert!(
-            typed.is_some(),
-            "the answer is a `{}`, not a `{}`,",
-            response.path_of_type(),
-            type_name::<T>()
-        );
+        let expected = type_name::<T>();
+        assert!(typed.is_some(), "the answer is a `{}`, not a `{expected}`,", response.path_of_type());
         typed.cloned()
     }
 

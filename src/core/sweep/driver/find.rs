@@ -31,11 +31,8 @@ impl Driver<'_> {
     /// Sweeps the jobs without observers. Each run ends at its first violation.
     pub fn find(&self, jobs: &[Job<'_>]) -> Vec<Outcome> {
         let run = |index: usize, trial: &Trial<'_>| {
-            let counted = Tally::of_trial(
-                jobs[index].experiment,
-                &Trial { stop: Stop::AtFirst, ..*trial },
-                &mut Engine::detach_all,
-            );
+            let trial = Trial { stop: Stop::AtFirst, ..*trial };
+            let counted = Tally::of_trial(jobs[index].experiment, &trial, &mut Engine::detach_all);
             Ok::<_, Infallible>(Counted::new(trial.seed, counted))
         };
 

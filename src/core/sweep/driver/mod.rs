@@ -3,7 +3,6 @@
 //! Seeds run in parallel and are reported in order, so no result depends on the number of threads.
 
 mod find;
-mod pace;
 mod time_limit;
 mod turns;
 

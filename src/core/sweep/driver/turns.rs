@@ -1,6 +1,6 @@
 //! The loop over seeds: takes turns in parallel, and reports them in order.
 
-use super::pace::Pace;
+use super::time_limit::Pace;
 use super::{Driver, Ending, Event, FailFast, Job, Phase, Report, RunTrial};
 use crate::base::sorted::Map;
 use crate::properties::property::When;
@@ -60,10 +60,8 @@ impl<'t> Turns<'t> {
 
     /// Returns the first seed of a job that is not reported.
     pub(super) fn next_seed(&self, index: usize) -> u64 {
-        self.jobs[index]
-            .seeds
-            .start
-            .saturating_add(self.next.saturating_sub(index as u64).div_ceil(self.count()))
+        let reported = self.next.saturating_sub(index as u64).div_ceil(self.count());
+        self.jobs[index].seeds.start.saturating_add(reported)
     }
 
     pub(super) fn fails_below(&self, index: usize, seed: u64) -> bool {

@@ -5,7 +5,7 @@
 
 use super::goal::Goal;
 use super::remark::Remark;
-use super::runs::{GoesOn, Seen, is_patient, timeless, violated_by};
+use super::runs::{Caller, GoesOn, Seen, is_patient, timeless, violated_by};
 use crate::base::caught::caught;
 use crate::base::names::Names;
 use crate::base::node::NodeId;
@@ -110,40 +110,32 @@ impl<'e> Exhaustive<'e> {
     }
 
     /// Runs the searches that are due after seeds with so many `events` in all.
-    pub(crate) fn search(
-        &mut self,
-        events: u64,
-        threads: usize,
-        goes_on: GoesOn<'_>,
-        say: &dyn Fn(Remark),
-    ) -> Option<(Case, Checked)> {
+    pub(crate) fn search(&mut self, events: u64, caller: Caller<'_>) -> Option<Seen> {
         let experiment = self.experiment;
         if let Some(states) = self.first.take() {
             // The first search also finds panics, so it never has less than the states that the user has set.
             let for_liveness =
                 Goal::Liveness.share(states as u64, experiment) as usize / STATES_PER_STATE_AT_REST;
-            let found = self.within(&mut { BUDGETS }, 0, states, threads, goes_on, say);
-            if let Some(found) = found.or_else(|| self.at_rest(for_liveness, goes_on, say)) {
+            let found = self.within(&mut { BUDGETS }, 0, states, caller);
+            if let Some(found) = found.or_else(|| self.at_rest(for_liveness, caller)) {
                 return Some(found);
             }
         }
 
-        let states = Goal::Safety
-            .share(events / EVENTS_PER_STATE, experiment)
-            .saturating_sub(self.spent)
-            .min(MAX_STATES);
+        let earned = Goal::Safety.share(events / EVENTS_PER_STATE, experiment);
+        let states = earned.saturating_sub(self.spent).min(MAX_STATES);
         if states / 2 < self.last {
             return None;
         }
         (self.last, self.spent) = (states, self.spent + states);
         let mut deeper = self.deeper;
-        let found = self.within(&mut deeper, MAX_TIMERS, states as usize, threads, goes_on, say);
+        let found = self.within(&mut deeper, MAX_TIMERS, states as usize, caller);
         self.deeper = deeper;
         found
     }
 
     /// Searches for a state in which nothing is pending, and in which a liveness check does not hold.
-    fn at_rest(&self, states: usize, goes_on: GoesOn<'_>, say: &dyn Fn(Remark)) -> Option<Seen> {
+    fn at_rest(&self, states: usize, Caller { goes_on, say, .. }: Caller<'_>) -> Option<Seen> {
         let experiment = self.experiment;
         let checks =
             Vec::from_iter(experiment.properties.iter().filter(|it| is_patient(it) && !it.is_progress()));
@@ -165,10 +157,8 @@ impl<'e> Exhaustive<'e> {
         budgets: &mut [Budget],
         max_timers: u32,
         states: usize,
-        threads: usize,
-        goes_on: GoesOn<'_>,
-        say: &dyn Fn(Remark),
-    ) -> Option<(Case, Checked)> {
+        Caller { threads, goes_on, say }: Caller<'_>,
+    ) -> Option<Seen> {
         let experiment = self.experiment;
         let sim = caught(|| (experiment.scenario)(0)).ok().filter(|_| !self.is_impossible)?;
         if let Some(why) = why_unsearchable(&sim) {
@@ -340,10 +330,8 @@ fn possible(
 ) -> Result<Seen, Untimed> {
     let allowed = experiment.faults.allowed(sim.world());
     if let Some(interval) = case.faults.iter().find(|interval| !allowed.permits(&interval.fault)) {
-        return Err(Untimed::RuledOut(format!(
-            "the fault `{}`",
-            Names::of(sim.world()).show(&interval.fault)
-        )));
+        let fault = Names::of(sim.world()).show(&interval.fault);
+        return Err(Untimed::RuledOut(format!("the fault `{fault}`")));
     }
 
     // Default delays are no claim about the user's network.

@@ -17,6 +17,6 @@ pub(crate) use profile::Habits;
 pub use profile::fit_nemesis;
 pub use remark::Remark;
 pub use rounds::Found;
-pub(crate) use runs::{Watchdog, is_unsafe, violated_by};
+pub(crate) use runs::{Caller, GoesOn, Sampler, Watchdog, is_unsafe, violated_by};
 pub(crate) use start::faults_after_script;
 pub(crate) use walks::{Phases, Walks};

@@ -7,8 +7,7 @@
 
 use super::goal::Goal;
 use super::profile::Habits;
-use super::remark::Remark;
-use super::runs::{GoesOn, Sampler, Seen, Timeless, Watchdog, is_patient, is_unsafe, violated_by};
+use super::runs::{Caller, GoesOn, Sampler, Seen, Timeless, Watchdog, is_patient, is_unsafe, violated_by};
 use super::start::{self, Start};
 use crate::base::caught::caught;
 use crate::base::node::NodeId;
@@ -24,7 +23,7 @@ use crate::network::{Address, Fate};
 use crate::properties::judge::Checked;
 use crate::run::case::{Case, FaultInterval};
 use crate::run::experiment::{Experiment, Stop, Trial};
-use crate::run::heard::Listener;
+use crate::run::heard::{Heard, Listener};
 use crate::simulation::Engine;
 use std::ops::{Range, RangeInclusive};
 use std::time::Duration;
@@ -94,13 +93,8 @@ impl<'e> Spread<'e> {
     }
 
     /// Runs these seeds with spread delays, while `goes_on` returns true. Returns the first run that violates a check.
-    pub fn search(
-        &self,
-        seeds: Range<u64>,
-        threads: usize,
-        goes_on: &(dyn Fn() -> bool + Sync),
-    ) -> Option<(Case, Checked)> {
-        self.until(Time::MAX).first_violation(seeds, threads, goes_on, &|why| eprintln!("netsplit: {why}"))
+    pub fn search(&self, seeds: Range<u64>, threads: usize, goes_on: GoesOn<'_>) -> Option<(Case, Checked)> {
+        self.until(Time::MAX).first_violation(seeds, Caller::printing(threads, goes_on))
     }
 
     /// Takes the runs that the `seeds` of a round earn. The seeds of the sweep stop at `end`.
@@ -109,25 +103,23 @@ impl<'e> Spread<'e> {
         seeds: Range<u64>,
         events_of_seed: u64,
         end: u64,
-        threads: usize,
-        goes_on: GoesOn<'_>,
-        say: &dyn Fn(Remark),
+        caller: Caller<'_>,
     ) -> Option<Seen> {
         let for_safety = self.part_of(seeds.clone(), events_of_seed, Goal::Safety);
-        if let Some(found) = self.until(Time::MAX).first_violation(for_safety, threads, goes_on, say) {
-            return Some(self.earliest(found, end, threads, goes_on));
+        if let Some(found) = self.until(Time::MAX).first_violation(for_safety, caller) {
+            return Some(self.earliest(found, end, caller));
         }
-        self.first_violation(self.part_of(seeds, events_of_seed, Goal::Liveness), threads, goes_on, say)
+        self.first_violation(self.part_of(seeds, events_of_seed, Goal::Liveness), caller)
     }
 
     /// Runs the seeds after that of a finding, up to `end`, and returns the finding that comes earliest in its run. Each late message
     /// changes all later ones, so a late violation keeps dozens of delays when it is shrunk.
-    fn earliest(&self, mut found: Seen, end: u64, threads: usize, goes_on: GoesOn<'_>) -> Seen {
+    fn earliest(&self, mut found: Seen, end: u64, caller: Caller<'_>) -> Seen {
         let end = end.min(found.0.seed.saturating_add(MOST_RUNS));
         while let Some(breach) = found.1.breach.as_ref().filter(|_| found.0.edits.len() > FEW_EDITS) {
             let limit = Time::from_nanoseconds(breach.at.as_nanoseconds() / 4 * 3);
             let seeds = (found.0.seed + 1).min(end)..end;
-            match self.until(limit).first_violation(seeds, threads, goes_on, &|_| {}) {
+            match self.until(limit).first_violation(seeds, Caller { say: &|_| {}, ..caller }) {
                 Some(earlier) => found = earlier,
                 None => break,
             }
@@ -191,11 +183,8 @@ impl<'e> Spread<'e> {
 
     /// Returns the most that a message is later than usual.
     fn longest(&self, timeout: u64) -> u64 {
-        (TIMEOUTS * timeout).min(if self.allowed.bounds_delays(self.habits.reads_clock) {
-            SLOWEST
-        } else {
-            u64::MAX
-        })
+        let bound = if self.allowed.bounds_delays(self.habits.reads_clock) { SLOWEST } else { u64::MAX };
+        (TIMEOUTS * timeout).min(bound)
     }
 
     /// Returns the timeout that the delays of a run outlast. The timers of clients are often pauses, so each run tries another one.
@@ -247,11 +236,9 @@ impl<'e> Spread<'e> {
             let sent = sim.last_number(from, to);
             for address in (sent + 1..=sent + messages).map(|number| Address { from, to, number }) {
                 if loses {
-                    edits.extend((stream.below(4) > 0).then_some(Edit {
-                        address,
-                        kind: None,
-                        change: Change::Drop,
-                    }));
+                    if stream.below(4) > 0 {
+                        edits.push(Edit { address, kind: None, change: Change::Drop });
+                    }
                 } else if stream.below(2) == 0
                     && let Fate::Arrives { after, .. } = sim.drawn_fate(address)
                 {
@@ -338,14 +325,11 @@ impl Sampler for Cut<'_> {
     }
 
     fn confirm(&self, (case, _): &Seen, goes_on: GoesOn<'_>) -> Option<Seen> {
-        let mut listener = None;
-        let (violated, sim) = self.violated(case, goes_on, &mut |sim| {
-            sim.detach_all();
-            listener = Some(sim.observe(Listener::default()));
-        })?;
+        let (violated, sim) =
+            self.violated(case, goes_on, &mut |sim| sim.observe_only(Listener::default()))?;
 
         // Only messages that were sent keep their edits, which then name their kinds.
-        let sent = sim.observer(listener?).heard(&sim).messages;
+        let sent = Heard::of(&sim).messages;
         let mut kinds: LargeMap<Address, String> = sent.into_iter().map(|it| (it.address, it.kind)).collect();
         let mut whole = case.clone();
         whole.edits.retain_mut(|edit| {
@@ -355,9 +339,9 @@ impl Sampler for Cut<'_> {
 
         // A history may need faults after the operation that its verdict blames.
         let mut short = whole.clone();
-        short
-            .faults
-            .retain(|interval| violated.breach.as_ref().is_none_or(|breach| interval.at <= breach.at));
+        if let Some(breach) = &violated.breach {
+            short.faults.retain(|interval| interval.at <= breach.at);
+        }
         [short, whole].into_iter().find_map(|case| {
             let violated = violated_by(self.spread.experiment, &case, &violated.name, goes_on)?;
             Some((case, violated))

@@ -1,6 +1,6 @@
 //! Profiles a scenario in a run without faults: its timeouts, its traffic, and whether a process reads its clock.
 
-use super::runs::{GoesOn, Seen, Watchdog, first_unsafe, is_flaky, is_unsafe};
+use super::runs::{GoesOn, Seen, Watchdog, is_flaky, is_unsafe};
 use super::start::Start;
 use crate::base::caught::caught;
 use crate::base::node::NodeId;
@@ -11,7 +11,7 @@ use crate::faults::nemesis::{LONGEST_TIMEOUT, Nemesis};
 use crate::observe::record::{Observer, Record, What};
 use crate::properties::judge::Checked;
 use crate::run::case::Case;
-use crate::run::experiment::{Experiment, Faults, Trial};
+use crate::run::experiment::{Experiment, Faults, Stop, Trial};
 use crate::run::faults::servers;
 use crate::run::variables::dry_run;
 use crate::simulation::Engine;
@@ -114,20 +114,19 @@ impl Habits {
         for node in sim.world().ids() {
             plan.add(sim.now(), Fault::DriftClock { node, parts_per_million: 1 });
         }
-        let (case, mut observed) = (Case::new(sim.seed(), &plan, &[]), None);
+        let case = Case::new(sim.seed(), &plan, &[]);
         let has_script = sim.stage.is_some();
         let start = if has_script { Start::of(experiment, sim.seed(), goes_on)?.time } else { Time::ZERO };
         let trial = Trial { limit: start + end, ..Trial::case(&case) };
         let run = Watchdog::new(goes_on).run(experiment, &trial, &mut |sim| {
-            sim.detach_all();
-            observed = Some(sim.observe(Habits { limit, nodes: nodes.clone(), ..Habits::default() }));
+            sim.observe_only(Habits { limit, nodes: nodes.clone(), ..Habits::default() });
         })?;
 
         Some(Habits {
             is_costly: sim.programs().are_costly,
             has_script,
             violated: run.checks.into_iter().find(|check| is_unsafe(experiment, check)),
-            ..run.sim.observer(observed?).clone()
+            ..run.sim.find_observer::<Habits>()?.clone()
         })
     }
 
@@ -158,7 +157,10 @@ pub(super) fn confirm_profile(
     goes_on: GoesOn<'_>,
 ) -> Option<Seen> {
     let case = Start::of(experiment, seed, goes_on)?.case(&experiment.faults.plan);
-    if let Some(confirmed) = first_unsafe(experiment, &case, goes_on) {
+    let trial = Trial { stop: Stop::AtFirst, ..Trial::case(&case) };
+    if let Some(run) = Watchdog::new(goes_on).run(experiment, &trial, &mut Engine::detach_all)
+        && let Some(confirmed) = run.checks.into_iter().find(|check| is_unsafe(experiment, check))
+    {
         return Some((case, confirmed));
     }
 
@@ -222,8 +224,7 @@ fn finds_server_traffic(
     let trial =
         Trial { faults: Faults::Plan(&no_faults), limit, interrupted: Some(&interrupted), ..Trial::of(0) };
     _ = experiment.run_with_ids(&trial, &mut |sim| {
-        sim.detach_all();
-        sim.observe(ServerTraffic { servers: servers.clone(), is_found: is_found.clone() });
+        sim.observe_only(ServerTraffic { servers: servers.clone(), is_found: is_found.clone() });
     });
     is_found.load(Relaxed)
 }

@@ -7,7 +7,7 @@
 use super::perturbation::Spread;
 use super::profile::{Habits, confirm_profile};
 use super::remark::Remark;
-use super::runs::{GoesOn, Sampler, Seen, Watchdog, is_flaky, is_unsafe};
+use super::runs::{Caller, GoesOn, Sampler, Seen, Watchdog, is_flaky, is_unsafe};
 use super::stalls::Stalls;
 use super::tolerated::Tolerated;
 use super::walks::Walks;
@@ -168,12 +168,9 @@ impl<'e> Rounds<'e> {
     /// Searches for as long as the seeds of this round take, or until `goes_on` returns false, and moves on to the next round.
     /// Returns a run that violates a check and that could have been one of the sweep. If the scenario is not deterministic,
     /// the violation may not repeat.
-    pub(crate) fn search(
-        &mut self,
-        goes_on: &(dyn Fn() -> bool + Sync),
-        say: &dyn Fn(Remark),
-    ) -> Option<Found> {
-        let (seeds, threads) = (self.seeds()?, self.threads);
+    pub(crate) fn search(&mut self, goes_on: GoesOn<'_>, say: &dyn Fn(Remark)) -> Option<Found> {
+        let seeds = self.seeds()?;
+        let caller = Caller { threads: self.threads, goes_on, say };
         self.left.start = seeds.end;
         let so_far = seeds.end - self.first_seed;
         self.size = match self.events {
@@ -183,27 +180,26 @@ impl<'e> Rounds<'e> {
         let found = |way| move |(case, violated)| Found { case, violated, way };
         if let Some(tolerated) = &self.tolerated {
             self.has_tolerated = true;
-            if let Some(run) = tolerated.first_violation(seeds.clone(), threads, goes_on, say) {
+            if let Some(run) = tolerated.first_violation(seeds.clone(), caller) {
                 return Some(found(Way::Tolerated)(run));
             }
         }
         #[cfg(feature = "explorer")]
         if let Some(exhaustive) = &mut self.exhaustive
-            && let Some(run) = exhaustive.search(self.events.saturating_mul(so_far), threads, goes_on, say)
+            && let Some(run) = exhaustive.search(self.events.saturating_mul(so_far), caller)
         {
             return Some(found(Way::Search)(run));
         }
         for walks in &mut self.walks {
-            if let Some(run) = walks.spend(so_far, self.events, threads, goes_on, say) {
+            if let Some(run) = walks.spend(so_far, self.events, caller) {
                 return Some(found(Way::Walk)(run));
             }
         }
-        if let Some(run) = self.stalls.as_ref().and_then(|it| it.search(seeds.clone(), threads, goes_on, say))
-        {
+        if let Some(run) = self.stalls.as_ref().and_then(|it| it.search(seeds.clone(), caller)) {
             return Some(found(Way::Stalls)(run));
         }
         if let Some(spread) = &self.spread
-            && let Some(run) = spread.spend(seeds, self.events, self.left.end, threads, goes_on, say)
+            && let Some(run) = spread.spend(seeds, self.events, self.left.end, caller)
         {
             return Some(found(Way::Spread)(run));
         }
@@ -213,15 +209,13 @@ impl<'e> Rounds<'e> {
     /// Returns the other violations in the run of a finding of stalls. A race often makes a program both complain and exit, and no
     /// seed shows either.
     pub(crate) fn beside(&self, found: &Found, goes_on: GoesOn<'_>) -> Vec<Found> {
+        if self.stalls.is_none() {
+            return Vec::new();
+        }
         let trial = Trial { stop: Stop::At(&found.violated.name), ..Trial::case(&found.case) };
-        let run = self
-            .stalls
-            .as_ref()
-            .and_then(|_| Watchdog::new(goes_on).run(self.experiment, &trial, &mut Engine::detach_all));
-        let others = run
-            .into_iter()
-            .flat_map(|run| run.checks)
-            .filter(|it| it.name != found.violated.name && is_unsafe(self.experiment, it));
+        let run = Watchdog::new(goes_on).run(self.experiment, &trial, &mut Engine::detach_all);
+        let checks = run.into_iter().flat_map(|run| run.checks);
+        let others = checks.filter(|it| it.name != found.violated.name && is_unsafe(self.experiment, it));
         others.map(|violated| Found { case: found.case.clone(), violated, way: found.way }).collect()
     }
 

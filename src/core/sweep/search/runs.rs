@@ -14,7 +14,7 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 
 /// Returns whether the search goes on. Once it is false, it stays so.
-pub(super) type GoesOn<'g> = &'g (dyn Fn() -> bool + Sync);
+pub(crate) type GoesOn<'g> = &'g (dyn Fn() -> bool + Sync);
 
 /// A run, and the check that it violates.
 pub(super) type Seen = (Case, Checked);
@@ -23,6 +23,20 @@ pub(super) type Seen = (Case, Checked);
 const EVENTS_PER_POLL: u64 = 256;
 /// A violation counts as deterministic if it repeats so many times.
 const REPEATS: usize = 10;
+
+/// The caller of a search strategy.
+#[derive(Clone, Copy)]
+pub(crate) struct Caller<'c> {
+    pub(crate) threads: usize,
+    pub(crate) goes_on: GoesOn<'c>,
+    pub(crate) say: &'c dyn Fn(Remark),
+}
+
+impl<'c> Caller<'c> {
+    pub(crate) fn printing(threads: usize, goes_on: GoesOn<'c>) -> Self {
+        Caller { threads, goes_on, say: &|why| eprintln!("netsplit: {why}") }
+    }
+}
 
 /// Counts the events of one run, and ends it when the search ends.
 pub(crate) struct Watchdog<'g> {
@@ -76,7 +90,7 @@ impl<'g> Watchdog<'g> {
 }
 
 /// A strategy that samples runs, and cuts them short to save time.
-pub(super) trait Sampler: Sync {
+pub(crate) trait Sampler: Sync {
     /// Takes the run of a seed. Returns its violation.
     fn sample(&self, seed: u64, goes_on: GoesOn<'_>) -> Option<Seen>;
 
@@ -87,23 +101,16 @@ pub(super) trait Sampler: Sync {
     ///
     /// A deterministic violation may be due to the cut: a later write can make a history sequentially consistent, and a checker
     /// can give up on open operations. So it needs a complete run. One that does not repeat is returned as it was seen.
-    fn first_violation(
-        &self,
-        mut seeds: Range<u64>,
-        threads: usize,
-        goes_on: GoesOn<'_>,
-        say: &dyn Fn(Remark),
-    ) -> Option<Seen> {
+    fn first_violation(&self, mut seeds: Range<u64>, caller: Caller<'_>) -> Option<Seen> {
+        let Caller { threads, goes_on, say } = caller;
         let violations = Mutex::new(Map::new());
         let lock = || violations.lock().expect("nothing panics while it is locked");
         loop {
             let fails = |task| {
                 let seed = seeds.start + task;
-                if let Some(seen) = self.sample(seed, goes_on) {
-                    lock().entry(seed).or_insert(seen);
-                    return true;
-                }
-                false
+                let Some(seen) = self.sample(seed, goes_on) else { return false };
+                lock().entry(seed).or_insert(seen);
+                true
             };
             first_failing(seeds.end - seeds.start, threads, goes_on, &fails);
             let (seed, seen) = lock().pop_first()?;
@@ -143,13 +150,6 @@ pub(crate) fn is_unsafe(experiment: &Experiment<'_>, check: &Checked) -> bool {
         && (check.name == NO_PANIC
             || check.must_hold(When::Always) && properties.any(|it| check.is_about(&it.name))
             || experiment.promises.iter().any(|it| it.holds_before() && it.name() == check.name))
-}
-
-/// Runs a case up to its first violation of a check that must hold at every moment.
-pub(super) fn first_unsafe(experiment: &Experiment<'_>, case: &Case, goes_on: GoesOn<'_>) -> Option<Checked> {
-    let trial = Trial { stop: Stop::AtFirst, ..Trial::case(case) };
-    let run = Watchdog::new(goes_on).run(experiment, &trial, &mut Engine::detach_all)?;
-    run.checks.into_iter().find(|check| is_unsafe(experiment, check))
 }
 
 /// Returns the verdict on the check called `name`, if a run of this case violates it.

@@ -1,7 +1,6 @@
 //! Runs of real programs with stalled threads, for sweeps without a nemesis. The seeds themselves stay undisturbed, with their figures.
 
-use super::remark::Remark;
-use super::runs::{GoesOn, Sampler, Seen, Watchdog, violated_by};
+use super::runs::{Caller, GoesOn, Sampler, Seen, Watchdog, violated_by};
 use crate::base::caught::caught;
 use crate::base::node::NodeId;
 use crate::base::random::Random;
@@ -31,26 +30,17 @@ impl<'e> Stalls<'e> {
         }
         let sim = caught(|| (experiment.scenario)(seed)).ok()?;
         let may_stall = sim.world().ids().any(|node| (sim.programs().may_stall)(sim.world(), node));
-        may_stall.then(|| Stalls {
-            experiment,
-            has_effect: AtomicBool::new(false),
-            events: AtomicU64::new(0),
-        })
+        may_stall.then(|| Stalls { experiment, has_effect: false.into(), events: 0.into() })
     }
 
     /// Searches for the seeds of a round.
-    pub(super) fn search(
-        &self,
-        seeds: Range<u64>,
-        threads: usize,
-        goes_on: GoesOn<'_>,
-        say: &dyn Fn(Remark),
-    ) -> Option<Seen> {
+    pub(super) fn search(&self, seeds: Range<u64>, caller: Caller<'_>) -> Option<Seen> {
         let split = seeds.start + (seeds.end - seeds.start).div_ceil(SEEDS_PER_RUN);
-        let is_worthwhile = || self.has_effect.load(Relaxed) && self.events.load(Relaxed) < EVENTS;
-        self.first_violation(seeds.start..split, threads, goes_on, say).or_else(|| {
-            is_worthwhile().then(|| self.first_violation(split..seeds.end, threads, goes_on, say))?
-        })
+        if let Some(found) = self.first_violation(seeds.start..split, caller) {
+            return Some(found);
+        }
+        let is_worthwhile = self.has_effect.load(Relaxed) && self.events.load(Relaxed) < EVENTS;
+        if is_worthwhile { self.first_violation(split..seeds.end, caller) } else { None }
     }
 }
 

@@ -40,7 +40,7 @@ pub(crate) fn faults_after_script(experiment: &Experiment<'_>, seed: u64) -> Opt
 /// Returns the simulation of a seed, without observers and without the faults of the experiment.
 pub(super) fn set_up(experiment: &Experiment<'_>, seed: u64) -> Option<Engine> {
     let case = Case { seed, ..Case::default() };
-    let started = Started::new(experiment, &Trial::case(&case), &mut Engine::detach_all).ok()?;
+    let started = Started::unobserved(experiment, &Trial::case(&case)).ok()?;
     Some(started.sim)
 }
 

@@ -58,9 +58,8 @@ impl Requests {
     }
 
     fn iter(&self) -> impl Iterator<Item = (&str, &str, &Answers)> {
-        self.0
-            .iter()
-            .flat_map(|(role, kinds)| kinds.iter().map(|(kind, answers)| (&**role, &**kind, answers)))
+        let roles = self.0.iter();
+        roles.flat_map(|(role, kinds)| kinds.iter().map(|(kind, answers)| (&**role, &**kind, answers)))
     }
 
     fn answers(&mut self, role: &str, kind: &str) -> &mut Answers {

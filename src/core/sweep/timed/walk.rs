@@ -76,7 +76,7 @@ impl Walk {
         let mut walk = Walk::new(sim)?;
         for (at, fingerprint) in trail.started.iter().enumerate() {
             let node = NodeId::new(at);
-            walk.start(node).map_err(|_| Obstacle::Choices)?;
+            walk.apply(node, 0, Event::Start(node)).map_err(|_| Obstacle::Choices)?;
             walk.expect(node, *fingerprint)?;
         }
         for step in &trail.steps {
@@ -93,20 +93,13 @@ impl Walk {
         if after == self.sim.node_fingerprint(node) { Ok(()) } else { Err(Obstacle::Choices) }
     }
 
-    /// Starts a node. The error is the panic of its handler.
-    fn start(&mut self, node: NodeId) -> Result<(), String> {
-        self.apply(node, 0, Event::Start(node))
-    }
-
     /// Notes what is still due at the end.
     fn end(&mut self) {
-        let due =
-            |local: &Local| local.timers.iter().map(|alarm| alarm.due).chain(local.sync).collect::<Vec<_>>();
-        let pending = self.nodes.iter().enumerate();
-        let pending = pending.flat_map(|(at, local)| {
-            due(local).into_iter().map(move |(from, wait)| (from, NodeId::new(at), wait))
-        });
-        self.times.pending = pending.collect();
+        for (index, local) in self.nodes.iter().enumerate() {
+            for (from, wait) in local.timers.iter().map(|alarm| alarm.due).chain(local.sync) {
+                self.times.pending.push((from, NodeId::new(index), wait));
+            }
+        }
     }
 
     /// Takes a step and returns the node whose handler ran. With `handles` unset, no handler runs.
@@ -138,9 +131,7 @@ impl Walk {
                 return Ok(self.fire(*node, slot, handles));
             }
             PathEvent::Sync(node) => {
-                let Some((begun, wait)) = self.nodes[node.index()].sync.take() else {
-                    return Err(Obstacle::Choices);
-                };
+                let (begun, wait) = self.nodes[node.index()].sync.take().ok_or(Obstacle::Choices)?;
                 let now = self.times.add(Some(*node));
                 self.times.exact.push((begun, now, wait));
                 return Ok(self.handle(*node, now, Event::Synced(*node), handles));
@@ -201,12 +192,7 @@ impl Walk {
 
     fn slot_of(&self, node: NodeId, timer: u128) -> Option<usize> {
         let mut slots = self.nodes[node.index()].timers.iter().map(|alarm| alarm.slot);
-        slots.find(|slot| self.timer(node, *slot) == Some(timer))
-    }
-
-    /// Returns the fingerprint of a timer that is set.
-    fn timer(&self, node: NodeId, slot: usize) -> Option<u128> {
-        Some(self.sim.world().timer(node, slot)?.fingerprint())
+        slots.find(|slot| self.sim.world().timer(node, *slot).is_some_and(|it| it.fingerprint() == timer))
     }
 
     /// Returns the fingerprint of a message with its sender and receiver.

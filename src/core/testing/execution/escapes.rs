@@ -31,9 +31,8 @@ impl Sweep<'_> {
         let seeds = |count: u64| self.seeds.start..self.seeds.start + count.min(passed / SEEDS_PER_REPEAT);
         let with_memory = if sim.world().servers_may_keep_memory() { SEEDS_WITH_MEMORY } else { 0 };
         let escape = seeds(SEEDS).find_map(|seed| self.nondeterminism(seed));
-        if let Some(escape) =
-            escape.or_else(|| seeds(with_memory).find_map(|seed| self.surviving_memory(seed)))
-        {
+        let escape = escape.or_else(|| seeds(with_memory).find_map(|seed| self.surviving_memory(seed)));
+        if let Some(escape) = escape {
             let advice = "if this is intended, call `.allow_escapes()`";
             terminal::fail(&Document::from(format!("netsplit: {escape}\n  {advice}")));
         }

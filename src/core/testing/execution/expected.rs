@@ -84,17 +84,14 @@ impl Sweep<'_> {
         }
 
         let Some(finding) = finding else {
-            panic!(
-                "netsplit: expected a violation of `{check}`, but no seed of {:?} has one{instead}",
-                self.seeds
-            );
+            let seeds = &self.seeds;
+            panic!("netsplit: expected a violation of `{check}`, but no seed of {seeds:?} has one{instead}");
         };
         if finding.check() != check {
             self.fail(finding, place, None);
         }
-        terminal::say(
-            &headline(&finding.failure()).after(&format!("netsplit: as expected {}: ", finding.origin())),
-        );
+        let start = format!("netsplit: as expected {}: ", finding.origin());
+        terminal::say(&headline(&finding.failure()).after(&start));
         finding.case.seed
     }
 }

@@ -4,7 +4,6 @@ use super::place::Place;
 use crate::replay::finding::Finding;
 use crate::run::case::Case;
 use crate::run::experiment::{Run, Stop, Trial};
-use crate::simulation::Observed;
 use crate::sweep::tally::Tally;
 use crate::testing::{Sweep, harness};
 use crate::viewer::{self, Page, Recording};
@@ -14,33 +13,22 @@ use std::path::PathBuf;
 impl Sweep<'_> {
     /// Writes the page of a failure and returns its path. Returns `None` if it cannot be written. `test` is that of the shrunk run.
     pub(super) fn write_page(&self, finding: &Finding, test: String, place: &Place) -> Option<PathBuf> {
-        let shrunk = finding
-            .shrunk
-            .as_ref()
-            .and_then(|_| Some(viewer::Run { test, ..self.record("Shrunk", &finding.up_to_violation())? }));
+        let shrunk = finding.shrunk.as_ref().and_then(|_| self.record("Shrunk", &finding.up_to_violation()));
+        let shrunk = shrunk.map(|run| viewer::Run { test, ..run });
         let whole = self.record("The whole run", &Trial { stop: Stop::AtFirst, ..finding.original() });
         write(finding, shrunk.into_iter().chain(whole).collect(), place, "")
     }
 
     fn record(&self, name: &str, trial: &Trial<'_>) -> Option<viewer::Run> {
-        let mut recording = None;
-        let run = Tally::of_trial(&self.experiment, trial, &mut |sim| {
-            sim.detach_all();
-            recording = Some(sim.observe(Recording::default()));
-        });
+        let run = Tally::of_trial(&self.experiment, trial, &mut |sim| sim.observe_only(Recording::default()));
         let (run, tally) = run.ok()?;
-        Some(recorded(name, trial, &run, &tally, recording?))
+        Some(recorded(name, trial, &run, &tally))
     }
 }
 
-pub(super) fn recorded(
-    name: &str,
-    trial: &Trial<'_>,
-    run: &Run,
-    tally: &Tally,
-    recording: Observed<Recording>,
-) -> viewer::Run {
-    let mut recording = run.sim.observer(recording).clone();
+/// Converts a run that a [`Recording`] has observed.
+pub(super) fn recorded(name: &str, trial: &Trial<'_>, run: &Run, tally: &Tally) -> viewer::Run {
+    let mut recording = run.sim.find_observer::<Recording>().expect("the run is recorded").clone();
     recording.annotations.checks.clone_from(&run.checks);
     recording.annotations.inconclusive = tally.reasons();
     viewer::Run {

@@ -116,10 +116,8 @@ impl Replay {
     fn line(&self, file: Option<String>, trace: Option<Variable>) -> String {
         let Generated { plan, has_workload } = with_generated(|generated| generated.clone());
         if has_workload && is_test() {
-            return format!(
-                "{} # if proptest has saved the workload in its regression file",
-                harness::command(&[])
-            );
+            let command = harness::command(&[]);
+            return format!("{command} # if proptest has saved the workload in its regression file");
         }
 
         let mut variables = match (self, &plan) {

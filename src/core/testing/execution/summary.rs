@@ -94,23 +94,19 @@ impl Sweep<'_> {
 
     /// Returns what a check lacks, what the first seed has instead, and the way to allow that.
     fn missing(&self, check: &str, Unjudged { lack, why, lowest, .. }: &Unjudged, allow: &str) -> String {
-        let mut invoked = None;
-        let first = self.run_seed(*lowest, &mut |sim| {
-            sim.detach_all();
-            invoked = Some(sim.observe(Invoked::default()));
-        });
+        let first = self.run_seed(*lowest, &mut |sim| sim.observe_only(Invoked::default()));
         let promises = self.experiment.promises.iter().filter(|promise| promise.name() == check);
         let needs = Vec::from_iter(promises.map(|promise| &*promise.needs)).join(", or no ");
 
-        match (lack, first.ok().zip(invoked)) {
-            (Lack::Nodes, Some((run, _))) => format!(
+        match (lack, first) {
+            (Lack::Nodes, Ok(run)) => format!(
                 ": {why}. The nodes run {}. If this is intended, call allow_absent_types() on the `Property`",
                 quoted(run.sim.world().types()),
             ),
-            (Lack::Operations, Some((run, invoked))) if !needs.is_empty() => format!(
+            (Lack::Operations, Ok(run)) if !needs.is_empty() => format!(
                 ": the history has no {needs}. Under seed {lowest}, {}. If this is intended, call \
                  allow_empty_history() on the `Promise`, or {allow}",
-                run.sim.observer(invoked).describe(run.sim.world()),
+                run.sim.find_observer::<Invoked>().expect("it is attached").describe(run.sim.world()),
             ),
             (Lack::Repair, _) => {
                 format!(", which is always inconclusive: {why}; repair all faults before the end, or {allow}")

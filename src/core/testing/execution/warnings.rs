@@ -8,7 +8,7 @@ use crate::faults::nemesis::table::{self, SEEDS_FOR_ALL_KINDS};
 use crate::properties::property::liveness::Phase;
 use crate::run::faults::servers;
 use crate::simulation::Engine;
-use crate::sweep::tally::{Allowed, Extent, Gap, Tally, Verdict};
+use crate::sweep::tally::{Allowed, CheckTally, Extent, Gap, Tally, Verdict};
 use crate::testing::Sweep;
 
 /// A check gets a warning if less than one of so many seeds exercises it.
@@ -47,10 +47,9 @@ impl Sweep<'_> {
             let why = &check.unjudged.as_ref()?.why;
             let is_rare = check.verdict() == Verdict::Holds && check.exercised * FEW_SEEDS < tally.seeds;
             (is_rare && !self.experiment.is_optional(&check.name)).then(|| {
-                format!(
-                    "`{}` has a verdict under only {} of {} seeds; otherwise, {why}",
-                    check.name, check.exercised, tally.seeds
-                )
+                let CheckTally { name, exercised, .. } = check;
+                let seeds = tally.seeds;
+                format!("`{name}` has a verdict under only {exercised} of {seeds} seeds; otherwise, {why}")
             })
         })
     }
@@ -68,13 +67,11 @@ impl Sweep<'_> {
         let missed = Vec::from_iter(kinds.chain(tally.unmatched_targets()));
 
         let is_allowed = self.policy.allowed.contains(&Allowed::InertFaults);
-        (tally.seeds < SEEDS_FOR_ALL_KINDS && !missed.is_empty() && !is_allowed).then(|| {
-            format!(
-                "seeds {:?} do not test {}; it takes {SEEDS_FOR_ALL_KINDS} seeds to use all faults",
-                self.seeds,
-                missed.join(", ")
-            )
-        })
+        if tally.seeds >= SEEDS_FOR_ALL_KINDS || missed.is_empty() || is_allowed {
+            return None;
+        }
+        let advice = format!("it takes {SEEDS_FOR_ALL_KINDS} seeds to use all faults");
+        Some(format!("seeds {:?} do not test {}; {advice}", self.seeds, missed.join(", ")))
     }
 
     /// Names the requests without any answer, in a sweep that is too short to fail for them.
@@ -82,11 +79,8 @@ impl Sweep<'_> {
         if !self.may_lose_requests(tally) || self.policy.allowed.contains(&Allowed::Unanswered) {
             return Vec::new();
         }
-        let gaps = tally.requests.unanswered(tally.seeds).map(|(role, kind, why)| Gap::Unanswered {
-            role,
-            kind,
-            why,
-        });
+        let unanswered = tally.requests.unanswered(tally.seeds);
+        let gaps = unanswered.map(|(role, kind, why)| Gap::Unanswered { role, kind, why });
         gaps.map(|gap| format!("{gap} of {:?}", self.seeds)).collect()
     }
 
@@ -108,12 +102,8 @@ impl Sweep<'_> {
     /// Says why no fault lasts, if a check would have to tolerate that.
     fn no_lasting_faults(&self, sim: &Engine, tally: &Tally) -> Option<String> {
         self.experiment.faults.nemesis.as_ref()?;
-        let check = &self
-            .experiment
-            .properties
-            .iter()
-            .find(|it| it.phase() == Some(Phase::Faults) && !it.is_optional)?
-            .name;
+        let properties = &self.experiment.properties;
+        let check = &properties.iter().find(|it| it.phase() == Some(Phase::Faults) && !it.is_optional)?.name;
 
         let servers = servers(sim.world());
         let roles: Set<&str> = servers.iter().map(|node| sim.world().role_of(*node)).collect();

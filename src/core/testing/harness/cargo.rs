@@ -115,10 +115,8 @@ fn fingerprints(program: &Path, profile: &Path) -> Option<(String, PathBuf)> {
 }
 
 fn file_names(directory: &Path) -> impl Iterator<Item = String> + use<> {
-    fs::read_dir(directory)
-        .into_iter()
-        .flatten()
-        .filter_map(|entry| entry.ok()?.file_name().into_string().ok())
+    let entries = fs::read_dir(directory).into_iter().flatten();
+    entries.filter_map(|entry| entry.ok()?.file_name().into_string().ok())
 }
 
 /// Reads a field such as `"features":"[\"a\", \"b\"]"`.

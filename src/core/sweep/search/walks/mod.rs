@@ -8,8 +8,7 @@ mod walk;
 
 use super::goal::has_safety;
 use super::profile::Habits;
-use super::remark::Remark;
-use super::runs::{GoesOn, Sampler, Seen, Timeless, Watchdog, violated_by};
+use super::runs::{Caller, GoesOn, Sampler, Seen, Timeless, Watchdog, violated_by};
 use crate::base::random::Random;
 use crate::base::sorted::LargeMap;
 use crate::base::time::nanoseconds_of;
@@ -137,24 +136,17 @@ impl<'e> Walks<'e> {
     }
 
     /// Takes further walks, until all of them have had the effort that so many seeds earn.
-    pub(super) fn spend(
-        &mut self,
-        seeds: u64,
-        events_of_seed: u64,
-        threads: usize,
-        goes_on: GoesOn<'_>,
-        say: &dyn Fn(Remark),
-    ) -> Option<Seen> {
+    pub(super) fn spend(&mut self, seeds: u64, events_of_seed: u64, caller: Caller<'_>) -> Option<Seen> {
         let (percent, min_walks) = self.family.effort();
         let events = seeds.saturating_mul((events_of_seed + EVENTS_OF_SET_UP) * percent / 100);
-        while (self.spent < events || self.taken.end - self.taken.start < min_walks) && goes_on() {
+        while (self.spent < events || self.taken.end - self.taken.start < min_walks) && (caller.goes_on)() {
             // Walks differ in length, so a batch is never larger than the sample that predicts its events.
             let count = self.taken.end - self.taken.start;
             let each = (self.spent / count.max(1)).max(1);
             let size = (events.saturating_sub(self.spent) / each).clamp(1, count + min_walks.div_ceil(4));
             let next = self.taken.end..self.taken.end + size;
             self.taken.end = next.end;
-            if let Some(run) = self.first_violation(next, threads, goes_on, say) {
+            if let Some(run) = self.first_violation(next, caller) {
                 return Some(run);
             }
 
@@ -185,11 +177,6 @@ impl<'e> Walks<'e> {
     fn long_style(&self, seed: u64) -> Style {
         let horizon = self.experiment.faults.searched().map(|it| it.horizon_in(seed)).unwrap_or_default();
         Style::long(self.timeouts[self.timeouts.len() - 1], self.end.max(nanoseconds_of(horizon)))
-    }
-
-    /// Takes the walks with these numbers, and returns the first violation.
-    pub(crate) fn search(&self, walks: Range<u64>, threads: usize, goes_on: GoesOn<'_>) -> Option<Seen> {
-        self.first_violation(walks, threads, goes_on, &|why| eprintln!("netsplit: {why}"))
     }
 }
 

@@ -38,10 +38,8 @@ impl Observer for Steps {
         let is_inner =
             |Address { from, to, .. }| from != to && self.is_inner[from.index()] && self.is_inner[to.index()];
         let begin = |node, sender, kind, is_synced: bool| {
-            Some((
-                Step { node, count: 0, sender, sent: 0, begins_sync: false },
-                (kind, is_synced, !is_synced && self.syncing.contains_key(&node), 0),
-            ))
+            let step = Step { node, count: 0, sender, sent: 0, begins_sync: false };
+            Some((step, (kind, is_synced, !is_synced && self.syncing.contains_key(&node), 0)))
         };
 
         match (record.what, &mut self.latest) {

@@ -116,15 +116,8 @@ impl Walks<'_> {
         let impact = reactive.may_use(&self.inert).then(|| sim.observe(Impact::default()));
         let pulse = Pulse::of_run(&sim, &Trial::case(&case), end_of_faults);
         let judge = judge.healed_at(healed);
-        let mut walk = Walk {
-            walks: self,
-            watchdog,
-            sim,
-            judge,
-            steps,
-            plan: FaultPlan::default(),
-            exercised: Vec::new(),
-        };
+        let plan = FaultPlan::default();
+        let mut walk = Walk { walks: self, watchdog, sim, judge, steps, plan, exercised: Vec::new() };
         let walked = caught(|| walk.disturb(&mut reactive, pulse.as_deref()));
         drop(pulse);
 

@@ -43,14 +43,10 @@ pub(in crate::testing::execution) fn record(
     // The events of its seed may be from before a change of the code.
     _ = fs::remove_file(path(&Replay::Seed(trial.seed), place));
 
-    let mut trace = None;
-    let run = experiment.run(trial, &mut |sim| {
-        sim.detach_all();
-        trace = Some(sim.observe(Trace::new(Detail::Statuses)));
-    });
-    if let (Ok(run), Some(trace)) = (run, trace) {
-        Comparison { reported: None, ..Comparison::of(run.sim.observer(trace), replay, place) }
-            .keep_if_first();
+    if let Ok(run) = experiment.run(trial, &mut |sim| sim.observe_only(Trace::new(Detail::Statuses)))
+        && let Some(trace) = run.sim.find_observer()
+    {
+        Comparison { reported: None, ..Comparison::of(trace, replay, place) }.keep_if_first();
     }
 }
 

@@ -63,10 +63,8 @@ impl Sweep<'_> {
         let trial = match replay {
             Replay::Seed(seed) => Trial::of(*seed),
             Replay::Case(reported) if !reported.is_of(place.number) => {
-                return warn(&format!(
-                    "this sweep does not run: {CASE} is of sweep {} of its test",
-                    reported.sweep
-                ));
+                let sweep = reported.sweep;
+                return warn(&format!("this sweep does not run: {CASE} is of sweep {sweep} of its test"));
             }
             Replay::Case(reported) => {
                 check = reported.check.as_deref().map(|check| self.full_name(check));
@@ -121,15 +119,10 @@ impl Sweep<'_> {
     }
 
     fn finding(&self, trial: &Trial<'_>, run: &Run, violated: Checked) -> Finding {
-        match trial.as_case() {
-            Some(case) => Finding::new(&self.experiment, None, case.clone(), violated),
-            None => Finding::new(
-                &self.experiment,
-                Some(Way::Seed),
-                Case::new(trial.seed, &run.plan, &[]),
-                violated,
-            ),
+        if let Some(case) = trial.as_case() {
+            return Finding::new(&self.experiment, None, case.clone(), violated);
         }
+        Finding::new(&self.experiment, Some(Way::Seed), Case::new(trial.seed, &run.plan, &[]), violated)
     }
 
     fn report_replay(
@@ -166,7 +159,7 @@ impl Sweep<'_> {
         let notes = [
             ("differs", comparison.difference().or_else(|| stale(run))),
             ("viewer", {
-                let recorded = page::recorded("Replay", trial, run, tally, replayed.recording);
+                let recorded = page::recorded("Replay", trial, run, tally);
                 page::write(&finding, vec![recorded], place, "-replay").map(|path| path.display().to_string())
             }),
             ("states", trace.forgets_states().then(|| "too large to follow to the end".to_string())),

@@ -42,10 +42,8 @@ impl Printer {
 
         let text = env::var(BREAK).unwrap_or_default();
         let stop = text.trim_start_matches('#').parse::<u64>().ok().filter(|number| *number > 0);
-        assert!(
-            stop.is_some() || text.is_empty(),
-            "{BREAK}={text}: expected the number of an event, counted from 1"
-        );
+        let is_valid = stop.is_some() || text.is_empty();
+        assert!(is_valid, "{BREAK}={text}: expected the number of an event, counted from 1");
         if let Some(stop) = stop.filter(|_| !selection.has_interval) {
             selection.numbers = stop.saturating_sub(SHORT / 2)..=u64::MAX;
         }
@@ -89,11 +87,8 @@ impl Printer {
             let sentence = self.trace.sentence(row, LONGEST);
             eprintln!("{:>7} {:>11.6}s  {sentence}", format!("#{number}"), time.as_seconds());
             if self.is_full() {
-                eprintln!(
-                    "{:MARGIN$}(later events are not printed; {TRACE}={}.. prints them)",
-                    "",
-                    number + 1
-                );
+                let next = number + 1;
+                eprintln!("{:MARGIN$}(later events are not printed; {TRACE}={next}.. prints them)", "");
             }
         }
         if is_stop {
