@@ -67,6 +67,7 @@
 //! | `files` | recorded histories of other systems, [checked by name](checker::files::CheckedFile) (includes `checker`) |
 //! | `plot` | [`plot`]: figures as SVG, PNG and PDF |
 //! | `data` | serde's traits for faults, plans and links |
+//! | `graph` | [`Topology::from_graph`](network::topology::Topology::from_graph): topologies from a graph of cables |
 //! | `proptest` | [`check::strategies`]: fault plans and workloads as proptest strategies |
 //! | `tracing` | events of `tracing` and `log` in reports and the trace viewer |
 //!

@@ -1,6 +1,10 @@
-//! Regions and the delays between them, from a matrix of round-trip times.
+//! Regions and the delays between them, from a matrix of round-trip times or from a graph.
 
 use crate::base::distribution::{Distribution, constant};
+#[cfg(feature = "graph")]
+use crate::base::time::nanoseconds_of;
+#[cfg(feature = "graph")]
+use petgraph::{Undirected, algo::dijkstra, graph::Graph};
 use std::fmt;
 use std::time::Duration;
 
@@ -16,7 +20,7 @@ pub struct Topology {
 /// An error in a topology.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TopologyError {
-    /// The line of the input, counted from one.
+    /// The line of the input, counted from one. Always 1 for a graph.
     pub line: usize,
     /// What was found and what was expected.
     pub problem: String,
@@ -35,6 +39,26 @@ impl Topology {
     pub(crate) fn without_jitter(regions: Vec<String>, one_way: Vec<Vec<Option<Duration>>>) -> Topology {
         let jitter = vec![constant(Duration::ZERO); regions.len()];
         Topology { regions, one_way, jitter }
+    }
+
+    /// Creates a topology from a graph of regions, where each edge has a round-trip time. Messages take the
+    /// shortest path. (Feature `graph`.)
+    ///
+    /// # Errors
+    /// Returns an error if the graph is not connected.
+    #[cfg(feature = "graph")]
+    pub fn from_graph(graph: &Graph<String, Duration, Undirected>) -> Result<Topology, TopologyError> {
+        let mut one_way = Vec::new();
+        for from in graph.node_indices() {
+            let lengths = dijkstra(graph, from, None, |edge| nanoseconds_of(*edge.weight()));
+            let to_each = graph.node_indices().map(|to| {
+                let problem = || format!("there is no path from {} to {}", graph[from], graph[to]);
+                let length = lengths.get(&to).ok_or_else(|| TopologyError { line: 1, problem: problem() })?;
+                Ok(Some(Duration::from_nanos(length / 2)))
+            });
+            one_way.push(to_each.collect::<Result<_, TopologyError>>()?);
+        }
+        Ok(Topology::without_jitter(graph.node_weights().cloned().collect(), one_way))
     }
 
     /// Adds a sample of `jitter` to the delay of every message from `region`.
@@ -98,5 +122,20 @@ mod tests {
         topology.set_jitter("A", milliseconds(2));
         assert_eq!(topology.delay(0, 1, 0), Duration::from_micros(42_500));
         assert_eq!(topology.delay(1, 0, 0), Duration::from_micros(40_500));
+    }
+
+    #[cfg(feature = "graph")]
+    #[test]
+    fn a_graph_gives_the_shortest_paths() {
+        let mut graph = Graph::new_undirected();
+        let nodes = ["A", "B", "C"].map(|name| graph.add_node(name.to_string()));
+        graph.add_edge(nodes[0], nodes[1], milliseconds(10));
+        graph.add_edge(nodes[1], nodes[2], milliseconds(20));
+        let topology = Topology::from_graph(&graph).expect("a connected graph");
+        assert_eq!(topology.round_trip("A", "C"), Some(milliseconds(30)));
+
+        graph.add_node("D".to_string());
+        let error = Topology::from_graph(&graph).expect_err("D is alone");
+        assert!(error.problem.contains("from A to D"));
     }
 }
