@@ -2,7 +2,7 @@
 
 use super::basis::Basis;
 use super::colour::{BLACK, Colour};
-use super::drawing::Missing;
+use super::empty::Missing;
 use super::spot::Datum;
 use super::values::Unit;
 use crate::base::sorted::Map;

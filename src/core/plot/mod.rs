@@ -17,6 +17,7 @@ mod curves;
 mod decided;
 pub(crate) mod description;
 pub(crate) mod drawing;
+mod empty;
 mod faults;
 mod fonts;
 mod frame;

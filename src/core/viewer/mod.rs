@@ -2,6 +2,7 @@
 //!
 //! The scripts and styles are in `web/`, and `format.md` describes the JSON that they read.
 
+mod annotations;
 mod captions;
 mod cause;
 mod excerpt;
@@ -20,6 +21,7 @@ use crate::observe::account::Entry;
 pub use crate::observe::trace::{Explanation, Label, Symptom};
 use crate::properties::judge::{CUT, Checked};
 use crate::properties::origin::ViolationKind;
+pub use annotations::Annotations;
 pub use captions::events;
 pub use excerpt::Excerpts;
 pub use export::Format;
@@ -27,7 +29,7 @@ pub use export::Format;
 pub(crate) use export::sequence;
 use json::Json;
 pub use lab::{LabPage, Parameter, Simulator};
-pub use lesson::{Annotations, Anomaly, Caption, Moment, Point, Task, TaskControls};
+pub use lesson::{Anomaly, Caption, Moment, Point, Task, TaskControls};
 pub use recording::{Recording, annotations, explain, has_station};
 pub use slider::{Reading, Stop};
 #[cfg(feature = "plot")]

@@ -1,6 +1,6 @@
 //! The trace of a run, with all else that its page shows.
 
-use super::lesson::Annotations;
+use super::annotations::Annotations;
 use super::station::Schedule;
 use crate::base::node::NodeId;
 use crate::base::sorted::Map;

@@ -24,7 +24,8 @@ pub use warning::Warning;
 
 use super::chart::{Caption, Chart, Quantity, Scope, Series};
 use super::description::Plot;
-use super::drawing::{Drawing, Missing, PlotError};
+use super::drawing::{Drawing, PlotError};
+use super::empty::Missing;
 use super::frame::{draw, fit_axes};
 use super::presets::{Complete, PRESETS, complete};
 use super::values::{Kind, Names};
