@@ -1,8 +1,9 @@
 //! Arguments that several commands share.
 
 use crate::consent::Consent;
-use crate::resolve::{self, Named, Rules, resolve};
+use crate::resolve::{self, Named, resolve};
 use crate::results::failure::watch_seed;
+use crate::rules::Rules;
 use crate::settings::{Settings, contradiction, flag, warn_of_overridden, warn_of_parameters};
 use crate::system::memory;
 use crate::system::progress::preparing;

@@ -2,8 +2,9 @@
 
 use crate::Arguments;
 use crate::consent::Consent;
-use crate::resolve::{self, Rules};
+use crate::resolve;
 use crate::results::change::controls;
+use crate::rules::Rules;
 use crate::settings::Settings;
 use crate::system::no_terminal::ON_PROGRESS;
 use anyhow::{Context, Result, bail};

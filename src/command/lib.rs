@@ -19,6 +19,7 @@ mod inspection;
 mod programs;
 mod resolve;
 mod results;
+mod rules;
 mod scenario_file;
 mod settings;
 mod stored;

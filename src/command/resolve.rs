@@ -3,6 +3,7 @@
 use crate::consent::Consent;
 use crate::results::failure::replay_line;
 use crate::results::lessons::Lesson;
+use crate::rules::Rules;
 use crate::scenario_file::scenario_of;
 use crate::system::terminal::{note_once, warn_once};
 use anyhow::{Result, anyhow};
@@ -11,13 +12,9 @@ use netsplit_scenario::internal::did_you_mean::{closest, unknown_for};
 use netsplit_scenario::internal::failure::file::is_failure;
 use netsplit_scenario::internal::file::overrides::Setting;
 use netsplit_scenario::internal::file::{Scenario, Source, shipped};
-use netsplit_scenario::internal::following::with_following_times;
 use netsplit_scenario::internal::models::Registry;
-use netsplit_scenario::internal::short_forms::{of_model, with_short_keys, with_short_keys_as_written};
+use netsplit_scenario::internal::short_forms::{of_model, with_short_keys};
 use std::path::{Path, PathBuf};
-
-/// The setting under which no time follows another.
-pub(crate) const FIXED_TIMES: &str = "times_follow={}";
 
 /// The meaning of a name.
 pub(crate) enum Named {
@@ -26,31 +23,6 @@ pub(crate) enum Named {
     Failure(PathBuf),
     /// A model with its defaults.
     Model(&'static str),
-}
-
-/// How settings change a scenario.
-#[derive(Clone, Copy, PartialEq)]
-pub(crate) enum Rules {
-    /// Timers are fixed, and a key of a table resets its other keys, as in a file.
-    AsWritten,
-    FixedTimers,
-    FollowingTimers,
-}
-
-impl Rules {
-    /// Calls `read` with the settings that `settings` stand for.
-    pub(crate) fn apply(
-        self,
-        models: &Models,
-        settings: &[Setting],
-        read: &dyn Fn(&[Setting]) -> Result<Scenario>,
-    ) -> Result<Scenario> {
-        match self {
-            Rules::AsWritten => with_short_keys_as_written(models, settings, read),
-            Rules::FixedTimers => with_short_keys(models, settings, read),
-            Rules::FollowingTimers => with_following_times(models, settings, read),
-        }
-    }
 }
 
 /// Looks for a file, a built-in scenario, a model and the subject of a lesson, in this order.

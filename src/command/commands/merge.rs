@@ -2,6 +2,7 @@
 //! sweep, it only draws the figures again.
 
 use super::sweep::part::{FINISHED, parts_in};
+use super::sweep::restore::restore;
 use super::sweep::results::ReportOptions;
 use super::sweep::state::{Shared, SweepResults};
 use super::sweep::{figures, question, running};
@@ -9,7 +10,6 @@ use crate::Exit;
 use crate::arguments::PlotOptions;
 use crate::consent::Consent;
 use crate::stored::header::Header;
-use crate::stored::restore::restore;
 use crate::system::interrupt;
 use crate::system::output::say_written;
 use crate::system::terminal::{note, say_aside};

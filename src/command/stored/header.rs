@@ -1,7 +1,7 @@
 //! The first line of a saved sweep. The names of the fields are its keys, so a change needs a new [`FORMAT`].
 
 use super::fingerprints::Fingerprints;
-use crate::resolve::Rules;
+use crate::rules::Rules;
 use anyhow::{Context, Result, anyhow, ensure};
 use netsplit::check::seeds::Part;
 use netsplit_scenario::internal::stored::{StoredScenario, Values};

@@ -1,9 +1,9 @@
 //! Decides whether two headers belong to the same sweep. The names of its files do not matter.
 
 use super::header::{Header, Identity};
-use crate::system::terminal::warn;
 use anyhow::{Result, ensure};
-use netsplit::ENGINE;
+use netsplit_scenario::internal::file::Scenario;
+use netsplit_scenario::internal::stored::Values;
 use serde_json::json;
 use std::path::Path;
 
@@ -19,18 +19,18 @@ impl Header {
         Ok(())
     }
 
-    pub(super) fn has_other_values(&self, other: &Header) -> bool {
+    fn has_other_values(&self, other: &Header) -> bool {
         let mut rows = (0..).map_while(|index| self.values_of(index).zip(other.values_of(index)));
         rows.any(|(own, others)| !own.changed(&others).is_empty())
     }
 
     /// Returns whether `now` differs only because a release has changed a default or a built-in scenario.
-    pub(super) fn is_changed_by_release(&self, now: &Header) -> bool {
+    pub(crate) fn is_changed_by_release(&self, now: &Header) -> bool {
         // Saved scenarios are those before the flags, so other flags would give them other runs.
         if !self.scenarios.is_empty() && self.sweep.command != now.sweep.command {
             return false;
         }
-        if self.sweep.fingerprints.matches(&now.sweep.fingerprints) {
+        if self.has_scenarios_of(now) {
             return self.has_other_values(now);
         }
 
@@ -40,19 +40,39 @@ impl Header {
             && scenarios.all(|(then, now)| then == now || then.built_in && now.built_in)
     }
 
-    /// Warns if another engine has run a part.
-    pub(crate) fn warn_of_engine(&self, path: &Path) {
-        let engine = self.sweep.engine;
-        if engine != ENGINE {
-            let versions = format!("was saved by engine {engine}, this is engine {ENGINE}");
-            warn(&format!("{} {versions}; some runs may differ from those of today", path.display()));
+    /// Gives a header of format 0 the `values` that the defaults of its engine give the sweep `now`.
+    ///
+    /// Its fingerprints include the times that have followed those defaults. So other defaults can explain
+    /// other fingerprints, and the scenarios then count as unchanged.
+    pub(crate) fn add_values(&mut self, values: Vec<Values>, now: &Header) {
+        self.values = values;
+        if self.sweep.command == now.sweep.command
+            && self.has_other_values(now)
+            && !self.has_scenarios_of(now)
+        {
+            self.scenarios.clone_from(&now.scenarios);
         }
+    }
+
+    pub(crate) fn has_scenarios_of(&self, other: &Header) -> bool {
+        self.sweep.fingerprints.matches(&other.sweep.fingerprints)
+    }
+
+    /// Up to version 0.1.3, the times of `mm1` did not follow its service time.
+    pub(crate) fn may_have_fixed_times(&self) -> bool {
+        self.format == 0
+    }
+
+    /// Before engine 9, each table of recorded times had its own clock.
+    pub(crate) fn may_have_other_times(&self, scenario: &Scenario) -> bool {
+        let has_times = !scenario.requests.is_empty() || scenario.count_recorded_failures() != [0; 3];
+        self.sweep.engine < 9 && has_times
     }
 }
 
 impl Identity {
     /// Like [`Header::check_same`], but defaults may differ.
-    pub(super) fn check_same(&self, path: &Path, other: &Identity, of: &str) -> Result<()> {
+    pub(crate) fn check_same(&self, path: &Path, other: &Identity, of: &str) -> Result<()> {
         let path = path.display();
         let [own, others] = [self, other].map(|identity| json!(identity));
         for key in ["parts", "seeds", "vary", "together"] {

@@ -5,7 +5,6 @@
 pub(crate) mod fingerprints;
 pub(crate) mod header;
 mod identity;
-pub(crate) mod restore;
 pub(crate) mod rows;
 
 use std::fs;

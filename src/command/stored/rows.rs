@@ -1,74 +1,43 @@
-//! The line of a row in a saved sweep.
+//! Converts the line of a row in a saved sweep, and says what it lacks.
 //!
 //! `tests/command/command_line/stored/format_1.txt` has the type of each key. A test compares it with the
 //! types of the code, so a renamed field needs `serde(rename)`, and another change needs a new format and a
 //! conversion here.
 
 use super::header::Identity;
-use crate::commands::sweep::measured::Measured;
-use crate::system::terminal::{is_new, note};
-use netsplit::internal::figures::{Examples, RunsOfSweep};
+use netsplit::internal::figures::RunsOfSweep;
 use netsplit::internal::tally::Tally;
+use netsplit::plot::Runs;
 use netsplit_scenario::internal::file::Scenario;
-use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
-use std::path::Path;
 use std::time::Duration;
 
-#[derive(Serialize)]
-pub(crate) struct Line<'r> {
-    #[serde(flatten)]
-    pub(crate) tally: &'r Tally,
-    #[serde(flatten)]
-    pub(crate) measured: &'r Measured,
-    /// A finished sweep has none.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) examples: Option<&'r Examples>,
-}
-
-/// Reads the parts of a [`Line`] in the file at `path`, whichever release has saved it.
-pub(crate) fn read(
-    path: &Path,
-    mut line: Json,
-    sweep: &Identity,
-    scenario: &Scenario,
-) -> serde_json::Result<(Tally, Measured, Option<Examples>)> {
-    if add_evidence(&mut line, sweep.command.seeds.start) {
-        add_answers(&mut line, scenario);
+/// Gives a line the keys that its release lacked. Calls `flaw` if that hides something.
+pub(crate) fn convert(line: &mut Json, sweep: &Identity, scenario: &Scenario, flaw: &dyn Fn(&str)) {
+    if add_evidence(line, sweep.command.seeds.start) {
+        add_answers(line, scenario);
         let why = "which did not count whether checks had anything to check, each client got an answer, \
                    or all records were readable; sweep again to check that";
-        say_earlier(path, why);
+        flaw(why);
     }
     for key in ["runs", "selected"] {
         if let Some(runs) = line.get_mut(key) {
             add_deadlines(runs);
         }
     }
+}
 
-    let tally = Tally::deserialize(&line)?;
-    let measured = Measured::deserialize(&line)?;
-    if measured.runs.has_other_availability() {
-        say_earlier(path, "whose availability can hide outages; sweep again to correct it");
-    } else if sweep.engine < 10 && measured.operations.ok > 0 {
-        say_earlier(path, "so the warning start-bias cannot appear; sweep again to check the warm-up");
+/// Calls `flaw` for the measures that no conversion can correct. `tally` and `runs` were read from `line`.
+pub(crate) fn find_flaws(line: &Json, sweep: &Identity, tally: &Tally, runs: &Runs, flaw: &dyn Fn(&str)) {
+    if runs.has_other_availability() {
+        flaw("whose availability can hide outages; sweep again to correct it");
+    } else if sweep.engine < 10 && line["operations"]["ok"] != 0 {
+        flaw("so the warning start-bias cannot appear; sweep again to check the warm-up");
     }
 
     // None of the releases in which a crashed node kept its gauges counted `fault_free`.
-    if line["fault_free"].is_null() && !tally.faults.is_empty() && measured.runs.gauges().next().is_some() {
-        say_earlier(path, "in which a crashed node kept its gauges; sweep again to correct them");
-    }
-
-    // The seeds of another engine may give other runs.
-    if sweep.engine != netsplit::ENGINE {
-        return Ok((tally, measured, None));
-    }
-    Ok((tally, measured, Option::deserialize(&line["examples"])?))
-}
-
-/// Names a flaw that no conversion can correct, once for all files.
-fn say_earlier(path: &Path, why: &str) {
-    if is_new(why) {
-        note(&format!("{} was saved by an earlier version, {why}", path.display()));
+    if line["fault_free"].is_null() && !tally.faults.is_empty() && runs.gauges().next().is_some() {
+        flaw("in which a crashed node kept its gauges; sweep again to correct them");
     }
 }
 

@@ -3,10 +3,11 @@
 //! The fraction of values up to a given one is a [`Ratio`]. The band of a percentile has the values for which the band of that
 //! fraction includes the percentile's rank.
 
-use super::counts::{OverSeeds, merge_sorted};
+use super::counts::{Counts, OverSeeds, merge_sorted};
 use super::ratio::{Ratio, unseen};
 use crate::base::number::parse_rows;
 use std::array;
+use std::collections::BTreeMap;
 
 /// Fewer values give their mean no upper bound: they can easily miss a tail of 10 %, such as operations that are retried.
 const BOUNDED_FROM: f64 = 30.0;
@@ -216,4 +217,14 @@ impl Fraction {
         let [part, squares, products] = self.below;
         Ratio([self.runs.into(), part, self.count, squares, products, self.squares])
     }
+}
+
+/// The sums of squares of [`Durations`] in [unpooled runs](super::unpooled).
+#[derive(Clone, Debug, Default, PartialEq)]
+#[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
+pub(super) struct Spread {
+    pub runs: u64,
+    pub steps: BTreeMap<u64, (u64, u64)>,
+    /// The mean latency of each run that has one.
+    pub means: Counts,
 }

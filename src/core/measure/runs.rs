@@ -1,12 +1,12 @@
 //! The runs of one setting, summarized as sums and value counts, so that memory does not grow with operations or seeds.
 
 use super::counts::{BAND_FROM, Counts, OverSeeds, billionths, rounded};
+use super::durations::Spread;
 use super::levels::{Total, time_windows};
 use super::pool::Pool;
 use super::pooled::Pooled;
 use super::ratio::Ratio;
 use super::theory::Theory;
-use super::unpooled::Spread;
 use crate::base::sort::ColdSort;
 use crate::base::sorted::Map;
 use crate::base::time::{Duration, Time, nanoseconds_of};

@@ -5,23 +5,12 @@ use super::durations::Durations;
 use super::ratio::{Ratio, unseen};
 use super::runs::{Runs, merge_windows};
 use crate::measure::quantity::Measure;
-use std::collections::BTreeMap;
 
 /// The measures of `Runs::windows` and `Runs::more_windows`.
 const BY_WINDOW: [Measure; 9] = {
     use Measure::{Availability, LargerSide, Load, Mean, SmallerSide, Throughput};
     [Availability, Measure::P50, Throughput, Measure::P90, Measure::P99, Mean, Load, SmallerSide, LargerSide]
 };
-
-/// The sums of squares of [`Durations`].
-#[derive(Clone, Debug, Default, PartialEq)]
-#[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
-pub(super) struct Spread {
-    pub runs: u64,
-    pub steps: BTreeMap<u64, (u64, u64)>,
-    /// The mean latency of each run that has one.
-    pub means: Counts,
-}
 
 impl Runs {
     /// Returns whether any of the runs lack the pooled sums.

@@ -2,11 +2,12 @@
 
 use super::exercises::{exercise, exercise_page};
 use crate::consent::Consent;
-use crate::resolve::{self, Rules};
+use crate::resolve;
 use crate::results::markdown::playground;
 use crate::results::slider::Slider;
 use crate::results::text::manual_page;
 use crate::results::{change, url};
+use crate::rules::Rules;
 use anyhow::{Context, Result};
 use netsplit::simulation::page::Page;
 use netsplit_scenario::Models;

@@ -3,7 +3,7 @@
 use super::plan::Plan;
 use super::row_input::Values;
 use crate::arguments::ScenarioArguments;
-use crate::resolve::Rules;
+use crate::rules::Rules;
 use crate::settings::note_foreign_key;
 use anyhow::Result;
 use netsplit::simulation::time::Duration;

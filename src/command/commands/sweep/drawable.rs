@@ -32,7 +32,7 @@ pub(super) fn check(plan: &Plan, rows: &[Row]) -> Result<()> {
     let has_names = scenario.plots.listed.iter().any(|(_, plot)| !sweep.missing_names(plot).is_empty());
     if has_names
         && scenario.plots.is_chosen
-        && plan.runs(rows) >= RUNS_PER_DRY_RUN
+        && plan.runs(rows.len()) >= RUNS_PER_DRY_RUN
         && !rows[0].runner.model.runs_programs()
     {
         check_names(plan, &rows[0])?;

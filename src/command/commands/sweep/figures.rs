@@ -169,7 +169,7 @@ fn blocking(plan: &Plan, rows: &[Row]) -> Option<(String, Plot)> {
 /// Says below a figure if runs are missing.
 fn marked_if_partial(plot: &Plot, plan: &Plan, rows: &[Row]) -> Plot {
     let finished: u64 = rows.iter().map(|row| row.tally.seeds).sum();
-    let planned = plan.runs(rows);
+    let planned = plan.runs(rows.len());
     if finished >= planned {
         return plot.clone();
     }

@@ -14,13 +14,14 @@ mod failures;
 pub(crate) mod figures;
 mod idle;
 mod meanings;
-pub(crate) mod measured;
+mod measured;
 mod page;
 pub(crate) mod part;
 pub(crate) mod plan;
 pub(crate) mod plot;
 mod plotted;
 pub(crate) mod question;
+pub(crate) mod restore;
 pub(crate) mod results;
 pub(crate) mod row;
 mod row_input;
@@ -110,7 +111,7 @@ fn prepare(models: &Models, mut plan: Plan, options: &Options) -> Result<SweepRe
     }
     let mut results = SweepResults::new(models, plan, figures, plots)?;
     if let Some(mut begun) = begun
-        && let Some(plan) = begun.plan_of_release(models, &results)?
+        && let Some(plan) = restore::saved_plan(models, &mut begun, &results)?
     {
         results = SweepResults::new(models, plan, figures, plots)?;
     }
@@ -134,7 +135,7 @@ fn run(options: &Options, mut results: SweepResults, time: Option<TimeLimit>) ->
         report.directory(plan, &results.rows)?
     };
 
-    let mut turns = 0..plan.runs(&results.rows);
+    let mut turns = 0..plan.runs(results.rows.len());
     if let Some(out) = &report.out {
         let header = results.header(part.unwrap_or(Part::WHOLE));
         let checkpoint = Checkpoint::open(out, header, &mut results.rows, *resume)?;

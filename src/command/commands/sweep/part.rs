@@ -4,25 +4,41 @@
 //! It is `part.jsonl` for a whole sweep, and `part-3-of-100.jsonl` for a part. The first line says what is run, and each other
 //! line has the runs of one row.
 
+use super::measured::Measured;
 use super::plan::Plan;
 use super::row::Row;
 use crate::stored::fingerprints::Fingerprints;
 use crate::stored::header::{FORMAT, Header, Identity, invalid};
-use crate::stored::rows::{self, Line};
+use crate::stored::rows;
 use crate::system::paths_in;
+use crate::system::terminal::{is_new, note, warn};
 use anyhow::{Context, Result, ensure};
 use netsplit::ENGINE;
 use netsplit::check::seeds::Part;
+use netsplit::internal::figures::Examples;
 use netsplit::internal::mask::masked;
 use netsplit::internal::tally::Tally;
 use netsplit_scenario::internal::stored::{StoredScenario, Values};
-use serde_json::json;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value as Json, json};
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, ErrorKind, Write};
 use std::path::{Path, PathBuf};
 
 /// The file with all runs of a sweep whose results are written, from which `netsplit merge` draws its figures again.
 pub(crate) const FINISHED: &str = "sweep.jsonl";
+
+/// The line of a row.
+#[derive(Serialize)]
+struct Line<'r> {
+    #[serde(flatten)]
+    tally: &'r Tally,
+    #[serde(flatten)]
+    measured: &'r Measured,
+    /// A finished sweep has none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    examples: Option<&'r Examples>,
+}
 
 /// The parts of a header that take time: they parse each scenario, and may call Git.
 pub(super) struct Contents {
@@ -58,7 +74,7 @@ impl Header {
                 fingerprints: contents.fingerprints.clone(),
             },
             part: part.number,
-            runs: part.share(0..plan.runs(rows)),
+            runs: part.share(0..plan.runs(rows.len())),
             finished: 0,
             plots: Vec::new(),
             scenarios: contents.scenarios.clone(),
@@ -70,6 +86,15 @@ impl Header {
     pub(super) fn find(directory: &Path, part: Part) -> Option<Header> {
         let paths = parts_in(directory).ok()?;
         paths.iter().filter_map(|path| Header::read(path).ok()?).min_by_key(|header| header.part() != part)
+    }
+
+    /// Warns if another engine has run a part.
+    pub(crate) fn warn_of_engine(&self, path: &Path) {
+        let engine = self.sweep.engine;
+        if engine != ENGINE {
+            let versions = format!("was saved by engine {engine}, this is engine {ENGINE}");
+            warn(&format!("{} {versions}; some runs may differ from those of today", path.display()));
+        }
     }
 
     /// Adds the runs that are saved in the file of this part to the rows.
@@ -84,15 +109,7 @@ impl Header {
             let line = serde_json::from_str(&line).map_err(|error| invalid(path, &error))?;
             check_values(path, index, &line, &Plan::free_values(&keys, index))?;
 
-            let stored = rows::read(path, line, &self.sweep, &row.runner.scenario);
-            let (mut tally, measured, examples) = stored.map_err(|error| invalid(path, &error))?;
-            unmask_names(&mut tally, &row.tally);
-
-            row.has_other_engine |= self.sweep.engine != ENGINE;
-            row.merge(&tally, &measured);
-            if let Some((own, examples)) = row.examples.as_mut().zip(examples) {
-                own.merge(examples);
-            }
+            self.add_line(path, line, row).map_err(|error| invalid(path, &error))?;
         }
 
         for line in lines {
@@ -100,6 +117,24 @@ impl Header {
                 line?.trim().is_empty(),
                 "{name}: the file has more lines than the sweep has rows; {DAMAGED}"
             );
+        }
+        Ok(())
+    }
+
+    fn add_line(&self, path: &Path, mut line: Json, row: &mut Row) -> serde_json::Result<()> {
+        rows::convert(&mut line, &self.sweep, &row.runner.scenario, &|why| note_flaw(path, why));
+        let mut tally = Tally::deserialize(&line)?;
+        let measured = Measured::deserialize(&line)?;
+        rows::find_flaws(&line, &self.sweep, &tally, &measured.runs, &|why| note_flaw(path, why));
+
+        unmask_names(&mut tally, &row.tally);
+        row.merge(&tally, &measured);
+
+        // The seeds of another engine may give other runs, so they are no examples.
+        if self.sweep.engine != ENGINE {
+            row.has_other_engine = true;
+        } else if let Some((own, examples)) = row.examples.as_mut().zip(line.get("examples")) {
+            own.merge(Examples::deserialize(examples)?);
         }
         Ok(())
     }
@@ -114,6 +149,13 @@ impl Header {
             write!(writer, "\n{}", masked(&line.to_string()))?;
         }
         Ok(())
+    }
+}
+
+/// Names a flaw of saved runs, once for all files.
+fn note_flaw(path: &Path, why: &str) {
+    if is_new(why) {
+        note(&format!("{} was saved by an earlier version, {why}", path.display()));
     }
 }
 
@@ -141,7 +183,7 @@ fn values_of(rows: &[Row]) -> Vec<Values> {
 const DAMAGED: &str = "it was changed after netsplit saved it, so restore it, or sweep again";
 
 /// Fails unless the `line` of the row at `index` has the runs of these `values`.
-fn check_values(path: &Path, index: usize, line: &serde_json::Value, values: &[String]) -> Result<()> {
+fn check_values(path: &Path, index: usize, line: &Json, values: &[String]) -> Result<()> {
     let saved = &line["runs"]["values"];
     let expected = json!(values);
     ensure!(

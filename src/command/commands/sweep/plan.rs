@@ -1,6 +1,5 @@
 //! What `netsplit sweep` runs: a scenario, its seeds, and the values of the varied keys.
 
-use super::row::Row;
 use super::row_input::Values;
 use crate::arguments::{ScenarioArguments, command_line};
 use crate::consent::Consent;
@@ -123,9 +122,9 @@ impl Plan {
         self.seeds.end - self.seeds.start
     }
 
-    /// Returns the number of runs of all its `rows`.
-    pub(super) fn runs(&self, rows: &[Row]) -> u64 {
-        self.count() * rows.len() as u64
+    /// Returns the number of runs of so many `rows`.
+    pub(super) fn runs(&self, rows: usize) -> u64 {
+        self.count() * rows as u64
     }
 
     /// Returns whether only `--time` limits the seeds.

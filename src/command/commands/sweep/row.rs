@@ -155,7 +155,7 @@ impl Row {
     }
 
     /// Returns the values that it would have with the defaults of an engine.
-    pub(crate) fn values_in_engine(&self, models: &Models, engine: u32) -> Result<stored::Values> {
+    pub(super) fn values_in_engine(&self, models: &Models, engine: u32) -> Result<stored::Values> {
         stored::Values::in_engine(engine, &*self.runner.model, &|it| self.input.read_with(models, it))
     }
 

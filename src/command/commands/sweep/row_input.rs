@@ -1,7 +1,7 @@
 //! Changes the arguments of one row of a sweep.
 
 use crate::arguments::ScenarioArguments;
-use crate::resolve::{FIXED_TIMES, Rules};
+use crate::rules::{FIXED_TIMES, Rules};
 use anyhow::Result;
 use netsplit_scenario::Models;
 use netsplit_scenario::internal::file::Content;

@@ -132,7 +132,7 @@ impl SweepResults {
     pub(super) fn shortfall(&self) -> Option<String> {
         let from = self.plan.seeds.start;
         let done = self.runs();
-        let all = self.plan.runs(&self.rows);
+        let all = self.plan.runs(self.rows.len());
         let why = match self.extent() {
             Extent::Whole => return None,
             _ if !self.missing.is_empty() => {

@@ -3,13 +3,14 @@
 //! The scenario as it is now comes first, because its titles and figures may have been edited. One that gives
 //! other runs is refused, because the commands that repeat a run name its file.
 
-use super::header::Header;
+use super::plan::Plan;
+use super::row::Figures;
+use super::state::SweepResults;
 use crate::arguments::PlotOptions;
-use crate::commands::sweep::plan::Plan;
-use crate::commands::sweep::row::{Figures, Row};
-use crate::commands::sweep::state::SweepResults;
 use crate::consent::Consent;
-use crate::resolve::{FIXED_TIMES, Named, resolve};
+use crate::resolve::{Named, resolve};
+use crate::rules::FIXED_TIMES;
+use crate::stored::header::Header;
 use crate::system::terminal::{note, warn};
 use anyhow::Result;
 use netsplit_scenario::Models;
@@ -34,7 +35,7 @@ pub(crate) fn restore(
     }
 
     let today = closest(models, plan, saved, plots)?;
-    if let Some(plan) = saved.plan_of_release(models, &today)? {
+    if let Some(plan) = saved_plan(models, saved, &today)? {
         let sweep = SweepResults::new(models, plan, Figures::Later, plots)?;
         note(&format!(
             "{}: a default or a built-in scenario has changed; using the saved one",
@@ -44,7 +45,7 @@ pub(crate) fn restore(
     }
 
     let same = saved.sweep.check_same(path, &today.header(saved.part()).sweep, "the scenario as it is now");
-    if same.is_err() && saved.sweep.engine < 9 && today.rows.iter().any(has_recorded_times) {
+    if same.is_err() && today.rows.iter().any(|row| saved.may_have_other_times(&row.runner.scenario)) {
         let why = "the scenario has changed, or an earlier version read other times from its tables";
         warn(&format!("{}: {why}; these are the saved results", path.display()));
         return Ok(today);
@@ -60,60 +61,34 @@ fn is_gone(models: &Models, name: &Path) -> bool {
     }
 }
 
-/// Prepares a plan, with fixed times if only that gives the saved scenarios. Up to version 0.1.3, the times
-/// of `mm1` did not follow its service time.
+/// Prepares a plan, with fixed times if only that gives the saved scenarios.
 fn closest(models: &Models, mut plan: Plan, saved: &Header, plots: &PlotOptions) -> Result<SweepResults> {
     let today = SweepResults::new(models, plan.clone(), Figures::Later, plots);
-    if saved.format > 0 || today.as_ref().is_ok_and(|today| saved.has_scenarios_of(today)) {
+    let is_same = today.as_ref().is_ok_and(|today| saved.has_scenarios_of(&today.header(saved.part())));
+    if is_same || !saved.may_have_fixed_times() {
         return today;
     }
 
     plan.input.set.0.push(FIXED_TIMES.to_string());
     match SweepResults::new(models, plan, Figures::Later, plots) {
-        Ok(fixed) if saved.has_scenarios_of(&fixed) => Ok(fixed),
+        Ok(fixed) if saved.has_scenarios_of(&fixed.header(saved.part())) => Ok(fixed),
         _ => today,
     }
 }
 
-/// Returns whether a row has tables of times. Before engine 9, each of them had its own clock.
-fn has_recorded_times(row: &Row) -> bool {
-    let scenario = &row.runner.scenario;
-    !scenario.requests.is_empty() || scenario.count_recorded_failures() != [0; 3]
-}
-
-impl Header {
-    fn has_scenarios_of(&self, sweep: &SweepResults) -> bool {
-        self.sweep.fingerprints.matches(&sweep.header(self.part()).sweep.fingerprints)
-    }
-
-    /// Returns the plan with the saved scenarios and values, if a release has changed those of `today`.
-    pub(crate) fn plan_of_release(&mut self, models: &Models, today: &SweepResults) -> Result<Option<Plan>> {
-        let now = today.header(self.part());
-        if self.values.is_empty() {
-            let values = today.rows.iter().map(|row| row.values_in_engine(models, self.sweep.engine));
-            self.values = values.collect::<Result<_>>()?;
-            self.presume_scenarios(&now);
-        }
-
-        if !self.is_changed_by_release(&now) {
-            return Ok(None);
-        }
-        Ok(Some(today.plan.as_saved(self)))
-    }
-
-    /// Gives a header of format 0 the scenarios of `now`, if a changed default may explain its fingerprints.
-    /// These include the times that have followed the defaults.
-    fn presume_scenarios(&mut self, now: &Header) {
-        let is_same = self.sweep.fingerprints.matches(&now.sweep.fingerprints);
-        if is_same || self.sweep.command != now.sweep.command || !self.has_other_values(now) {
-            return;
-        }
-
-        self.scenarios.clone_from(&now.scenarios);
-        if self.scenarios.iter().any(|scenario| !scenario.built_in) {
-            warn(
-                "the saved runs had other defaults, so it is unknown whether their scenario has changed since",
-            );
+/// Returns the plan with the saved scenarios and values, if a release has changed those of `today`.
+pub(super) fn saved_plan(models: &Models, saved: &mut Header, today: &SweepResults) -> Result<Option<Plan>> {
+    let now = today.header(saved.part());
+    if saved.values.is_empty() {
+        let values = today.rows.iter().map(|row| row.values_in_engine(models, saved.sweep.engine));
+        saved.add_values(values.collect::<Result<_>>()?, &now);
+        if saved.scenarios.iter().any(|scenario| !scenario.built_in) {
+            warn("the saved runs had other defaults, so it is unknown whether their scenario was edited");
         }
     }
+
+    if !saved.is_changed_by_release(&now) {
+        return Ok(None);
+    }
+    Ok(Some(today.plan.as_saved(saved)))
 }

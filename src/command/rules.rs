@@ -1,0 +1,35 @@
+//! The ways in which settings change a scenario.
+
+use anyhow::Result;
+use netsplit_scenario::Models;
+use netsplit_scenario::internal::file::Scenario;
+use netsplit_scenario::internal::file::overrides::Setting;
+use netsplit_scenario::internal::following::with_following_times;
+use netsplit_scenario::internal::short_forms::{with_short_keys, with_short_keys_as_written};
+
+/// The setting under which no time follows another.
+pub(crate) const FIXED_TIMES: &str = "times_follow={}";
+
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Rules {
+    /// Timers are fixed, and a key of a table resets its other keys, as in a file.
+    AsWritten,
+    FixedTimers,
+    FollowingTimers,
+}
+
+impl Rules {
+    /// Calls `read` with the settings that `settings` stand for.
+    pub(crate) fn apply(
+        self,
+        models: &Models,
+        settings: &[Setting],
+        read: &dyn Fn(&[Setting]) -> Result<Scenario>,
+    ) -> Result<Scenario> {
+        match self {
+            Rules::AsWritten => with_short_keys_as_written(models, settings, read),
+            Rules::FixedTimers => with_short_keys(models, settings, read),
+            Rules::FollowingTimers => with_following_times(models, settings, read),
+        }
+    }
+}
