@@ -13,6 +13,7 @@ use crate::system::output::Directory;
 use crate::system::terminal::{program_name, progress_bar, report, say, say_fitted, say_under, warn};
 use crate::system::{interrupt, progress};
 use anyhow::{Result, bail};
+use clap::Parser;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use netsplit::check::shrink::Case;
 use netsplit::check::{Promise, Property, Way, When};
@@ -32,7 +33,7 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 /// The arguments of `netsplit explore`.
-#[derive(clap::Args)]
+#[derive(Parser)]
 #[command(mut_args = hide_timed)]
 pub(crate) struct Options {
     #[command(flatten)]
@@ -266,8 +267,7 @@ pub struct Looked {
 /// If a flag is invalid, or if exhaustive search cannot check the model, for example because it reads clocks.
 pub fn look_for(models: &Models, bug: &KnownBug, flags: &str) -> Result<Looked, String> {
     let line = ["explore", bug.name].into_iter().chain(flags.split_whitespace());
-    let SearchFlags { options } =
-        <SearchFlags as clap::Parser>::try_parse_from(line).map_err(|error| error.to_string())?;
+    let options = Options::try_parse_from(line).map_err(|error| error.to_string())?;
     let searched = || -> Result<Searched> {
         search(&options, &Runner::new(models, bug.parse(&options.input.set.0)?)?, &|_| !interrupt::happened())
     };
@@ -282,13 +282,6 @@ pub fn look_for(models: &Models, bug: &KnownBug, flags: &str) -> Result<Looked, 
     };
     let in_time = matches!(timed, Some(Ok(_)));
     Ok(Looked { steps, distinct: explored.distinct, took, bounded: explored.stopped.is_some(), in_time })
-}
-
-/// Parses the options without the rest of the command line.
-#[derive(clap::Parser)]
-struct SearchFlags {
-    #[command(flatten)]
-    options: Options,
 }
 
 /// Searches a scenario until `watch` returns false.

@@ -226,11 +226,7 @@ impl Portable {
     ///
     /// # Errors
     /// If the scenario or a setting such as `replicas=5` is invalid.
-    pub fn check(&self, models: &Models, settings: &[String]) -> Result<()> {
-        self.runner(models, settings).map(drop)
-    }
-
-    pub(crate) fn runner(&self, models: &Models, settings: &[String]) -> Result<Runner> {
+    pub fn runner(&self, models: &Models, settings: &[String]) -> Result<Runner> {
         Runner::new(&with_programs(models), self.scenario(models, settings)?)
     }
 

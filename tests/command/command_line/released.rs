@@ -297,12 +297,12 @@ fn a_renamed_key_can_be_set_by_either_name() {
             "model = \"maelstrom\"\nduration = \"1s\"\n[parameters]\ncommand = [\"sh\"]\n{in_file} = \"0s\"\n"
         );
         let scenario = netsplit_command::internal::Portable { name: "old".to_string(), text, matrix: None };
-        assert!(scenario.check(&models, &[]).is_err_and(|error| error.to_string().contains("above 0")));
-        scenario.check(&models, &[format!("{set}=1s")]).expect("the setting replaces the key");
+        assert!(scenario.runner(&models, &[]).is_err_and(|error| error.to_string().contains("above 0")));
+        scenario.runner(&models, &[format!("{set}=1s")]).expect("the setting replaces the key");
     }
     let text = "duration = \"1s\"\n[nodes.a]\ncommand = [\"sh\"]\nsees = [\"/no/such/file\"]\n".to_string();
     let checked = netsplit_command::internal::Portable { name: "old".to_string(), text, matrix: None }
-        .check(&models, &[]);
+        .runner(&models, &[]);
     assert!(checked.is_err_and(|error| error.to_string().contains("/no/such/file: no such file")));
 }
 

@@ -9,5 +9,5 @@ fuzz_target!(|input: &str| {
     let settings: Vec<String> = settings.map(str::to_string).collect();
     let matrix = Some(include_str!("../../../models/consensus/scenarios/three_sites.csv").to_string());
     let scenario = Portable { name: "scenario".to_string(), text: input.to_string(), matrix };
-    let _ = scenario.check(&netsplit_models::all(), &settings);
+    let _ = scenario.runner(&netsplit_models::all(), &settings);
 });

@@ -69,8 +69,8 @@ impl Options {
             bail!("--spec: {}", unknown("data type", spec, SPECIFICATIONS));
         }
         if let Some(out) = &self.out
-            && let Some(extension) =
-                out.extension().filter(|extension| !extension.eq_ignore_ascii_case("svg"))
+            && let Some(extension) = out.extension()
+            && !extension.eq_ignore_ascii_case("svg")
         {
             let extension = extension.display();
             bail!("--out {}: cannot write {extension}: expected a name that ends with .svg", out.display());

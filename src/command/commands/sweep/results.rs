@@ -11,7 +11,7 @@ use crate::arguments::{Jobs, PlotOptions, ShrinkOptions};
 use crate::results::{gaps, junit, timers};
 use crate::stored::header::Header;
 use crate::system::interrupt;
-use crate::system::output::Directory;
+use crate::system::output::{Directory, say_written};
 use crate::system::terminal::{report, say, warn};
 use anyhow::{Result, ensure};
 use netsplit::check::seeds::Part;
@@ -154,12 +154,15 @@ impl ReportOptions {
         directory.add_large(FINISHED, |writer| header.write(writer, &results.rows))?;
 
         let written = directory.finish()?;
-        if !self.json {
-            summary::print_written(
-                results,
-                &written,
-                if self.plots.plot.is_empty() { &page.figures.others } else { &[] },
-            );
+        if self.json {
+            return Ok(());
+        }
+        say("");
+        say_written(&written);
+
+        let has_set_plots = results.plan.input.set.0.iter().any(|set| set.trim_start().starts_with("plots"));
+        if self.plots.plot.is_empty() && !has_set_plots && !page.figures.others.is_empty() {
+            say(&format!("  --plot NAME draws more figures: {}", page.figures.others.join(", ")));
         }
         Ok(())
     }

@@ -10,7 +10,6 @@ use crate::results::failure::say_finding;
 use crate::results::gaps;
 use crate::results::operations::{QUEUED, rate, rounded, three_digits};
 use crate::results::received::Per;
-use crate::system::output::say_written;
 use crate::system::terminal::{program, say, say_caveats, say_factors, say_title, say_under};
 use netsplit::internal::figures::{Table, csv_cell, estimate_cells};
 use netsplit::internal::finding::Finding;
@@ -349,19 +348,6 @@ pub(crate) fn print(sweep: &SweepResults, plotted: Option<&Table>, is_verbose: b
     verdicts::print(sweep, &told, is_verbose);
     if !has_measures {
         say("  --verbose adds the measures, the whole states, and the other failures");
-    }
-}
-
-/// Prints the files that were written, and the names of other figures that suit the sweep.
-pub(crate) fn print_written(sweep: &SweepResults, written: &[String], not_drawn: &[&str]) {
-    say("");
-    say_written(written);
-    // No hint if the plots were chosen on the command line.
-    if !not_drawn.is_empty()
-        && !sweep.plan.input.set.0.iter().any(|set| set.trim_start().starts_with("plots"))
-    {
-        let names = not_drawn.join(", ");
-        say(&format!("  --plot NAME draws more figures: {names}"));
     }
 }
 
