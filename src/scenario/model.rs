@@ -69,36 +69,41 @@ pub trait Model: Clone + Send + Sync + 'static {
     /// Returns the properties that must hold under all faults that it tolerates.
     fn properties(&self) -> Vec<Property<'static>>;
 
-    /// Returns the faults that it tolerates, and those that it assumes away. A sweep without faults also searches under the former,
-    /// and a report names a fault among the latter. With `None`, a sweep injects only the faults that it is given.
+    /// Returns the faults that it tolerates, and those that it assumes away. A sweep without faults also
+    /// searches under the former, and a report names a fault among the latter. With `None`, a sweep injects
+    /// only the faults that it is given.
     #[allow(unused_variables)]
     fn tolerance(&self, parameters: &Self::Parameters) -> Option<Tolerance> {
         None
     }
 
-    /// Returns the parameters that are timers. If one is too short for the delays, syncs and work of a scenario, all those that
-    /// nobody has set are multiplied by one round factor.
+    /// Returns the parameters that are timers. If one is too short for the delays, syncs and work of a
+    /// scenario, all those that nobody has set are multiplied by one round factor.
     #[allow(unused_variables)]
     fn timers(&self, parameters: &Self::Parameters) -> Vec<Timer> {
         Vec::new()
     }
 
-    /// Returns a time that outlasts the start of a run, such as a first election. It is the warm-up of the model without a scenario.
+    /// Returns a time that outlasts the start of a run, such as a first election. It is the warm-up of the
+    /// model without a scenario.
     ///
-    /// Returns `None` if the number of operations is limited. All of them might begin in the warm-up of a model that is compared.
+    /// Returns `None` if the number of operations is limited. All of them might begin in the warm-up of a
+    /// model that is compared.
     #[allow(unused_variables)]
     fn warm_up(&self, parameters: &Self::Parameters) -> Option<Duration> {
         Some(Duration::ZERO)
     }
 
-    /// Says what has happened by the end of a run, in the words of the subject: "2 transactions committed". Each item is one
-    /// statement, and the most important one comes first. It is called after any faults, so nodes may be down.
+    /// Says what has happened by the end of a run, in the words of the subject: "2 transactions committed".
+    /// Each item is one statement, and the most important one comes first. It is called after any faults, so
+    /// nodes may be down.
     #[allow(unused_variables)]
     fn outcome(&self, run: &Ended<'_>) -> Vec<String> {
         Vec::new()
     }
 
-    /// Returns the text of a message in reports, diagrams and the trace viewer, such as `Put(x = 1)`. By default, it is the `Debug` output.
+    /// Returns the text of a message in reports, diagrams and the trace viewer, such as `Put(x = 1)`. By
+    /// default, it is the `Debug` output.
     #[allow(unused_variables)]
     fn label(message: &Self::Message) -> Option<String> {
         None
@@ -115,8 +120,9 @@ pub trait Model: Clone + Send + Sync + 'static {
         Vec::new()
     }
 
-    /// Returns the words of figures for names that do not read as English: of a parameter, as in `("fan_out", "fan-out")`, of a
-    /// value, as in `("order=fcfs", "FCFS")`, or of a measure, as in `("y=errors", "refused jobs")`.
+    /// Returns the words of figures for names that do not read as English: of a parameter, as in
+    /// `("fan_out", "fan-out")`, of a value, as in `("order=fcfs", "FCFS")`, or of a measure, as in
+    /// `("y=errors", "refused jobs")`.
     fn words(&self) -> Vec<(&'static str, &'static str)> {
         Vec::new()
     }

@@ -66,8 +66,8 @@ pub trait BugScenario {
 impl BugScenario for KnownBug {
     fn parse(&self, settings: &[String]) -> Result<Scenario> {
         let no_matrix = |named: &str| Err(anyhow!("the scenario of a known bug cannot use the file {named}"));
-        let (file, name) = (format!("{}.toml", self.name), self.name.to_string());
-        Scenario::parse(file, name, self.scenario.to_string(), &Setting::all(settings), no_matrix)
+        let file = format!("{}.toml", self.name);
+        Scenario::parse(file, self.name.into(), self.scenario.into(), &Setting::all(settings), no_matrix)
     }
 }
 
@@ -219,16 +219,17 @@ impl Models {
         self
     }
 
-    /// Adds scenarios that the command contains: the name of each file with its text, as [`scenarios!`](crate::scenarios!) lists
-    /// them. Tables of round-trip times are among them.
+    /// Adds scenarios that the command contains: the name of each file with its text, as
+    /// [`scenarios!`](crate::scenarios!) lists them. Tables of round-trip times are among them.
     #[must_use]
     pub fn with_scenarios(mut self, files: &[(&'static str, &'static str)]) -> Self {
         self.scenarios.extend(files);
         self
     }
 
-    /// Sets the lessons that `netsplit lab` shows: the path of each file with its text. `NAME.md` is a lesson in Markdown,
-    /// `README.md` is the front page, and the others are what they link to, such as figures in SVG.
+    /// Sets the lessons that `netsplit lab` shows: the path of each file with its text. `NAME.md` is a lesson
+    /// in Markdown, `README.md` is the front page, and the others are what they link to, such as figures in
+    /// SVG.
     #[must_use]
     pub fn with_lessons(mut self, files: &'static [(&'static str, &'static str)]) -> Self {
         self.lessons = files;
@@ -463,7 +464,8 @@ pub(crate) fn with_nearest_servers(
     make: MakeSimulation,
 ) -> Result<MakeSimulation> {
     let Some(scenario) = scenario.filter(|scenario| scenario.uses_nearest_servers()) else { return Ok(make) };
-    if make(scenario.content.seed).is_ok_and(|mut sim| !engine::try_use_nearest_servers(&mut sim)) {
+    let has_effect = make(scenario.content.seed).map(|mut sim| engine::try_use_nearest_servers(&mut sim));
+    if has_effect == Ok(false) {
         let problem = "nearest has no effect: expected a model whose clients can ask any server, such as dynamo, \
                        and regions for both in `place`";
         return Err(scenario.setting_error(&["topology", "nearest"], problem));
@@ -475,7 +477,8 @@ pub(crate) fn with_nearest_servers(
     }))
 }
 
-/// Lists files of the directory `scenarios/` of a crate, for [`Models::with_scenarios`]: the name of each with its text.
+/// Lists files of the directory `scenarios/` of a crate, for [`Models::with_scenarios`]: the name of each
+/// with its text.
 #[macro_export]
 macro_rules! scenarios {
     ($($file:literal),* $(,)?) => {

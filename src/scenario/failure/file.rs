@@ -1,8 +1,8 @@
 //! Failure files: a violated run with everything that it depends on.
 //!
-//! A file contains the scenario after `--set`, its defaults, the matrix of round-trip times, the seed, and the faults as they
-//! were drawn. It stays reproducible when the scenario file changes, a default, or the way in which a nemesis draws faults. Of executables,
-//! it contains only hashes, and of secrets only their sources and hashes.
+//! A file contains the scenario after `--set`, its defaults, the matrix of round-trip times, the seed, and the
+//! faults as they were drawn. It stays reproducible when the scenario file, a default or a nemesis changes. Of
+//! executables, it contains only hashes, and of secrets only their sources and hashes.
 
 use super::NO_DIGEST;
 use super::redaction::{Redaction, Restoration, without_commented_credentials};
@@ -168,7 +168,9 @@ impl FailureFile {
         if !withheld.is_empty() {
             self.text = redaction.scenario(&self.text)?;
             self.change_lines(|line| redaction.line(line));
-            self.programs.iter_mut().for_each(|programs| programs.rename(|name| redaction.name(name)));
+            if let Some(programs) = &mut self.programs {
+                programs.rename(|name| redaction.name(name));
+            }
             // A reason quotes output, which can have a secret in any encoding.
             self.all_violations().for_each(|violation| violation.reason = REASON_WITH_SECRETS.to_string());
         }
@@ -181,7 +183,7 @@ impl FailureFile {
         let mut names = withheld.files.clone();
         names.extend(redaction.used.iter().filter_map(Secret::file).map(str::to_string));
         if scenario.has_secret_table() {
-            names.extend(scenario.table_files.iter().map(|file| scenario.name_of(file)));
+            names.extend(scenario.table_files.iter().map(|(_, file)| scenario.name_of(file)));
         }
         let secret_files = SecretFiles::of(&scenario.directory, names.into_iter());
         Ok(FailureFile { secrets: redaction.used, secret_files, ..self })
@@ -191,14 +193,18 @@ impl FailureFile {
     pub(super) fn restore(&mut self, restoration: &Restoration) -> Result<()> {
         self.text = restoration.scenario(&self.text)?;
         self.change_lines(|line| restoration.line(line));
-        self.programs.iter_mut().for_each(|programs| programs.rename(|name| restoration.line(name)));
+        if let Some(programs) = &mut self.programs {
+            programs.rename(|name| restoration.line(name));
+        }
         Ok(())
     }
 
     /// Changes the names of checks and the lines of the case, which can quote the scenario and messages.
     fn change_lines(&mut self, mut change: impl FnMut(&str) -> String) {
         self.all_violations().for_each(|violation| violation.check = change(&violation.check));
-        self.shrunk.iter_mut().flat_map(|shrunk| &mut shrunk.case).for_each(|line| *line = change(line));
+        if let Some(shrunk) = &mut self.shrunk {
+            shrunk.case.iter_mut().for_each(|line| *line = change(line));
+        }
     }
 
     fn all_violations(&mut self) -> impl Iterator<Item = &mut SavedViolation> {
@@ -282,7 +288,7 @@ impl FailureFile {
     fn scenario_in(&self, directory: &Path, settings: &[Setting]) -> Result<Scenario> {
         let table_files = RefCell::new(Vec::new());
         let table = |named: &str, what: &str| {
-            table_files.borrow_mut().push(shipped::table(directory, named));
+            table_files.borrow_mut().push((named.to_string(), shipped::table(directory, named)));
             self.table(directory, named, what)
         };
         let matrix =
@@ -352,8 +358,8 @@ impl FailureFile {
         Ok(format!("times_follow = {{}}\n{}", sections.join(HEADER)))
     }
 
-    /// Lists what [its text](Self::scenario_text) would read as a scenario, in its old directory or in the current one. That is more
-    /// than a replay reads. Returns `None` if it runs in neither, as without its programs.
+    /// Lists what [its text](Self::scenario_text) would read as a scenario, in its old or the current directory.
+    /// That is more than a replay reads. Returns `None` if it runs in neither, as without its programs.
     pub fn reads_as_scenario(&self, models: &Models) -> Option<BTreeSet<Resource>> {
         let directories = [self.directory(), Path::new("")];
         let reads = directories.into_iter().filter_map(|directory| self.reads_in(directory, models));
@@ -410,22 +416,25 @@ pub(super) fn reads_of(models: &Models, scenario: &Scenario) -> Result<BTreeSet<
     models.of(scenario)?.reads(scenario)
 }
 
-/// Returns the files and variables that a failure file of a scenario may name in place of their content. Its nodes get `reads`.
+/// Returns the files and variables that a failure file may name in place of their content. Nodes get `reads`.
 pub fn sources_of(scenario: &Scenario, reads: &BTreeSet<Resource>) -> Result<BTreeSet<Resource>> {
     let withheld = Withheld::of(scenario, reads);
     let mut redaction = Redaction::new(&withheld);
     redaction.scenario(&scenario.text.to_string())?;
 
     let secrets = scenario.secrets.keys().chain(&redaction.used);
-    let tables = scenario.table_files.iter().flat_map(|file| file.canonicalize()).map(Resource::File);
+    let tables = scenario.table_files.iter().flat_map(|(_, file)| file.canonicalize()).map(Resource::File);
     Ok(secrets.filter_map(|secret| secret.source(&scenario.directory)).chain(tables).collect())
 }
 
 /// Returns whether a file begins like a failure file. Pipes do not count, because they can be read only once.
 pub fn is_failure(path: &Path) -> bool {
+    const START_BYTES: u64 = 4096;
+    if !path.is_file() {
+        return false;
+    }
     let mut start = Vec::new();
-    let is_read =
-        path.is_file() && File::open(path).and_then(|file| file.take(4096).read_to_end(&mut start)).is_ok();
+    let read = File::open(path).and_then(|file| file.take(START_BYTES).read_to_end(&mut start));
     let start = String::from_utf8_lossy(&start);
-    is_read && start.trim_start().starts_with('{') && start.contains(&format!("\"{FORMAT}\""))
+    read.is_ok() && start.trim_start().starts_with('{') && start.contains(&format!("\"{FORMAT}\""))
 }

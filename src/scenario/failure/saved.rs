@@ -52,7 +52,7 @@ impl Saved {
         let mut restoration = Restoration::default();
         if !file.secrets.is_empty() || !file.secret_files.is_empty() {
             // The user gets one list, unless the values change what the nodes read.
-            let mut reads = file.scenario(&[]).and_then(|it| reads_of(models, &it)).unwrap_or_default();
+            let mut reads = file.scenario(&[]).and_then(|draft| reads_of(models, &draft)).unwrap_or_default();
             reads.extend(file.sources(file.directory()));
             admit(&mut boundary, &reads, &stored, consent).context(name.clone())?;
 
@@ -186,7 +186,7 @@ impl Saved {
             return finished.violation_of(check);
         }
         let saved = &self.file.violations;
-        let checks = finished.checks.iter().filter(|check| saved.iter().any(|it| it.check == check.name));
+        let checks = finished.checks.iter().filter(|check| saved.iter().any(|old| old.check == check.name));
         first_violated(checks).filter(|check| check.when != CheckKind::Faults)
     }
 

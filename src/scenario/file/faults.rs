@@ -17,8 +17,12 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use toml::Spanned;
 
-/// The two ends of some links. `None` is the rest.
-type Sides = [Option<FindNodes>; 2];
+/// One end of some links.
+enum Side {
+    Nodes(FindNodes),
+    /// All nodes that are not at the other end.
+    Rest,
+}
 
 const ONE_OF: &str = "expected either `node` or `between`";
 
@@ -39,7 +43,7 @@ impl Scenario {
             Action::Edit(key, duration, change) => {
                 let value = duration.map(|duration| format!(" {duration}")).unwrap_or_default();
                 file_fault.edit = Some(format!("{key}{value} when {when}"));
-                Reaction::Edit(change(duration.map_or(Ok(Duration::ZERO), |it| self.span(it))?))
+                Reaction::Edit(change(duration.map_or(Ok(Duration::ZERO), |text| self.span(text))?))
             }
             _ => {
                 let FileFault { faults, aimed, until, .. } = file_fault.clone();
@@ -88,20 +92,17 @@ impl Scenario {
             return Err(self.error(entry.span(), problem));
         }
 
-        let (make, is_aimed) = self.make_faults(entry, world, targets)?;
-        let make = match fault.actions()[0] {
-            _ if !fault.repair => make,
-            Action::Nodes(..)
-            | Action::Terminate(_)
-            | Action::Clock(_)
-            | Action::Edit(..)
-            | Action::Heal
-            | Action::Threads(_) => {
+        let action = self.only_action(entry)?;
+        let (mut make, is_aimed) = self.make_faults(entry, action, world, targets)?;
+        if fault.repair {
+            use Action::{Clock, Edit, Heal, Nodes, Terminate, Threads};
+            if matches!(action, Nodes(..) | Terminate(_) | Clock(_) | Edit(..) | Heal | Threads(_)) {
                 return Err(self.error(entry.span(), "`repair` needs a fault of links, disks or DNS"));
             }
-            _ => repairs(make),
-        };
-        let mut faults = FileFault {
+            make = repairs(make);
+        }
+
+        let timed = FileFault {
             label: fault.label(),
             kind,
             counted_as: fault.counted_as(),
@@ -112,63 +113,51 @@ impl Scenario {
             ..FileFault::default()
         };
         if is_aimed {
-            // Skips faults that make no sense with the current target, such as separating the leader from itself.
+            // Skips faults that make no sense with this target, such as separating the leader from itself.
             let makes_sense = |fault: &Fault| fault.flaw().is_none();
-            faults.aimed = Some(Arc::new(move |world| make(world).into_iter().filter(makes_sense).collect()));
-            return Ok(faults);
+            let aimed = move |world: &World| make(world).into_iter().filter(makes_sense).collect();
+            return Ok(FileFault { aimed: Some(Arc::new(aimed)), ..timed });
         }
 
-        faults.faults = make(world);
-        faults.nodes = faults.faults.iter().flat_map(Fault::nodes).collect();
-        if let ([Action::Partition(_)], [Fault::Partition(links)]) =
-            (&fault.actions()[..], &faults.faults[..])
-            && !fault.partial
-            && !fault.one_way
-            && let Some(node) =
-                world.ids().find(|node| !links.from.contains(node) && !links.to.contains(node))
-        {
-            let problem = format!(
-                "{} is on neither side of the partition and would connect both; add it to a side, write \"rest\" for a \
-                 side, or set partial = true",
-                world.name(node)
-            );
+        let faults = make(world);
+        if let Some(problem) = flaw_in(&faults, fault, world) {
             return Err(self.error(entry.span(), problem));
         }
-        if let Some((fault, flaw)) = faults.faults.iter().find_map(|fault| Some((fault, fault.flaw()?))) {
-            let names = Vec::from_iter(world.ids().map(|id| world.name(id))).join(", ");
-            return Err(self.error(entry.span(), format!("{fault}: {flaw}; n0, n1, ... are {names}")));
-        }
-        Ok(faults)
+        Ok(FileFault { nodes: faults.iter().flat_map(Fault::nodes).collect(), faults, ..timed })
     }
 
-    /// Returns what makes the faults of an entry, and whether it is aimed at a target.
-    fn make_faults(
-        &self,
-        entry: &Spanned<FaultEntry>,
-        world: &World,
-        targets: &Targets,
-    ) -> Result<(MakeFaults, bool)> {
+    /// Returns the action of an entry. Fails unless it has exactly one, which goes with its `one_way`.
+    fn only_action<'e>(&self, entry: &'e Spanned<FaultEntry>) -> Result<Action<'e>> {
         let actions = entry.get_ref().actions();
-        let one_way = entry.get_ref().one_way;
         let [action] = actions[..] else {
             let expected = "expected one of crash, kill, pause, isolate, partition, clock, slow, disk, terminate, \
                             reset, silence, readdress, dns, threads, throttle, loss, duplication, drop, delay, duplicate, \
                             restart, resume, set_clock and heal = true";
             return Err(self.error(entry.span(), format!("{expected}, not {}", actions.len())));
         };
-        if one_way
-            && !matches!(
-                action,
-                Action::Partition(_)
-                    | Action::Slow(SlowEntry { between: Some(_), .. })
-                    | Action::Throttle(ThrottleEntry { between: Some(_), .. })
-                    | Action::Unreliable(UnreliableEntry { between: Some(_), .. }, _)
-            )
-        {
+        let has_two_sides = matches!(
+            action,
+            Action::Partition(_)
+                | Action::Slow(SlowEntry { between: Some(_), .. })
+                | Action::Throttle(ThrottleEntry { between: Some(_), .. })
+                | Action::Unreliable(UnreliableEntry { between: Some(_), .. }, _)
+        );
+        if entry.get_ref().one_way && !has_two_sides {
             let problem = "`one_way` needs a partition, or a fault of links with `between`";
             return Err(self.error(entry.span(), problem));
         }
+        Ok(action)
+    }
 
+    /// Returns what makes the faults of an entry, and whether it is aimed at a target.
+    fn make_faults(
+        &self,
+        entry: &Spanned<FaultEntry>,
+        action: Action<'_>,
+        world: &World,
+        targets: &Targets,
+    ) -> Result<(MakeFaults, bool)> {
+        let one_way = entry.get_ref().one_way;
         let mut is_aimed = false;
         let mut find = |names: &Names| {
             is_aimed |= names.get_ref().as_slice().iter().any(|name| name.starts_with('@'));
@@ -203,7 +192,7 @@ impl Scenario {
             }
             Action::Unreliable(UnreliableEntry { node, between, .. }, fault) => {
                 let sides = match (node, between) {
-                    (None, None) => [Some(all_nodes()), Some(all_nodes())],
+                    (None, None) => [all_nodes(), all_nodes()],
                     _ => sides(node, between, find)?.ok_or_else(|| self.error(entry.span(), ONE_OF))?,
                 };
                 links_between(sides, one_way, move |links| Fault::Link { links, fault })
@@ -298,22 +287,19 @@ impl Scenario {
 
     fn dns_faults(&self, entry: &DnsEntry) -> Result<Vec<DnsFault>> {
         let slow = entry.slow.as_ref().map(|by| self.span(by)).transpose()?;
-        let faults = [
-            entry.missing.then_some(DnsFault::Missing),
-            slow.map(DnsFault::Slow),
-            entry.unanswered.then_some(DnsFault::Unanswered),
-        ];
-
-        let problem = match (entry.missing || slow.is_some(), entry.unanswered) {
-            (false, false) => "dns: expected `slow`, or `missing` or `unanswered` set to true",
-            (true, true) => "dns: `missing` and `slow` change an answer, and `unanswered` leaves none",
-            _ if slow == Some(Duration::ZERO) => "dns: expected `slow` to be above 0s",
-            _ => return Ok(faults.into_iter().flatten().collect()),
+        let problem = match (entry.missing, slow, entry.unanswered) {
+            (false, None, false) => "dns: expected `slow`, or `missing` or `unanswered` set to true",
+            (false, None, true) => return Ok(vec![DnsFault::Unanswered]),
+            (_, _, true) => "dns: `missing` and `slow` change an answer, and `unanswered` leaves none",
+            (_, Some(Duration::ZERO), false) => "dns: expected `slow` to be above 0s",
+            (true, None, false) => return Ok(vec![DnsFault::Missing]),
+            (true, Some(by), false) => return Ok(vec![DnsFault::Missing, DnsFault::Slow(by)]),
+            (false, Some(by), false) => return Ok(vec![DnsFault::Slow(by)]),
         };
         Err(self.error(entry.node.span(), problem))
     }
 
-    /// Returns the kinds of the faults of the file that must have an effect under some seed of a sweep, such as `crash`.
+    /// Returns the kinds of the file's faults that must have an effect under some seed, such as `crash`.
     pub(crate) fn fault_kinds(&self) -> BTreeSet<String> {
         let faults = self.content.faults.iter().map(Spanned::get_ref);
         let written = faults
@@ -329,33 +315,38 @@ impl Scenario {
 
 /// Describes a key that does not go with the kind of its entry.
 fn misplaced_key(fault: &FaultEntry) -> Option<String> {
-    let kind = fault.kind();
-    if fault.r#for.is_some() {
-        match kind {
-            None => return Some("`for` needs a fault, and this is a repair".into()),
-            Some(FaultKind::Threads) => {
-                return Some("a fault of threads has no repair, so it has no `for`".into());
-            }
-            Some(kind @ FaultKind::Silence) => {
-                return Some(format!("a {kind} lasts for good, so it has no `for`"));
-            }
-            Some(kind @ (FaultKind::Reset | FaultKind::Readdress)) => {
-                return Some(format!("a {kind} takes no time, so it has no `for`"));
-            }
-            Some(_) => {}
-        }
+    use FaultKind::{Crash, Kill, Readdress, Reset, Silence, Terminate, Threads};
+
+    let has_for = fault.r#for.is_some();
+    Some(match fault.kind() {
+        None if has_for => "`for` needs a fault, and this is a repair".into(),
+        Some(Threads) if has_for => "a fault of threads has no repair, so it has no `for`".into(),
+        Some(kind @ Silence) if has_for => format!("a {kind} lasts for good, so it has no `for`"),
+        Some(kind @ (Reset | Readdress)) if has_for => format!("a {kind} takes no time, so it has no `for`"),
+        None if fault.inert.is_some() => "`inert` needs a fault, and this is a repair".into(),
+        kind if fault.grace.is_some() && kind != Some(Terminate) => "`grace` needs `terminate`".into(),
+        kind if fault.wipe && !matches!(kind, Some(Crash | Kill)) => "`wipe` needs `crash` or `kill`".into(),
+        _ => return None,
+    })
+}
+
+/// Describes a node that a partition leaves out by mistake, or else the first fault that makes no sense.
+fn flaw_in(faults: &[Fault], entry: &FaultEntry, world: &World) -> Option<String> {
+    if let ([Action::Partition(_)], [Fault::Partition(links)]) = (&entry.actions()[..], faults)
+        && !entry.partial
+        && !entry.one_way
+        && let Some(node) = world.ids().find(|node| !links.from.contains(node) && !links.to.contains(node))
+    {
+        return Some(format!(
+            "{} is on neither side of the partition and would connect both; add it to a side, write \"rest\" \
+             for a side, or set partial = true",
+            world.name(node)
+        ));
     }
 
-    if fault.inert.is_some() && kind.is_none() {
-        return Some("`inert` needs a fault, and this is a repair".into());
-    }
-    if fault.grace.is_some() && kind != Some(FaultKind::Terminate) {
-        return Some("`grace` needs `terminate`".into());
-    }
-    if fault.wipe && !matches!(kind, Some(FaultKind::Crash | FaultKind::Kill)) {
-        return Some("`wipe` needs `crash` or `kill`".into());
-    }
-    None
+    let (fault, flaw) = faults.iter().find_map(|fault| Some((fault, fault.flaw()?)))?;
+    let names = Vec::from_iter(world.ids().map(|id| world.name(id))).join(", ");
+    Some(format!("{fault}: {flaw}; n0, n1, ... are {names}"))
 }
 
 /// Makes the repairs of these faults.
@@ -392,8 +383,8 @@ pub(super) fn is_rest(names: &Names) -> bool {
     names.get_ref().as_slice() == ["rest"]
 }
 
-fn all_nodes() -> FindNodes {
-    Box::new(|world| Some(world.ids().collect()))
+fn all_nodes() -> Side {
+    Side::Nodes(Box::new(|world| Some(world.ids().collect())))
 }
 
 /// Returns the sides of the keys `node` and `between`, unless both or neither are given.
@@ -401,32 +392,33 @@ fn sides(
     node: &Option<Names>,
     between: &Option<[Names; 2]>,
     mut find: impl FnMut(&Names) -> Result<FindNodes>,
-) -> Result<Option<Sides>> {
+) -> Result<Option<[Side; 2]>> {
     Ok(match (node, between) {
-        (Some(names), None) => Some([Some(find(names)?), Some(peers(find(names)?))]),
+        (Some(names), None) => Some([Side::Nodes(find(names)?), Side::Nodes(peers(find(names)?))]),
         (None, Some(between)) => Some(find_sides(between, find)?),
         _ => None,
     })
 }
 
-fn find_sides(names: &[Names; 2], mut find: impl FnMut(&Names) -> Result<FindNodes>) -> Result<Sides> {
-    let [from, to] = names.each_ref().map(|side| if is_rest(side) { Ok(None) } else { find(side).map(Some) });
+fn find_sides(names: &[Names; 2], mut find: impl FnMut(&Names) -> Result<FindNodes>) -> Result<[Side; 2]> {
+    let side = |names| if is_rest(names) { Ok(Side::Rest) } else { find(names).map(Side::Nodes) };
+    let [from, to] = names.each_ref().map(side);
     Ok([from?, to?])
 }
 
 /// Makes a fault of the links between two sides.
 fn links_between(
-    [from, to]: Sides,
+    [from, to]: [Side; 2],
     one_way: bool,
     make: impl Fn(Links) -> Fault + Send + Sync + 'static,
 ) -> MakeFaults {
     let fault = move |world: &World| {
         let rest = |others: &[NodeId]| world.ids().filter(|node| !others.contains(node)).collect();
         let (from, to) = match (&from, &to) {
-            (Some(from), Some(to)) => (from(world)?, to(world)?),
-            (Some(from), None) => from(world).map(|from| (from.clone(), rest(&from)))?,
-            (None, Some(to)) => to(world).map(|to| (rest(&to), to))?,
-            (None, None) => return None,
+            (Side::Nodes(from), Side::Nodes(to)) => (from(world)?, to(world)?),
+            (Side::Nodes(from), Side::Rest) => from(world).map(|from| (from.clone(), rest(&from)))?,
+            (Side::Rest, Side::Nodes(to)) => to(world).map(|to| (rest(&to), to))?,
+            (Side::Rest, Side::Rest) => return None,
         };
         Some(make(Links { from, to, one_way }))
     };

@@ -112,10 +112,8 @@ pub struct Scenario {
     pub is_from_compose: bool,
     /// The files from which Compose may have taken variables.
     pub env_files: Vec<PathBuf>,
-    /// The files of its tables, except for reference curves.
-    pub(crate) table_files: Vec<PathBuf>,
-    /// How it names each of these. Empty if it was given as text.
-    pub(crate) table_names: Vec<String>,
+    /// The name in the scenario and the path of each table, except for reference curves.
+    pub(crate) table_files: Vec<(String, PathBuf)>,
     /// The values that stay out of its failure files, besides those of [`private`] files.
     pub secrets: secrets::Values,
     /// The values that have replaced the placeholders of its failure file.

@@ -39,7 +39,7 @@ impl Scenario {
         check_placeholders(&document, &file)?;
 
         let directory = path.parent().unwrap_or(Path::new(""));
-        let files = NamedFiles { directory, names: RefCell::default(), paths: RefCell::default() };
+        let files = NamedFiles { directory, recorded: RefCell::default() };
         let mut scenario = Scenario::parse_with_tables(
             file,
             name,
@@ -48,8 +48,7 @@ impl Scenario {
             &|named, what| files.read(named, what),
             Some(directory),
         )?;
-        scenario.table_files = files.paths.borrow().clone();
-        scenario.table_names = files.names.take();
+        scenario.table_files = files.recorded.borrow().clone();
 
         #[cfg(feature = "plot")]
         {
@@ -57,7 +56,8 @@ impl Scenario {
             scenario.plots.locate_fonts(directory)?;
         }
         scenario.read_secrets(&[]);
-        scenario.inputs = [vec![path.to_path_buf()], files.paths.into_inner()].concat();
+        scenario.inputs = vec![path.to_path_buf()];
+        scenario.inputs.extend(files.recorded.into_inner().into_iter().map(|(_, path)| path));
         Ok(scenario)
     }
 
@@ -120,7 +120,6 @@ impl Scenario {
             is_from_compose: false,
             env_files: Vec::new(),
             table_files: Vec::new(),
-            table_names: Vec::new(),
             secrets: secrets::Values::default(),
             restored: secrets::Values::default(),
             stored_text: String::new(),
@@ -150,11 +149,10 @@ impl Scenario {
     }
 }
 
-/// Reads the files that a scenario names, and records their paths.
+/// Reads the files that a scenario names, and records their names and paths.
 struct NamedFiles<'d> {
     directory: &'d Path,
-    names: RefCell<Vec<String>>,
-    paths: RefCell<Vec<PathBuf>>,
+    recorded: RefCell<Vec<(String, PathBuf)>>,
 }
 
 impl NamedFiles<'_> {
@@ -162,8 +160,7 @@ impl NamedFiles<'_> {
         let path = shipped::table(self.directory, named);
         let text = read_text(&path, what)?;
         let file = path.display().to_string();
-        self.names.borrow_mut().push(named.to_string());
-        self.paths.borrow_mut().push(path);
+        self.recorded.borrow_mut().push((named.to_string(), path));
         Ok(Matrix { file, text })
     }
 }
@@ -249,8 +246,8 @@ mod tests {
     #[test]
     fn the_template_is_valid_with_all_its_optional_keys_and_shows_each_section_of_models() {
         let optional = |line: &str| {
-            let is_optional = line.strip_prefix('#').filter(|line| !line.starts_with(' '));
-            is_optional.unwrap_or(line).to_string() + "\n"
+            let uncommented = line.strip_prefix('#').filter(|line| !line.starts_with(' '));
+            uncommented.unwrap_or(line).to_string() + "\n"
         };
         let text: String = TEMPLATE.lines().map(optional).collect();
         let text = text.replace("\"requests.csv\"", "\"time\\n0s\\n1s\\n\"");

@@ -56,7 +56,7 @@ impl Scenario {
         self.content.nodes.values().any(|node| node.after.get(role) == Some(&Awaited::Exited))
     }
 
-    /// Returns whether a role counts as a client without the key `client`: it has test commands, and no sign of a server.
+    /// Returns whether a role without the key `client` is one: it has test commands, and no sign of a server.
     pub fn is_implied_client(&self, role: &str, node: &NodeEntry) -> bool {
         let is_probed = node.ready.as_ref().is_some_and(|ready| ready.prints.is_none());
         let is_awaited = || self.content.nodes.values().any(|other| other.after.contains_key(role));
@@ -74,7 +74,7 @@ impl Scenario {
     /// Returns whether it has faults, but nothing that puts its nodes to work, and no check of the user's own.
     pub fn is_idle_under_faults(&self) -> bool {
         let works = |node: &NodeEntry| {
-            node.client && !node.is_idle() || node.load.is_some() || node.test_commands.is_some()
+            (node.client && !node.is_idle()) || node.load.is_some() || node.test_commands.is_some()
         };
         let has_check = |node: &NodeEntry| {
             node.prints.is_some()
@@ -93,12 +93,11 @@ impl NodeEntry {
         self.may_be_test().then(|| format!("{role} ends, or goes on as a load"))
     }
 
-    /// Returns whether it is a container that may be a test or an endless load: a client that ends once it succeeds, and whose status counts.
+    /// Returns whether it is a container that may be a test or an endless load: a client that ends once it
+    /// succeeds, and whose status counts.
     fn may_be_test(&self) -> bool {
-        let is_once = self
-            .restart
-            .as_ref()
-            .is_some_and(|policy| matches!(policy.get_ref().split(':').next(), Some("no" | "on-failure")));
+        let policy = self.restart.as_ref().and_then(|policy| policy.get_ref().split(':').next());
+        let is_once = matches!(policy, Some("no" | "on-failure"));
         let has_own_check =
             self.ends.is_some() || self.prints.is_some() || self.recovers.is_some() || self.history.is_some();
         let runs_commands = self.is_idle() || self.test_commands.is_some();

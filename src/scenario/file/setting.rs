@@ -118,10 +118,13 @@ impl std::fmt::Display for Setting {
 /// Returns the path of a key. A key that does not start with one of `keys` is a parameter of the model.
 pub fn path_of<'a>(key: &'a str, keys: &[&str]) -> Vec<&'a str> {
     let mut path: Vec<&str> = key.trim().split('.').collect();
-    // Alone, these are parameters of models: `nodes=5`.
-    let is_parameter = path.len() == 1 && ["nodes", "files", "variables"].contains(&path[0])
-        // A model can have a parameter `failures`. Entries of the section have a number.
-        || path[0] == "failures" && path.get(1).is_none_or(|index| index.parse::<usize>().is_err());
+    let is_parameter = match path[..] {
+        // Alone, these are parameters of models: `nodes=5`.
+        ["nodes" | "files" | "variables" | "failures"] => true,
+        // Entries of the section `failures` have a number.
+        ["failures", index, ..] => index.parse::<usize>().is_err(),
+        _ => false,
+    };
     if is_parameter || !keys.contains(&path[0]) {
         path.insert(0, "parameters");
     }

@@ -26,7 +26,7 @@ impl ScenarioFile {
         }
 
         let parsed = parse(&file, &text);
-        if is_yaml || parsed.is_err() && has_services(&path, &text) {
+        if is_yaml || (parsed.is_err() && has_services(&path, &text)) {
             let name = path.file_name().unwrap_or_default().display().to_string();
             let document = parse(&file, &format!("compose = {}\n", toml::Value::from(name)))?;
             return Ok(ScenarioFile { path, is_compose_file: true, document });
@@ -82,8 +82,8 @@ fn resolve(mut document: Document, file: &str, settings: &[Setting]) -> Result<D
 
 /// Returns whether a text that is not TOML looks like a compose file, in YAML or JSON.
 fn has_services(path: &Path, text: &str) -> bool {
-    let is_json = text.trim_start().starts_with('{') || path.extension().is_some_and(|it| it == "json");
-    text.lines().any(|line| line.starts_with("services:")) || is_json && text.contains("\"services\"")
+    let is_json = text.trim_start().starts_with('{') || path.extension().is_some_and(|ext| ext == "json");
+    text.lines().any(|line| line.starts_with("services:")) || (is_json && text.contains("\"services\""))
 }
 
 #[cfg(test)]

@@ -1,11 +1,11 @@
-//! The section `variables`: named numbers and durations, the formulas that use them, and choices among named sets of settings.
+//! The section `variables`: named numbers and durations, formulas, and choices among sets of settings.
 //!
-//! They are resolved in the tree of a scenario, so everything after that sees plain values. The section keeps only the numbers and
-//! durations, for reference curves.
+//! They are resolved in the tree of a scenario, so everything after that sees plain values. The section keeps
+//! only the numbers and durations, for reference curves.
 
 use super::changes::{Stated, is_same};
 use super::document::Entry;
-use super::overrides::{Setting, effective, path_of};
+use super::overrides::{Defaults, Setting, effective, path_of};
 use super::{Content, Document, Node};
 use crate::did_you_mean::unknown;
 use anyhow::{Result, anyhow, bail, ensure};
@@ -47,69 +47,40 @@ struct Definitions {
 
 /// Applies `settings` to a document, and resolves its variables. Errors name `file`.
 pub(super) fn apply(text: &mut Document, file: &str, settings: &[Setting]) -> Result<()> {
-    let keys = Content::names();
-    let mut all = Definitions::read(text, file)?;
+    let mut definitions = Definitions::read(text, file)?;
     let mut others = Vec::new();
     for setting in settings {
-        if !all.choose(setting)? {
+        let is_choice = definitions.choose(setting)?;
+        if !is_choice {
             others.push(setting);
-        } else if all.differs_from(setting) {
+        } else if definitions.differs_from(setting) {
             text.changes.push(setting.clone());
         }
     }
 
-    all.check_conflicts(&others)?;
-    let usual = all.values().ok();
+    definitions.check_conflicts(&others)?;
+    let usual = definitions.values().ok();
 
     // Flags take precedence over the default sets.
-    let chosen = Vec::from_iter(all.choices.iter().flat_map(|choice| choice.settings().to_vec()));
+    let chosen = Vec::from_iter(definitions.choices.iter().flat_map(|choice| choice.settings().to_vec()));
     let ordered = Vec::from_iter(chosen.iter().chain(others));
-    let models = ordered.iter().find_map(|setting| setting.models.as_ref());
-    let model = models.and_then(|models| models.defaults_of(&final_model(text, &ordered)));
-    if let Some((models, model)) = models.zip(model) {
-        effective::leave_out_foreign(text, models.defaults_of(&final_model(text, &[])), model);
+    definitions.apply_settings(text, &ordered)?;
+
+    if !definitions.quantities.is_empty() || text.find(&[SECTION]).is_some() {
+        return definitions.resolve(text, file, usual.as_ref());
     }
-
-    let mut stated = None;
-    for setting in ordered {
-        // A choice can have the name of the parameter that its sets give a value.
-        let is_named =
-            |choice: &&Choice| choice.name == name_of(setting) && !choice.settings().contains(setting);
-        if let Some(choice) = all.choices.iter().find(is_named) {
-            bail!(
-                "{}: a set of settings cannot choose {}; copy the settings instead",
-                setting.place(),
-                choice.name
-            );
-        }
-
-        // The chosen sets come first, and are part of what the file states.
-        if setting.is_flag() {
-            stated.get_or_insert_with(|| Stated::of(text));
-        }
-        let is_other_quantity = all.differs_from(setting);
-        if !all.define(setting)? {
-            // A set of settings has the meaning of a file.
-            let model = setting.models.as_ref().and(model);
-            text.set_for(model, setting, &keys)?;
-        }
-        if setting.is_flag()
-            && let Some(stated) = &mut stated
-            && (is_other_quantity || stated.is_changed_by(setting, text))
-        {
-            text.changes.push(setting.clone());
-        }
-    }
-
-    if !all.quantities.is_empty() || text.find(&[SECTION]).is_some() {
-        all.resolve(text, file, usual.as_ref())?;
-        text.choices = all.choices.iter().map(|it| (it.name.clone(), it.set_names())).collect();
-    } else {
-        for (range, _) in texts(text).into_iter().filter(|(_, text)| is_formula(text)) {
-            text.annotate(range.start, "a formula needs a section [variables]".to_string());
-        }
+    for (range, _) in texts(text).into_iter().filter(|(_, text)| is_formula(text)) {
+        text.annotate(range.start, "a formula needs a section [variables]".to_string());
     }
     Ok(())
+}
+
+/// Returns the model after `settings`, if it is known, and removes the parameters of the one that it replaces.
+fn switch_model<'s>(text: &mut Document, settings: &[&'s Setting]) -> Option<&'s dyn Defaults> {
+    let models = settings.iter().find_map(|setting| setting.models.as_ref())?;
+    let model = models.defaults_of(&final_model(text, settings))?;
+    effective::leave_out_foreign(text, models.defaults_of(&final_model(text, &[])), model);
+    Some(model)
 }
 
 /// Returns the name of the model that the scenario has after all `settings`.
@@ -161,9 +132,50 @@ impl Definitions {
         Ok(all)
     }
 
+    /// Applies settings to the quantities or the document, and records the flags that change a value.
+    fn apply_settings(&mut self, text: &mut Document, settings: &[&Setting]) -> Result<()> {
+        let model = switch_model(text, settings);
+        let keys = Content::names();
+        let mut stated = None;
+        for &setting in settings {
+            self.refuse_nested_choice(setting)?;
+
+            // The chosen sets come first, and are part of what the file states.
+            if setting.is_flag() {
+                stated.get_or_insert_with(|| Stated::of(text));
+            }
+            let changes_quantity = self.differs_from(setting);
+            let is_quantity = self.define(setting)?;
+            if !is_quantity {
+                // A set of settings has the meaning of a file.
+                text.set_for(setting.models.as_ref().and(model), setting, &keys)?;
+            }
+            if setting.is_flag()
+                && let Some(stated) = &mut stated
+                && (changes_quantity || stated.is_changed_by(setting, text))
+            {
+                text.changes.push(setting.clone());
+            }
+        }
+        Ok(())
+    }
+
+    fn refuse_nested_choice(&self, setting: &Setting) -> Result<()> {
+        let name = name_of(setting);
+        // A choice can have the name of the parameter that its sets give a value.
+        if self.choices.iter().any(|choice| choice.name == name && !choice.settings().contains(setting)) {
+            bail!("{}: a set of settings cannot choose {name}; copy the settings instead", setting.place());
+        }
+        Ok(())
+    }
+
+    fn quantity(&self, name: &str) -> Option<&Quantity> {
+        self.quantities.iter().find(|quantity| quantity.name == name)
+    }
+
     /// Applies a setting if it is that of a choice.
     fn choose(&mut self, setting: &Setting) -> Result<bool> {
-        let Some(choice) = self.choices.iter_mut().find(|it| it.name == name_of(setting)) else {
+        let Some(choice) = self.choices.iter_mut().find(|choice| choice.name == name_of(setting)) else {
             return Ok(false);
         };
         let names = choice.set_names();
@@ -182,11 +194,12 @@ impl Definitions {
     /// Returns whether a flag has chosen another set than the first, or is about to give a quantity another value.
     fn differs_from(&self, flag: &Setting) -> bool {
         let name = name_of(flag);
-        let is_other = |it: &Quantity| it.name == name && !is_same(&it.formula, &formula_in(flag.value()));
-        self.choices.iter().any(|it| it.name == name && it.chosen > 0) || self.quantities.iter().any(is_other)
+        self.choices.iter().any(|choice| choice.name == name && choice.chosen > 0)
+            || self.quantity(name).is_some_and(|old| !is_same(&old.formula, &formula_in(flag.value())))
     }
 
-    /// Refuses a key that two chosen sets have, or a flag and a set that a flag has chosen. One of them would have no effect.
+    /// Refuses a key that two chosen sets have, or a flag and a set that a flag has chosen. One of them would
+    /// have no effect.
     fn check_conflicts(&self, flags: &[&Setting]) -> Result<()> {
         let keys = Content::names();
         let overlap = |one: &Setting, other: &Setting| {
@@ -194,16 +207,13 @@ impl Definitions {
             one.starts_with(&other) || other.starts_with(&one)
         };
 
-        for (place, choice) in self.choices.iter().enumerate() {
-            let later = self.choices[place + 1..].iter().flat_map(Choice::settings);
-            for rival in later.chain(flags.iter().copied().filter(|_| choice.is_given)) {
+        for (index, choice) in self.choices.iter().enumerate() {
+            let later = self.choices[index + 1..].iter().flat_map(Choice::settings);
+            let flags = if choice.is_given { flags } else { &[] };
+            for rival in later.chain(flags.iter().copied()) {
                 if let Some(own) = choice.settings().iter().find(|own| overlap(own, rival)) {
-                    let (key, name) = (own.key(), &choice.name);
-                    bail!(
-                        "{}: the variable {name} also sets {key}, at {}; leave one of them out",
-                        rival.place(),
-                        own.place()
-                    );
+                    let problem = format!("the variable {} also sets {}", choice.name, own.key());
+                    bail!("{}: {problem}, at {}; leave one of them out", rival.place(), own.place());
                 }
             }
         }
@@ -229,16 +239,18 @@ impl Definitions {
         Ok(true)
     }
 
-    /// Replaces each formula of the text by its value, and the section by the quantities. `usual` are their values without settings.
+    /// Replaces each formula by its value, and the section by the quantities. `usual` has their defaults.
     fn resolve(&self, text: &mut Document, file: &str, usual: Option<&Values>) -> Result<()> {
         let values = self.values()?;
-        usual.into_iter().try_for_each(|usual| self.check_units(&values, usual))?;
+        if let Some(usual) = usual {
+            self.check_units(&values, usual)?;
+        }
 
         let mut formulas = Vec::new();
         for (range, written) in texts(text) {
             if is_formula(&written) {
                 formulas.push((range, formula_in(&written)));
-            } else if names_in(&written).any(|name| self.quantities.iter().any(|it| it.name == name)) {
+            } else if names_in(&written).any(|name| self.quantity(name).is_some()) {
                 text.annotate(range.start, format!("`{written}` is a text, since a formula begins with ="));
             }
         }
@@ -257,11 +269,10 @@ impl Definitions {
         text.remove(SECTION);
         text.append("[variables]", file)?;
         for Quantity { name, formula, place, .. } in &self.quantities {
-            text.append(
-                &format!("[variables]\n\"{name}\" = {}", toml::Value::from(formula.as_str())),
-                place,
-            )?;
+            let formula = toml::Value::from(formula.as_str());
+            text.append(&format!("[variables]\n\"{name}\" = {formula}"), place)?;
         }
+        text.choices = self.choices.iter().map(|choice| (choice.name.clone(), choice.set_names())).collect();
         Ok(())
     }
 
@@ -271,8 +282,7 @@ impl Definitions {
         let values = variables.values();
 
         let Some((name, error)) = values.first_error() else { return Ok(values) };
-        let Quantity { formula, place, .. } =
-            self.quantities.iter().find(|it| it.name == name).expect("a variable");
+        let Quantity { formula, place, .. } = self.quantity(name).expect("a variable");
         bail!("{place}: the formula `{formula}` of {name}: {}", self.explain(&error))
     }
 
@@ -282,7 +292,8 @@ impl Definitions {
                 format!("{name} chooses settings, and has no value; let its sets define a variable")
             }
             FormulaError::Unknown(name) => {
-                unknown("variable", name, &Vec::from_iter(self.quantities.iter().map(|it| it.name.as_str())))
+                let known = Vec::from_iter(self.quantities.iter().map(|quantity| quantity.name.as_str()));
+                unknown("variable", name, &known)
             }
             _ => error.to_string(),
         }
@@ -291,13 +302,10 @@ impl Definitions {
     /// Refuses a flag that changes the unit of a variable, such as `delay=10`.
     fn check_units(&self, values: &Values, usual: &Values) -> Result<()> {
         for Quantity { name, place, .. } in self.quantities.iter().filter(|quantity| quantity.is_given) {
-            if let (Ok(given), Ok(usual)) = (values.evaluate(name), usual.evaluate(name)) {
-                ensure!(
-                    given.has_power(usual.power),
-                    "{place}: {name} is {}: expected {}",
-                    given.kind(),
-                    usual.kind()
-                );
+            if let (Ok(given), Ok(usual)) = (values.evaluate(name), usual.evaluate(name))
+                && !given.has_power(usual.power)
+            {
+                bail!("{place}: {name} is {}: expected {}", given.kind(), usual.kind());
             }
         }
         Ok(())
@@ -307,8 +315,8 @@ impl Definitions {
     fn unused(&self, formulas: &[(Range<usize>, String)]) -> Result<Vec<String>> {
         let mut used = Vec::from_iter(formulas.iter().flat_map(|(_, formula)| names_in(formula)));
         let mut unused = Vec::from_iter(&self.quantities);
-        while let Some(place) = unused.iter().position(|quantity| used.contains(&quantity.name.as_str())) {
-            used.extend(names_in(&unused.remove(place).formula));
+        while let Some(index) = unused.iter().position(|quantity| used.contains(&quantity.name.as_str())) {
+            used.extend(names_in(&unused.remove(index).formula));
         }
 
         // In a sweep over the sets of a choice, only some of them may use it.
@@ -402,9 +410,10 @@ fn is_formula(text: &str) -> bool {
 /// Returns the texts that can be formulas, in the order of the file.
 fn texts(text: &Document) -> Vec<(Range<usize>, String)> {
     let top_level = text.root().as_table().unwrap_or_default();
-    let scalars = top_level.iter().filter(|it| !PROSE.contains(&it.name())).flat_map(|it| it.value.scalars());
+    let entries = top_level.iter().filter(|entry| !PROSE.contains(&entry.name()));
+    let scalars = entries.flat_map(|entry| entry.value.scalars());
     let mut texts =
-        Vec::from_iter(scalars.filter_map(|it| Some((it.span.clone(), it.as_str()?.to_string()))));
+        Vec::from_iter(scalars.filter_map(|node| Some((node.span.clone(), node.as_str()?.to_string()))));
     texts.sort_by_key(|(range, _)| range.start);
     texts
 }
@@ -417,10 +426,8 @@ fn literal(amount: Amount) -> Result<String, String> {
     }
     if amount.has_power(1.0) {
         let sign = if value < 0.0 { "-" } else { "" };
-        return Ok(format!(
-            "\"{sign}{}\"",
-            format_span(Duration::from_nanos((value.abs() * 1e9).round() as u64))
-        ));
+        let duration = Duration::from_nanos((value.abs() * 1e9).round() as u64);
+        return Ok(format!("\"{sign}{}\"", format_span(duration)));
     }
     if amount.has_power(-1.0) {
         return Ok(format!("\"{value}/s\""));
@@ -431,6 +438,7 @@ fn literal(amount: Amount) -> Result<String, String> {
 
     // Weights and fractions take six decimals. Only probabilities can be smaller than that allows.
     let scale = if value.abs() < 1e-3 { 1e12 } else { 1e6 };
+    // Adding zero turns -0 into 0.
     Ok(((value * scale).round() / scale + 0.0).to_string())
 }
 
@@ -452,10 +460,7 @@ impl super::Scenario {
 
     /// Returns the names of all its variables.
     pub fn variable_names(&self) -> impl Iterator<Item = &str> {
-        self.content
-            .variables
-            .keys()
-            .chain(self.text.choices.iter().map(|(name, _)| name))
-            .map(String::as_str)
+        let choices = self.text.choices.iter().map(|(name, _)| name);
+        self.content.variables.keys().chain(choices).map(String::as_str)
     }
 }

@@ -178,7 +178,7 @@ impl Scenario {
     pub fn has_secret_table(&self) -> bool {
         // A failure file names its tables only then.
         let is_of_failure = self.inputs.is_empty();
-        self.table_files.iter().any(|file| is_of_failure || is_secret(file))
+        self.table_files.iter().any(|(_, file)| is_of_failure || is_secret(file))
     }
 
     /// Returns the name of its own file, unless Compose has read that.

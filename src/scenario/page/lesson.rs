@@ -104,8 +104,8 @@ fn counted(finished: &Finished, name: &str, count: u64) -> Option<Anomaly> {
     })
 }
 
-/// Describes a gauge that only rises, such as the number of lost messages, or one that still grows at the end, such as the length
-/// of a queue.
+/// Describes a gauge that only rises, such as the number of lost messages, or one that still grows at the
+/// end, such as the length of a queue.
 fn gauged(finished: &Finished, name: &'static str) -> Option<Anomaly> {
     let gauge = finished.metrics.totals().remove(name)?;
     let last = gauge.last();
@@ -114,7 +114,8 @@ fn gauged(finished: &Finished, name: &'static str) -> Option<Anomaly> {
     }
 
     let halfway = level_at(&gauge, Time::ZERO + (finished.end - Time::ZERO) / 2);
-    let grows = last >= FEWEST && last * 10 >= peak(&gauge) * 9 && last >= 2 * halfway;
+    let is_near_peak = last * 10 >= peak(&gauge) * 9;
+    let grows = last >= MIN_GROWING_LENGTH && is_near_peak && last >= 2 * halfway;
     if !grows {
         return None;
     }
@@ -130,7 +131,7 @@ pub(super) fn peak(gauge: &Gauge) -> u64 {
 }
 
 /// A shorter queue is not said to grow.
-const FEWEST: u64 = 20;
+const MIN_GROWING_LENGTH: u64 = 20;
 
 fn level_at(gauge: &Gauge, at: Time) -> u64 {
     let later = gauge.steps().partition_point(|(time, _)| *time <= at);

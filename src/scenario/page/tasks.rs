@@ -86,7 +86,7 @@ fn controls_of(entry: &TaskEntry, nodes: &[&str]) -> Option<TaskControls> {
     Some(TaskControls { names, faultable })
 }
 
-/// Returns the control that adds a fault to a node: `faults of replicas`, or `faults of broker` for a node without a number.
+/// Names the control for faults of a node: `faults of replicas`, or `faults of broker` for a single one.
 pub(super) fn faults_of(node: &str) -> String {
     let role = role_of(node);
     format!("faults of {role}{}", if role == node { "" } else { "s" })
@@ -116,7 +116,7 @@ fn measures(finished: &Finished) -> BTreeMap<&str, f64> {
 
     // A client also waits for an operation that fails, times out or never ends.
     let mut waits: Vec<Duration> =
-        metrics.measured_operations().iter().map(|it| metrics.waited(it)).collect();
+        metrics.measured_operations().iter().map(|operation| metrics.waited(operation)).collect();
     waits.sort_unstable();
 
     let milliseconds = |span: Duration| (span.as_secs_f64() * 1e4).round() / 10.0;
@@ -138,12 +138,12 @@ fn measures(finished: &Finished) -> BTreeMap<&str, f64> {
         ("delivered messages", metrics.delivered() as f64),
         ("lost messages", metrics.dropped() as f64),
     ]);
-    measures.entry("leaders").or_insert_with(|| most_at_once(finished) as f64);
+    measures.entry("leaders").or_insert_with(|| max_concurrent_leaders(finished) as f64);
     measures
 }
 
 /// Returns the greatest number of nodes whose status said at the same time that they lead.
-fn most_at_once(finished: &Finished) -> usize {
+fn max_concurrent_leaders(finished: &Finished) -> usize {
     let leaders = finished.metrics.leaders();
     let at_once = |begin: Time| {
         leaders.iter().filter(|other| other.from <= begin && other.to.is_none_or(|to| to > begin)).count()

@@ -151,8 +151,8 @@ impl<'p> Field<'p> {
     }
 }
 
-/// `Of::<T>::field` is [`Field::new`], but compiled here for the usual types. Reading them would otherwise be compiled, with
-/// optimization, in each crate of models.
+/// `Of::<T>::field` is [`Field::new`], but compiled here for the usual types. Reading them would otherwise be
+/// compiled, with optimization, in each crate of models.
 #[derive(Debug)]
 #[doc(hidden)]
 pub struct Of<T>(PhantomData<T>);
@@ -187,8 +187,8 @@ usual_types! {
     Option<ClientOptions> { inner_zeros: CLIENT_ZEROS }
 }
 
-/// Declares the parameters of a [`Model`](crate::model::Model) as a struct with defaults. The doc comments of the fields
-/// are shown by `netsplit list MODEL`.
+/// Declares the parameters of a [`Model`](crate::model::Model) as a struct with defaults. The doc comments of
+/// the fields are shown by `netsplit list MODEL`.
 ///
 /// ```
 /// use netsplit::prelude::*;

@@ -79,6 +79,17 @@ impl Checks {
         Ok(())
     }
 
+    /// Applies the key `within` to the liveness checks.
+    pub(super) fn with_time_limit(self, scenario: &Scenario) -> Result<Checks> {
+        let Some(within) = scenario.content.within else { return Ok(self) };
+        if within.is_zero() {
+            return Err(scenario.setting_error(&["within"], "within: expected a duration above 0s"));
+        }
+        let limit =
+            |check: Property<'static>| if check.phase().is_some() { check.within(within) } else { check };
+        Ok(Checks { properties: self.properties.into_iter().map(limit).collect(), ..self })
+    }
+
     pub(super) fn names(&self) -> Vec<String> {
         names(&self.properties, &self.promises).into_iter().map(|(name, _)| name).collect()
     }

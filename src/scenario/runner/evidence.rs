@@ -33,20 +33,21 @@ impl Runner {
             ..Policy::default()
         };
 
-        // The user has asked for the checks that `checks` names, and for those that the keys of programs add. A compose file cannot
-        // tell whether its programs have assertions, and a restart policy asks for no check.
+        // The user has asked for the checks that `checks` names, and for those that the keys of programs add.
         let implied = self.scenario.nodes().into_iter().filter_map(|(role, node)| node.implied_check(role));
         let implied = Vec::from_iter(implied);
         for (check, _) in self.checks() {
             let is_own = self.model.needs_evidence() || self.added_checks.contains(&check);
+            let is_asked = content.checks.is_some() || (is_own && !self.experiment.is_optional(&check));
+            // A restart policy asks for no check, and a compose file cannot tell whether there are assertions.
             let is_guessed =
-                check == NO_CRASH_LOOP || self.scenario.is_from_compose && check == assertions::CHECK;
-            if content.checks.is_some() || is_own && !self.experiment.is_optional(&check) {
+                check == NO_CRASH_LOOP || (self.scenario.is_from_compose && check == assertions::CHECK);
+            if is_asked {
                 policy.named.push(check);
             } else if content.nodes.is_empty() || is_guessed {
                 policy.optional.push(check);
             } else {
-                // A scenario may leave its faults unrepaired on purpose, and then the check of a client has no quiet phase.
+                // If a scenario leaves its faults unrepaired, the check of a client has no quiet phase.
                 if implied.contains(&check) {
                     policy.optional_without_repair.push(check.clone());
                 }
@@ -63,7 +64,7 @@ impl Runner {
         policy
     }
 
-    /// Returns the keys of a tally that are no faults, each with the reason if it had no effect. Faults get a verdict.
+    /// Returns the keys of a tally, each with the reason if it had no effect. Faults get a verdict instead.
     pub fn settings_in<'t>(
         &self,
         tally: &'t Tally,
@@ -79,13 +80,13 @@ impl Runner {
         testing::of_experiment(self.experiment, policy, Box::new(self.effects), Budgets::OF_SCENARIO)
     }
 
-    /// Returns whether a check is not worth a line: that of assertions, for a compose file without any sign of them.
+    /// Returns whether reports omit a check: that of assertions, if a compose file has no sign of them.
     pub fn is_moot(&self, check: &str, tally: &Tally) -> bool {
         let content = &self.scenario.content;
         let is_asked =
             content.checks.is_some() || content.nodes.values().any(|node| node.test_commands.is_some());
         let is_unused =
-            |it: &CheckTally| it.name == check && matches!(it.verdict(), Verdict::Inconclusive(_));
+            |own: &CheckTally| own.name == check && matches!(own.verdict(), Verdict::Inconclusive(_));
         self.scenario.is_from_compose
             && check == assertions::CHECK
             && !is_asked

@@ -27,7 +27,8 @@ pub struct Finished {
     pub ready: Time,
     pub impact: Impact,
     pub tally: Tally,
-    /// See [`Model::outcome`](crate::model::Model::outcome). Empty without `Observe::story`, and if the run has ended early.
+    /// See [`Model::outcome`](crate::model::Model::outcome). Empty without `Observe::story`, and if the run
+    /// has ended early.
     pub outcome: Vec<String>,
     /// The counts of the model at the end.
     pub counts: Vec<(&'static str, u64)>,

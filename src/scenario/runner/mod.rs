@@ -15,7 +15,7 @@ use crate::file::withheld::Withheld;
 use crate::file::{FaultLine, Scenario, format_long, inputs, roles_of};
 use crate::memory;
 use crate::model::{Count, Ended};
-use crate::models::{AnyModel, Models, Registry};
+use crate::models::{AnyModel, MakeSimulation, Models, Registry};
 #[cfg(not(feature = "plot"))]
 use crate::unfolded::{Folded, Folding, Wanted};
 use anyhow::{Result, anyhow, bail, ensure};
@@ -32,11 +32,12 @@ use netsplit::internal::shrink::Listener;
 use netsplit::internal::tally::Tally;
 use netsplit::internal::viewer::annotations;
 use netsplit::internal::{engine, metrics, search};
+use netsplit::observe::digest::Digest;
 use netsplit::observe::impact::Impact;
 use netsplit::observe::metrics::Metrics;
 use netsplit::simulation::page::Recording;
 use netsplit::simulation::time::Time;
-use netsplit::simulation::{Engine, Names, NodeId, World};
+use netsplit::simulation::{Engine, Finder, Names, NodeId, Observed, World};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 use std::time::Duration;
@@ -98,6 +99,19 @@ impl Observe {
     pub const OVERVIEW: Observe = Observe { recording: Some(Recording::without_states), ..Observe::PAGE };
 }
 
+/// The handles of the observers in a simulation.
+struct Observers {
+    listener: Option<Observed<Listener>>,
+    #[cfg(feature = "plot")]
+    metrics: Observed<Folding>,
+    #[cfg(not(feature = "plot"))]
+    metrics: Observed<Metrics>,
+    impact: Observed<Impact>,
+    digest: Option<Observed<Digest>>,
+    unused: Option<Observed<UnusedKeys>>,
+    recording: Option<Observed<Recording>>,
+}
+
 impl Runner {
     /// Finds the model of a scenario, and checks the scenario against it.
     pub fn new(models: &Models, scenario: impl Into<Arc<Scenario>>) -> Result<Runner> {
@@ -106,7 +120,7 @@ impl Runner {
         Runner::of_test(&model, &scenario, Vec::new(), None)
     }
 
-    /// Checks a scenario against a model, with the properties of a Rust test, and the check that it expects to fail.
+    /// Like [`Runner::new`], with the properties of a Rust test, and the check that it expects to fail.
     pub(crate) fn of_test(
         model: &Arc<dyn AnyModel>,
         scenario: &Arc<Scenario>,
@@ -143,7 +157,7 @@ impl Runner {
         Ok(Runner { withheld, others, added_checks, ..runner })
     }
 
-    /// Returns a runner whose runs have the same measures, and fail only by built-in checks, such as that for panics.
+    /// Returns a runner with the same measures, and only the built-in checks, such as that for panics.
     #[must_use]
     pub fn without_checks(mut self) -> Runner {
         // The checks of programs take part in their runs.
@@ -171,64 +185,17 @@ impl Runner {
 
     fn with_checks(model: &Arc<dyn AnyModel>, scenario: &Arc<Scenario>, checks: Checks) -> Result<Runner> {
         let make = model.simulation(Some(scenario))?;
-        let sim = make(scenario.content.seed).map_err(|problem| {
-            // The message starts with the name of the parameter: `replicas` or `client.timeout`.
-            let name = problem.split_whitespace().next().unwrap_or_default().trim_end_matches(':');
-            let path: Vec<&str> = ["parameters"].into_iter().chain(name.split('.')).collect();
-            scenario.setting_error(&path, &problem)
-        })?;
-        scenario.check_roles(sim.world())?;
+        let sim = make(scenario.content.seed).map_err(|problem| parameter_error(scenario, &problem))?;
+        let world = sim.world();
+        scenario.check_roles(world)?;
         let targets = model.targets(Some(scenario));
-        let file_faults = scenario.file_faults(sim.world(), &targets)?;
+        let file_faults = scenario.file_faults(world, &targets)?;
         if !model.runs_programs() {
             scenario.refuse_faults_of_programs()?;
         }
-        let mut faults = random_faults(&**model, scenario, &checks, sim.world(), &targets)?;
-        for fault in &file_faults {
-            fault.add_to(&mut faults);
-        }
 
-        if scenario.content.within.is_some_and(|within| within.is_zero()) {
-            return Err(scenario.setting_error(&["within"], "within: expected a duration above 0s"));
-        }
-        let Checks { properties, promises } = checks;
-        let has_liveness = properties.iter().any(|property| property.phase().is_some());
-        let limited = |property: Property<'static>| match (property.phase(), scenario.content.within) {
-            (Some(_), Some(within)) => property.within(within),
-            _ => property,
-        };
-        let properties = properties.into_iter().map(limited).collect();
-
-        let end = End::At(Time::ZERO + scenario.content.duration);
-        let requests = scenario.content.requests.as_ref();
-        let clients =
-            requests.map(|entry| entry.clients(sim.world(), &roles_of(sim.world()))).unwrap_or_default();
-        let replaying = clients.clone();
-        let failures = scenario.failures(sim.world(), &mut faults.plan)?;
-        let event_triggers = Vec::from_iter(file_faults.iter().filter_map(|fault| fault.trigger.clone()));
-        let file = scenario.clone();
-        let label = model.label();
-        let simulation = move |seed| {
-            let mut sim = make(seed).expect("the parameters are in range for every seed");
-            if !replaying.is_empty() {
-                sim.replay_requests(&replaying, &file.requests);
-            }
-            for (name, failures) in &failures {
-                engine::declare_failures(&mut sim, name, failures, file.content.duration);
-            }
-            targets.iter().for_each(|(name, find)| sim.add_target(name, find.clone()));
-            event_triggers.iter().for_each(|trigger| engine::declare_event_trigger(&mut sim, trigger));
-            file.configure_links(&mut sim);
-            engine::label_messages(&mut sim, label);
-            // A run with captions is short, and its readers add writes of their own.
-            if !file.content.steps.is_empty() {
-                engine::number_writes_in_order(&mut sim);
-            }
-            sim
-        };
-
-        let mut experiment = Experiment { scenario: Box::new(simulation), faults, properties, promises, end };
-        search::fit_nemesis(&mut experiment);
+        let has_liveness = checks.properties.iter().any(|property| property.phase().is_some());
+        let experiment = experiment(&**model, scenario, checks, make, world, targets, &file_faults)?;
 
         // These runs would mostly have to be repeated, or their caller reads the list of operations.
         let needs_list = model.runs_programs()
@@ -239,7 +206,7 @@ impl Runner {
             model: model.clone(),
             scenario: scenario.clone(),
             experiment,
-            names: Names::of(sim.world()),
+            names: Names::of(world),
             withheld: Withheld::default(),
             others: None,
             counts: model.counts(),
@@ -250,20 +217,22 @@ impl Runner {
             effects: Effects {
                 scenario: scenario.clone(),
                 faults: file_faults,
-                unused: UnusedKeys::of(scenario, sim.world(), model.runs_programs(), has_liveness),
+                unused: UnusedKeys::of(scenario, world, model.runs_programs(), has_liveness),
             },
             added_checks: Vec::new(),
             metrics: blank_metrics(&**model, scenario),
         };
-        if requests.is_some() && !runner.replays_requests(&clients, scenario.content.seed) {
+        if scenario.content.requests.is_some()
+            && !runner.replays_requests(&replaying_clients(scenario, world))
+        {
             let problem = format!("the clients of {} do not replay recorded requests", model.name());
             return Err(scenario.setting_error(&["requests", "clients"], &problem));
         }
         Ok(runner)
     }
 
-    /// Returns whether these clients send recorded requests and no others. For this, it records none.
-    fn replays_requests(&self, clients: &[NodeId], seed: u64) -> bool {
+    /// Returns whether these clients send recorded requests and no others. Without any, they must stay idle.
+    fn replays_requests(&self, clients: &[NodeId]) -> bool {
         if clients.is_empty() {
             return false;
         }
@@ -274,7 +243,8 @@ impl Runner {
             metrics = Some(sim.observe(Metrics::default()));
         };
         let no_faults = FaultPlan::default();
-        let trial = Trial { faults: Faults::Plan(&no_faults), limit: IDLE, ..Trial::of(seed) };
+        let trial =
+            Trial { faults: Faults::Plan(&no_faults), limit: IDLE, ..Trial::of(self.scenario.content.seed) };
         let Ok(run) = self.experiment.run(&trial, &mut record_none) else { return true };
 
         let operations = run.sim.observer(metrics.expect("observers were attached")).operations();
@@ -306,96 +276,106 @@ impl Runner {
         }
 
         let mut observers = None;
-        let mut attach = |sim: &mut Engine| {
-            sim.detach_all();
-            let listener = observe.heard.then(|| sim.observe(Listener::default()));
-            let metrics = Folding::attach(sim, self.metrics.clone(), early, self.progress.clone());
-            let impact = sim.observe(Impact::default());
-            let digest = observe.story.then(|| sim.observe_digest());
-            let unused = self.effects.observe(sim);
-            more(sim);
-            let recording = observe.recording.map(|recording| sim.observe(recording()));
-            observers = Some((listener, metrics, impact, digest, unused, recording));
-        };
-        let (run, mut tally) = Tally::of_trial_reporting(&self.experiment, trial, reporting, &mut attach)
+        let mut attach = |sim: &mut Engine| observers = Some(self.attach(sim, observe, early, more));
+        let (run, tally) = Tally::of_trial_reporting(&self.experiment, trial, reporting, &mut attach)
             .map_err(|check| anyhow!("{}", reason(&check)))?;
-        let (listener, metrics, impact, digest, unused, recording) =
-            observers.expect("observers were attached");
-        let impact = run.sim.observer(impact).clone();
-        tally.add_drawn(&run.drawn, &impact);
-        let inert = self.effects.count(&run, unused, Some(&impact), &mut tally);
-
-        let stale = run.stale();
-        let Run { mut sim, plan, mut checks, .. } = run;
-        if self.only_measures {
-            tally.drop_checks(&mut checks);
-        }
-        let end = sim.now();
-        let mut recording = recording.map(|recording| sim.observer(recording).clone()).unwrap_or_default();
-        if self.model.runs_programs() {
-            recording.hide_ids();
-        }
+        let observers = observers.expect("observers were attached");
+        let (mut finished, mut sim) = self.read_results(run, tally, &observers);
 
         // The checks decide whether a nemesis has lasting faults, so the others must not generate their own.
         let faults = match trial.faults {
-            Faults::Scheduled if self.experiment.faults.nemesis.is_some() => Faults::Plan(&plan),
+            Faults::Scheduled if self.experiment.faults.nemesis.is_some() => Faults::Plan(&finished.plan),
             faults => faults,
         };
         let same_trial = Trial { faults, ..*trial };
-        let others = self.other_checks(&same_trial, observe)?;
+        finished.others = self.other_checks(&same_trial, observe)?;
 
-        let ready = sim.world().ready_at().unwrap_or(end);
-        let has_panicked = checks.iter().any(|check| check.name == NO_PANIC && !check.holds());
-        let is_whole = end - ready >= self.scenario.content.duration && !has_panicked;
-        let ended = Ended {
-            sim: &sim,
+        let has_panicked = finished.violation_of(NO_PANIC).is_some();
+        let is_whole = finished.end - finished.ready >= self.scenario.content.duration && !has_panicked;
+        if observe.story && is_whole {
+            let metrics = sim.observer(observers.metrics);
             #[cfg(feature = "plot")]
-            metrics: &sim.observer(metrics).metrics,
-            #[cfg(not(feature = "plot"))]
-            metrics: sim.observer(metrics),
-            experiment: &self.experiment,
-            trial: same_trial,
-        };
-        let outcome = if observe.story && is_whole { self.model.outcome(&ended) } else { Vec::new() };
-        annotations(&mut recording).outcome.clone_from(&outcome);
-        annotations(&mut recording).outcome_at = end;
-
-        let entries = self.effects.entries(&sim);
-        let unsynced = sim.world().ids().map(|node| sim.world().storage(node).unsynced()).sum();
-        let counts = self.counts.iter().filter_map(|count| Some((count.name, (count.of)(sim.world())?)));
-        let mut finished = Finished {
-            digest: digest.map(|digest| sim.observer(digest).to_string()).unwrap_or_default(),
-            metrics: Metrics::default(),
-            folded: Folded::default(),
-            end,
-            ready,
-            tally,
-            outcome,
-            counts: counts.collect(),
-            printed: self.model.printed(sim.world()),
-            ending: self.model.ending(sim.world()),
-            unsynced,
-            inert,
-            entries,
-            impact,
-            plan,
-            checks,
-            others,
-            anomaly_gauges: self.model.anomaly_gauges(),
-            stale,
-            heard: listener.map(|listener| sim.observer(listener).heard(&sim)).unwrap_or_default(),
-            recording,
-        };
+            let metrics = &metrics.metrics;
+            let ended = Ended { sim: &sim, metrics, experiment: &self.experiment, trial: same_trial };
+            finished.outcome = self.model.outcome(&ended);
+        }
+        annotations(&mut finished.recording).outcome.clone_from(&finished.outcome);
+        annotations(&mut finished.recording).outcome_at = finished.end;
 
         // The drain comes last, since it changes the world. A run that has ended early has none.
         let is_interrupted = || trial.interrupted.is_some_and(|interrupted| interrupted());
-        let folding = Folding::drain(&mut sim, metrics, &|| !(observe.drain && is_whole) || is_interrupted());
-        if self.add_measures(&mut finished, folding, observe).is_none() && !is_interrupted() {
+        let skips_drain = !(observe.drain && is_whole);
+        let folding = Folding::drain(&mut sim, observers.metrics, &|| skips_drain || is_interrupted());
+        let is_folded_too_early = self.add_measures(&mut finished, folding, observe).is_none();
+        if is_folded_too_early && !is_interrupted() {
             self.folds_early.store(false, Relaxed);
             drop(sim);
             return self.run_with(trial, observe, reporting, more);
         }
         Ok(finished)
+    }
+
+    /// Replaces the observers of a simulation.
+    fn attach(
+        &self,
+        sim: &mut Engine,
+        observe: &Observe,
+        early: Option<Wanted>,
+        more: &dyn Fn(&mut Engine),
+    ) -> Observers {
+        sim.detach_all();
+        let listener = observe.heard.then(|| sim.observe(Listener::default()));
+        let metrics = Folding::attach(sim, self.metrics.clone(), early, self.progress.clone());
+        let impact = sim.observe(Impact::default());
+        let digest = observe.story.then(|| sim.observe_digest());
+        let unused = self.effects.observe(sim);
+        more(sim);
+        let recording = observe.recording.map(|recording| sim.observe(recording()));
+        Observers { listener, metrics, impact, digest, unused, recording }
+    }
+
+    /// Returns the results of a run without its measures, outcome and other checks, and its simulation.
+    fn read_results(&self, run: Run, mut tally: Tally, observers: &Observers) -> (Finished, Engine) {
+        let Observers { listener, impact, digest, unused, recording, .. } = *observers;
+        let impact = run.sim.observer(impact).clone();
+        tally.add_drawn(&run.drawn, &impact);
+        let inert = self.effects.count(&run, unused, Some(&impact), &mut tally);
+
+        let stale = run.stale();
+        let Run { sim, plan, mut checks, .. } = run;
+        if self.only_measures {
+            tally.drop_checks(&mut checks);
+        }
+        let mut recording = recording.map(|recording| sim.observer(recording).clone()).unwrap_or_default();
+        if self.model.runs_programs() {
+            recording.hide_ids();
+        }
+
+        let world = sim.world();
+        let finished = Finished {
+            digest: digest.map(|digest| sim.observer(digest).to_string()).unwrap_or_default(),
+            metrics: Metrics::default(),
+            folded: Folded::default(),
+            end: sim.now(),
+            ready: world.ready_at().unwrap_or(sim.now()),
+            tally,
+            outcome: Vec::new(),
+            counts: self.counts.iter().filter_map(|count| Some((count.name, (count.of)(world)?))).collect(),
+            printed: self.model.printed(world),
+            ending: self.model.ending(world),
+            unsynced: world.ids().map(|node| world.storage(node).unsynced()).sum(),
+            inert,
+            entries: self.effects.entries(&sim),
+            impact,
+            plan,
+            checks,
+            others: Vec::new(),
+            anomaly_gauges: self.model.anomaly_gauges(),
+            stale,
+            heard: listener.map(|listener| sim.observer(listener).heard(&sim)).unwrap_or_default(),
+            recording,
+        };
+        (finished, sim)
     }
 
     /// Returns the verdicts that the scenario does not ask for. Only the page of a whole run shows them.
@@ -431,7 +411,9 @@ impl Runner {
 
     /// Repeats a trial that violates `check`, and adds to its recording what led to that.
     pub fn explain(&self, trial: &Trial<'_>, check: &str, is_shrunk: bool, recording: &mut Recording) {
-        LeadUp::of(&self.experiment, trial, check, is_shrunk).inspect(|trace| trace.add_to(recording));
+        if let Some(lead_up) = LeadUp::of(&self.experiment, trial, check, is_shrunk) {
+            lead_up.add_to(recording);
+        }
     }
 
     /// Returns the faults of a run as `--fault` takes them: `crash replica-0, 1s to 2s`.
@@ -458,7 +440,7 @@ pub fn or_aborted<T>(work: impl FnOnce() -> Result<T>) -> Result<T> {
     netsplit::internal::catch_abort(work).map_err(anyhow::Error::msg)?
 }
 
-/// Refuses a run of this `duration` if its operations cannot fit into memory, at `load` in a second and so many `bytes` each.
+/// Refuses a run that cannot fit into memory. It has `load` operations per second, of `bytes` each.
 fn check_size(load: f64, duration: Duration, bytes: f64) -> Result<()> {
     let operations = load * duration.as_secs_f64();
     let needed = operations * bytes;
@@ -473,6 +455,64 @@ fn check_size(load: f64, duration: Duration, bytes: f64) -> Result<()> {
         memory::format(limit)
     );
     Ok(())
+}
+
+/// Locates a problem that starts with the name of its parameter: `replicas` or `client.timeout`.
+fn parameter_error(scenario: &Scenario, problem: &str) -> anyhow::Error {
+    let name = problem.split_whitespace().next().unwrap_or_default().trim_end_matches(':');
+    let path: Vec<&str> = ["parameters"].into_iter().chain(name.split('.')).collect();
+    scenario.setting_error(&path, problem)
+}
+
+/// Adds the faults, requests and checks of a scenario to the simulations of `make`.
+fn experiment(
+    model: &dyn AnyModel,
+    scenario: &Arc<Scenario>,
+    checks: Checks,
+    make: MakeSimulation,
+    world: &World,
+    targets: Vec<(String, Finder)>,
+    file_faults: &[FileFault],
+) -> Result<Experiment<'static>> {
+    let mut faults = random_faults(model, scenario, &checks, world, &targets)?;
+    for fault in file_faults {
+        fault.add_to(&mut faults);
+    }
+    let Checks { properties, promises } = checks.with_time_limit(scenario)?;
+    let end = End::At(Time::ZERO + scenario.content.duration);
+
+    let replaying = replaying_clients(scenario, world);
+    let failures = scenario.failures(world, &mut faults.plan)?;
+    let event_triggers = Vec::from_iter(file_faults.iter().filter_map(|fault| fault.trigger.clone()));
+    let scenario = scenario.clone();
+    let label = model.label();
+    let simulation = move |seed| {
+        let mut sim = make(seed).expect("the parameters are in range for every seed");
+        if !replaying.is_empty() {
+            sim.replay_requests(&replaying, &scenario.requests);
+        }
+        for (name, failures) in &failures {
+            engine::declare_failures(&mut sim, name, failures, scenario.content.duration);
+        }
+        targets.iter().for_each(|(name, find)| sim.add_target(name, find.clone()));
+        event_triggers.iter().for_each(|trigger| engine::declare_event_trigger(&mut sim, trigger));
+        scenario.configure_links(&mut sim);
+        engine::label_messages(&mut sim, label);
+        // A run with captions is short, and its readers add writes of their own.
+        if !scenario.content.steps.is_empty() {
+            engine::number_writes_in_order(&mut sim);
+        }
+        sim
+    };
+
+    let mut experiment = Experiment { scenario: Box::new(simulation), faults, properties, promises, end };
+    search::fit_nemesis(&mut experiment);
+    Ok(experiment)
+}
+
+fn replaying_clients(scenario: &Scenario, world: &World) -> Vec<NodeId> {
+    let Some(requests) = &scenario.content.requests else { return Vec::new() };
+    requests.clients(world, &roles_of(world))
 }
 
 /// Returns a schedule with the nemesis of a scenario, and the faults that its model tolerates.

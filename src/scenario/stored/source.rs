@@ -48,7 +48,7 @@ impl StoredScenario {
     }
 
     fn add_tables(&mut self, scenario: &Scenario) -> Option<()> {
-        for (name, path) in scenario.table_names.iter().zip(&scenario.table_files) {
+        for (name, path) in &scenario.table_files {
             if self.tables.contains_key(name) {
                 continue;
             }

@@ -1,7 +1,8 @@
 //! The values that a scenario ran with, whether it states them or not.
 //!
-//! They are stored beside its text, because a stated value does not behave like a default: a timer stops following the delays,
-//! and the search respects a delay. So only a value that would be another one today is written into the scenario.
+//! They are stored beside its text, because a stated value does not behave like a default: a timer stops
+//! following the delays, and the search respects a delay. So only a value that would be another one today is
+//! written into the scenario.
 
 use crate::file::{Document, Node, Scenario};
 use crate::following::deadline;
@@ -60,8 +61,8 @@ impl Values {
         self.0.is_empty()
     }
 
-    /// Returns those that are different in `today`, with their keys. Keys that `today` lacks are left out, so a file cannot set
-    /// any other key.
+    /// Returns those that are different in `today`, with their keys. Keys that `today` lacks are left out, so
+    /// a file cannot set any other key.
     pub fn changed(&self, today: &Values) -> Vec<(&str, &str)> {
         let mut changed = Vec::new();
         for (key, value) in &self.0 {

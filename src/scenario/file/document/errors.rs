@@ -61,9 +61,9 @@ impl Document {
         let at = error.at.unwrap_or_default();
 
         // The key is left out where the problem or the flag names it.
-        let mut key = self.key_at(at);
         let names_key = matches!(error.problem, Problem::UnknownKey { .. } | Problem::MissingKey(_));
-        key.take_if(|key| names_key || self.flag_at(at).is_some_and(|flag| flag.key() == key));
+        let is_named = |key: &str| names_key || self.flag_at(at).is_some_and(|flag| flag.key() == key);
+        let key = self.key_at(at).filter(|key| !is_named(key));
 
         // A key that is appended to a file lands in its last section.
         if let Problem::UnknownKey { name, known } = &error.problem
@@ -181,11 +181,11 @@ fn in_plain_words(expected: &dyn Expected) -> String {
     plain.to_string()
 }
 
-/// Returns the number that `5%`, `.05` or `0,05` means.
+/// Returns the number that `5%`, `.05` or `0,05` means, rounded to six decimals.
 fn meant_number(text: &str) -> Option<f64> {
     let (number, scale) = text.strip_suffix('%').map_or((text, 1e6), |percent| (percent, 1e4));
-    let number = number.trim().replacen("0,", "0.", usize::from(text.starts_with("0,")));
-    number.parse::<f64>().ok().map(|number| (number * scale).round() / 1e6)
+    let number = if text.starts_with("0,") { number.replacen(',', ".", 1) } else { number.to_string() };
+    number.trim().parse::<f64>().ok().map(|number| (number * scale).round() / 1e6)
 }
 
 /// Returns a path as `--set` takes it.

@@ -105,7 +105,7 @@ impl Patch<'_> {
 
     /// Adds entries to a table of the file, in its style.
     fn insert(&mut self, table: &Node, entries: &[&Entry], is_in_list: bool) {
-        let Some(first) = entries.iter().rfind(|entry| !pairs(entry).is_empty()) else { return };
+        let Some(earliest) = entries.iter().rfind(|entry| !pairs(entry).is_empty()) else { return };
         let start = self.line_start(table);
         let name = &self.text[start..table.span.end];
 
@@ -118,7 +118,7 @@ impl Patch<'_> {
                     format!("[{}]\n{}", name.trim_start_matches(['[', ' ', '\t']), lines("", entries));
                 // At the end, the section would belong to the last item of the list.
                 if !is_in_list {
-                    return self.sections.push((first.key.span.start, section));
+                    return self.sections.push((earliest.key.span.start, section));
                 }
                 (start, section)
             }
@@ -177,7 +177,8 @@ fn end_line(text: &mut String) {
 
 /// Returns whether an entry is printed where one of the file is.
 fn takes_place_of(new: &Entry, old: &Entry) -> bool {
-    new.name() == old.name() && (!new.value.is_added || new.value.is_inline() && old.value.is_inline())
+    let are_inline = new.value.is_inline() && old.value.is_inline();
+    new.name() == old.name() && (are_inline || !new.value.is_added)
 }
 
 /// Returns the dotted keys and the inline values of an entry. Its sections are left out.

@@ -1,7 +1,8 @@
 //! Prepares the tree of a scenario for a dotted key, so that the key changes only what it names.
 //!
-//! The meaning of a text is fixed, because stored files depend on it: a table has the defaults of its type, not those of
-//! the model. So the differing defaults are copied into the tree, and the values that the key replaces are removed.
+//! The meaning of a text is fixed, because stored files depend on it: a table has the defaults of its type,
+//! not those of the model. So the differing defaults are copied into the tree, and the values that the key
+//! replaces are removed.
 
 use crate::file::document::errors::{Error, Problem, shown};
 use crate::file::setting::Defaults;
@@ -17,7 +18,7 @@ const ACTIONS: &str = "crash kill terminate reset silence readdress dns threads 
 /// The keys that say what fails in an entry of `[[failures]]`.
 const FAILING: &str = "crash kill pause links";
 
-/// Makes room for the key at `path`, which `flag` sets. Without a `model`, the types and defaults of parameters are unknown.
+/// Makes room for the key at `path`, which `flag` sets. `model` has the types and defaults of parameters.
 pub(super) fn prepare(
     text: &mut Document,
     path: &[&str],
@@ -132,7 +133,7 @@ pub(super) fn remove_rivals(text: &mut Document, path: &[&str], flag: &str) {
 fn open_scalar(text: &mut Document, path: &[&str], scalar: Value, flag: &str) -> Result<()> {
     let long_form = match path {
         ["faults", _, "loss" | "duplication"] => Some(nested("probability", scalar)),
-        _ => scalar.try_into::<Distribution>().ok().and_then(|it| Value::try_from(it).ok()),
+        _ => scalar.try_into::<Distribution>().ok().and_then(|parsed| Value::try_from(parsed).ok()),
     };
     match long_form {
         Some(table @ Value::Table(_)) => text.write(path, &table.to_string(), flag),
@@ -143,7 +144,7 @@ fn open_scalar(text: &mut Document, path: &[&str], scalar: Value, flag: &str) ->
     }
 }
 
-/// Returns the defaults of the table at `path`, by reading a scenario in which it is empty. Fails if it must not be empty.
+/// Reads a scenario in which the table at `path` is empty, and returns its defaults. Fails if it needs a key.
 fn when_empty(text: &Document, path: &[&str], model: Option<&dyn Defaults>) -> Result<Option<Value>> {
     let mut inner = Value::from(Table::new());
     for depth in (1..path.len()).rev() {
