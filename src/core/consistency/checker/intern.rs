@@ -176,7 +176,6 @@ impl PairMap {
 
 /// The visited configurations of a search. Each has a key and a vector of counts, and dominates those with the same
 /// key and counts that are nowhere smaller.
-#[derive(Default)]
 pub(super) struct Visited {
     /// The length of a key and of a vector.
     words: usize,
@@ -192,7 +191,15 @@ pub(super) struct Visited {
 
 impl Visited {
     pub(super) fn new(words: usize, counts: usize) -> Self {
-        Visited { words, counts, table: vec![EMPTY; 64], ..Visited::default() }
+        Visited {
+            words,
+            counts,
+            keys: Vec::new(),
+            heads: Vec::new(),
+            vectors: Vec::new(),
+            previous: Vec::new(),
+            table: vec![EMPTY; 64],
+        }
     }
 
     fn hash(key: &[u64]) -> u64 {
