@@ -138,19 +138,7 @@ impl CheckedFile<'_> {
     /// Returns an error if there is no such specification, if it does not support the initial value or the consistency
     /// model, or if the file has an operation that is not part of it.
     pub fn check(&self, budget: &Budget<'_>) -> Result<Verdict, CannotCheck> {
-        let weaker = match self.consistency {
-            Consistency::Linearizable => Some("sequential"),
-            Consistency::Isolation(Isolation::StrictSerializable) => Some("serializable"),
-            _ => None,
-        };
-        if let (Some(weaker), true, Some(event)) =
-            (weaker, self.file.has_responses_only(), self.file.events().first())
-        {
-            let model = self.consistency.name();
-            let what =
-                format!("the file has responses but no invocations: {model} needs both; {weaker} does not");
-            return Err(HistoryError { line: event.line, what }.into());
-        }
+        self.require_invocations()?;
         if let Some(initial @ Datum::Map(_)) = &self.initial
             && self.specification != "bank"
             && !self.file.events().iter().any(|event| has_map(&event.value))
@@ -162,19 +150,7 @@ impl CheckedFile<'_> {
         }
         match self.specification {
             "register" | "cas-register" => self.check_register(budget),
-            "kv" => {
-                let initial = self.initial.clone().unwrap_or_else(|| Datum::from(""));
-                let access = |operation: &CellOperation| match operation {
-                    CellOperation::Put(value) => Access::Write(value.clone()),
-                    CellOperation::Get => Access::Read,
-                    CellOperation::Append(_) => Access::Other,
-                };
-                let value = |response: &CellResponse| match response {
-                    CellResponse::Value(value) => Some(value.clone()),
-                    CellResponse::Done => None,
-                };
-                self.check_versions(budget, Cell { initial: initial.clone() }, &initial, access, value)
-            }
+            "kv" => self.check_kv(budget),
             "counter" => {
                 let initial = self.initial.as_ref().unwrap_or(&Datum::Int(0));
                 let initial = meaning::integer(initial, "the initial value").map_err(CannotCheck::Asked)?;
@@ -207,8 +183,8 @@ impl CheckedFile<'_> {
         }
     }
 
-    /// Returns whether the history has a response that [observes](crate::checker::Specification::observes) the state. Without one, a
-    /// [check](Self::check) holds although it has compared nothing.
+    /// Returns whether the history has a response that [observes](crate::checker::Specification::observes) the
+    /// state. Without one, a [check](Self::check) holds although it has compared nothing.
     pub fn has_observation(&self) -> bool {
         let observes = match self.specification {
             "register" | "cas-register" => self.observes(Register::<Datum>::default()),
@@ -230,6 +206,38 @@ impl CheckedFile<'_> {
     fn observes<S: Recordable>(&self, object: S) -> Option<bool> {
         let (specification, history) = read(object, self.file, self.fail).ok()?;
         Some(has_observation(&specification, &history))
+    }
+
+    /// Fails if the model orders operations in real time, and the file does not say when they begin.
+    fn require_invocations(&self) -> Result<(), HistoryError> {
+        let weaker = match self.consistency {
+            Consistency::Linearizable => "sequential",
+            Consistency::Isolation(Isolation::StrictSerializable) => "serializable",
+            _ => return Ok(()),
+        };
+        if self.file.has_responses_only()
+            && let Some(event) = self.file.events().first()
+        {
+            let model = self.consistency.name();
+            let what =
+                format!("the file has responses but no invocations: {model} needs both; {weaker} does not");
+            return Err(HistoryError { line: event.line, what });
+        }
+        Ok(())
+    }
+
+    fn check_kv(&self, budget: &Budget<'_>) -> Result<Verdict, CannotCheck> {
+        let initial = self.initial.clone().unwrap_or_else(|| Datum::from(""));
+        let access = |operation: &CellOperation| match operation {
+            CellOperation::Put(value) => Access::Write(value.clone()),
+            CellOperation::Get => Access::Read,
+            CellOperation::Append(_) => Access::Other,
+        };
+        let value = |response: &CellResponse| match response {
+            CellResponse::Value(value) => Some(value.clone()),
+            CellResponse::Done => None,
+        };
+        self.check_versions(budget, Cell { initial: initial.clone() }, &initial, access, value)
     }
 
     /// Checks an object with reads and writes, which also has session guarantees.
