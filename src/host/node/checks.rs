@@ -17,8 +17,12 @@ pub(super) fn defaults(world: &World) -> Vec<Property<'static>> {
     let advice = " (if that is intended, call `may_fail` or `expect_exit_status` on its `Host`)";
     let mut checks = vec![no_program_fails_with(advice)];
     let may_loop = |host: &Host| !host.may_fail && host.supervisor.policy.is_some_and(|it| it != Restart::No);
-    checks.extend(world.each::<Host>().any(may_loop).then(|| no_crash_loop().allow_inconclusive()));
-    checks.extend(harness(world).map(|_| no_assertion_fails()));
+    if world.each::<Host>().any(may_loop) {
+        checks.push(no_crash_loop().allow_inconclusive());
+    }
+    if harness(world).is_some() {
+        checks.push(no_assertion_fails());
+    }
     if world.each::<Host>().any(Host::has_test_commands) {
         checks.extend([no_test_command_fails(), test_commands_end()]);
     }
@@ -51,13 +55,16 @@ pub fn some_program_runs(world: &World) -> Result<(), String> {
             host.seen.ended.is_none() && host.restarted().is_some_and(|at| world.now() >= at + seconds(1));
         is_first_life || is_lasting || host.supervisor.last_life >= Some(seconds(1))
     };
-    let has_any = world.each::<Host>().any(has_run);
-    has_any.then_some(()).ok_or_else(|| "all programs exit at once; --logs shows what they print".to_string())
+    if world.each::<Host>().any(has_run) {
+        return Ok(());
+    }
+    Err("all programs exit at once; --logs shows what they print".to_string())
 }
 
 /// Returns the check that a node, or each node of a role, ends with `status`.
 pub fn ends_with_status(nodes: &str, status: i32) -> Property<'static> {
-    let (name, nodes) = (format!("{nodes} ends with status {status}"), nodes.to_string());
+    let name = format!("{nodes} ends with status {status}");
+    let nodes = nodes.to_string();
     Property::blaming(When::EventuallyAfterHeal, &name, (), move |(), world| {
         let single = world.ids().filter(|node| world.name(*node) == nodes);
         world.role(&nodes).chain(single).try_for_each(|node| {
@@ -95,8 +102,10 @@ fn of_harness(name: &str, selection: Selection) -> Property<'static> {
 
     property.exercised_if(move |world| {
         let mut results = harness(world).map(Harness::results).unwrap_or_default().into_iter();
+        if results.any(|((kind, name), _)| selection.contains(kind, &name)) {
+            return Ok(());
+        }
         match selection {
-            _ if results.any(|((kind, name), _)| selection.contains(kind, &name)) => Ok(()),
             Selection::Assertions => Err("no program has reported an assertion".to_string()),
             Selection::Commands => Err("no test command has run".to_string()),
             Selection::Named(_) => Err("no program has reported it".to_string()),

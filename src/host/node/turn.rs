@@ -11,28 +11,37 @@ use netsplit::prelude::*;
 use netsplit::process::{Caveat, Disk, DiskEvent};
 use netsplit::simulation::time::{Time, nanoseconds_of};
 use netsplit_linux::{Closed, DiskState, DiskUse, EPOCH, Event, Input, MAX_AHEAD, Turn};
-use std::net::SocketAddr;
+use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Once;
 
-/// A program that is due to run again within this many nanoseconds, beyond its lead, is not at rest. Syscalls take up to 256 us.
+/// A program that is due to run again within this many nanoseconds, beyond its lead, is not at rest.
+/// Syscalls take up to 256 us.
 const BUSY: u64 = 300_000;
 
 impl Host {
     /// Sends a line of the standard output to the node that it names.
     fn send_line(&mut self, line: String, ctx: &mut Context<Self>) {
         let Some(streams) = &mut self.streams else { return };
-        match receiver(&line) {
-            Ok(to) if streams.answer(&to, &line) || !streams.lets_pass(&to, &line, ctx.monotonic()) => {}
-            Ok(to) => match ctx.find(&to) {
-                Some(to) => ctx.send(to, Packet::line(line)),
-                None => streams.object(format!("sends a message to {to}, which does not exist: {line}")),
-            },
-            Err(flaw) => streams.object(flaw),
+        let to = match receiver(&line) {
+            Ok(to) => to,
+            Err(flaw) => return streams.object(flaw),
+        };
+        let answers_opening = streams.answer(&to, &line);
+        if answers_opening {
+            return;
+        }
+        if !streams.lets_pass(&to, &line, ctx.monotonic()) {
+            return;
+        }
+        match ctx.find(&to) {
+            Some(to) => ctx.send(to, Packet::line(line)),
+            None => streams.object(format!("sends a message to {to}, which does not exist: {line}")),
         }
     }
 
     pub(super) fn turn(&mut self, event: Event, ctx: &mut Context<Self>) {
-        if self.running.is_none() && self.supervisor.is_finished || self.machine.is_none() {
+        let has_no_kernel = self.machine.is_none() || (self.running.is_none() && self.supervisor.is_finished);
+        if has_no_kernel {
             return;
         }
         let now = ctx.monotonic();
@@ -58,21 +67,56 @@ impl Host {
         let turn = inspection::turn(ctx.id(), ctx.true_time(), machine, running, input);
         let mut turn = turn.unwrap_or_else(|error| self.fail(error, ctx));
         self.write_back_after_turn(&turn).unwrap_or_else(|error| self.fail(error, ctx));
-        self.running.iter().for_each(|running| self.readiness.read(&mut turn, running, ctx));
-        self.member.iter_mut().for_each(|member| member.read(&mut turn, is_killed, ctx));
+        if let Some(running) = &self.running {
+            self.readiness.read(&mut turn, running, ctx);
+        }
+        if let Some(member) = &mut self.member {
+            member.read(&mut turn, is_killed, ctx);
+        }
         self.pass_on(turn, now, ctx);
     }
 
     /// Records the result of a turn, sends its packets, and sets the timer for the next one.
     fn pass_on(&mut self, mut turn: Turn, now: Time, ctx: &mut Context<Self>) {
+        self.report_kernel_events(&mut turn, ctx);
+        self.pass_on_output(turn.lines, now, ctx);
+        if let Some(unfinished) = turn.unfinished {
+            self.seen.unfinished = unfinished;
+        }
+        turn.notes.into_iter().for_each(|note| record_note(note, ctx));
+        if let Some(status) = turn.exit_status {
+            self.record_exit(status, ctx);
+        }
+
+        self.seen.overrun = self.seen.overrun.or(turn.overrun.map(|limit| (limit, ctx.true_time())));
+        self.seen.heard = turn.received;
+        self.seen.guesses += turn.guesses;
+        if turn.guesses > 0 {
+            Note::Preempted.record(ctx);
+            ctx.caveat(Caveat::MayDiffer, "a thread computes for seconds without a system call");
+            warn_of_preemption();
+        }
+
+        let is_at_rest = turn.wake.is_none_or(|wake| wake > now.as_nanoseconds() + self.max_lead() + BUSY);
+        if is_at_rest {
+            self.report_unfinished_event(ctx);
+        }
+        self.transmit(turn.packets, turn.closed, is_at_rest, ctx);
+        self.schedule_next_turn(turn.wake, now, ctx);
+    }
+
+    fn report_kernel_events(&mut self, turn: &mut Turn, ctx: &mut Context<Self>) {
         if turn.has_renamed {
             ctx.report_fact(Moment::Rename);
         }
-        self.report_lookups(&mut turn, ctx);
+        self.report_lookups(turn, ctx);
         turn.threads.drain(..).for_each(|event| self.threads.follow(event, ctx));
-        turn.disk.into_iter().for_each(|used| ctx.report_disk(disk_event(used)));
+        turn.disk.drain(..).for_each(|used| ctx.report_disk(disk_event(used)));
         turn.calls.iter().for_each(|call| ctx.note(call));
-        for netsplit_linux::Line { text, is_error, .. } in turn.lines {
+    }
+
+    fn pass_on_output(&mut self, lines: Vec<netsplit_linux::Line>, now: Time, ctx: &mut Context<Self>) {
+        for netsplit_linux::Line { text, is_error, .. } in lines {
             if self.streams.is_some() && !is_error {
                 self.send_line(text, ctx);
                 continue;
@@ -80,46 +124,24 @@ impl Host {
             self.record_line(&text, is_error, ctx);
             self.seen.lines.push(Line { time: now, true_time: ctx.true_time(), is_error, text });
         }
-        if let Some(unfinished) = turn.unfinished {
-            self.seen.unfinished = unfinished;
-        }
-        for note in turn.notes {
-            match note {
-                netsplit_linux::Note::Unsupported(what) => {
-                    Note::NotSimulated(what.to_string()).record(ctx);
-                    ctx.caveat(Caveat::NotSimulated, what);
-                }
-                netsplit_linux::Note::Unrepeatable(what) => ctx.caveat(Caveat::MayDiffer, what),
-            }
-        }
-        if let Some(status) = turn.exit_status {
-            Note::Exits(status).record(ctx);
-        }
+    }
+
+    fn record_exit(&mut self, status: i32, ctx: &mut Context<Self>) {
+        Note::Exits(status).record(ctx);
+
         // Any way of obeying the stop signal is a part of the fault. Another fatal signal is not.
-        let obeys = |status: i32| status <= 128 || status == 128 + self.stop_signal.0;
-        if let Some(status) = turn.exit_status.filter(|status| !self.seen.is_terminated || !obeys(*status)) {
+        let obeys = self.seen.is_terminated && (status <= 128 || status == 128 + self.stop_signal.0);
+        if !obeys {
             self.exit(status, ctx);
         }
-        self.seen.overrun = self.seen.overrun.or(turn.overrun.map(|limit| (limit, ctx.true_time())));
-        self.seen.heard = turn.received;
-        self.seen.guesses += turn.guesses;
-        if turn.guesses > 0 {
-            Note::Preempted.record(ctx);
-            ctx.caveat(Caveat::MayDiffer, "a thread computes for seconds without a system call");
-            static SAID: Once = Once::new();
-            SAID.call_once(|| eprintln!("netsplit: {}", Note::Preempted));
-        }
-        let is_at_rest = turn.wake.is_none_or(|wake| wake > now.as_nanoseconds() + self.max_lead() + BUSY);
-        if is_at_rest {
-            self.report_unfinished_event(ctx);
-        }
-        self.transmit(turn.packets, turn.closed, is_at_rest, ctx);
-        let patience = self.member.as_ref().and_then(|member| member.patience(ctx.id(), ctx.true_time()));
-        let look = patience.map(|span| now + span);
-        let due =
-            self.supervisor.due.into_iter().chain(self.shaper.due()).chain(look).map(Time::as_nanoseconds);
-        match turn.wake.into_iter().chain(due).min() {
-            Some(wake) => ctx.set_timer(Runs, nanoseconds(wake.saturating_sub(now.as_nanoseconds()))),
+    }
+
+    /// Sets the timer for the earliest of the kernel's `wake`, the supervisor, the shaper and the harness.
+    fn schedule_next_turn(&self, wake: Option<u64>, now: Time, ctx: &mut Context<Self>) {
+        let poll_delay = self.member.as_ref().and_then(|member| member.patience(ctx.id(), ctx.true_time()));
+        let due = [self.supervisor.due, self.shaper.due(), poll_delay.map(|delay| now + delay)];
+        match due.into_iter().flatten().map(Time::as_nanoseconds).chain(wake).min() {
+            Some(next) => ctx.set_timer(Runs, nanoseconds(next.saturating_sub(now.as_nanoseconds()))),
             None => ctx.cancel_timer(&Runs),
         }
     }
@@ -130,7 +152,7 @@ impl Host {
     }
 
     fn record_line(&mut self, line: &str, is_error: bool, ctx: &mut Context<Self>) {
-        if let Some(event) = history::event(line, self.operations.has_history).filter(|_| !is_error) {
+        if !is_error && let Some(event) = history::event(line, self.operations.has_history) {
             return self.operations.record_printed(event, ctx);
         }
 
@@ -174,31 +196,49 @@ impl Host {
 
     /// Sends a packet to the node at its address, if there is one, or to all others.
     fn send(&mut self, packet: netsplit_linux::Packet, ctx: &mut Context<Self>) {
-        let (is_for_many, sender) = (packet.is_for_many(), ctx.id());
+        let is_for_many = packet.is_for_many();
+        let sender = ctx.id();
         let from = packet.from;
         let SocketAddr::V4(to) = packet.to else { return };
         let receiver = self.owner(*to.ip(), ctx);
         let label = self.wire.send(&packet, || receiver.map_or(to.ip().to_string(), |node| ctx.name(node)));
         let Some(packet) = Packet::from_kernel(packet) else { return };
-        match receiver {
-            Some(node) if !self.lets_pass([sender, node], &packet, label.as_ref(), ctx) => {}
-            Some(node) => {
-                if let Some(packet) = self.shaper.hold(node, (packet, label), ctx.monotonic()) {
-                    send_to(node, packet, ctx);
-                }
+        if let Some(node) = receiver {
+            if !self.lets_pass([sender, node], &packet, label.as_ref(), ctx) {
+                return;
             }
-            None if is_for_many => {
-                ctx.nodes().filter(|node| *node != sender).for_each(|node| ctx.send(node, packet.clone()))
+            if let Some(packet) = self.shaper.hold(node, (packet, label), ctx.monotonic()) {
+                send_to(node, packet, ctx);
             }
+        } else if is_for_many {
+            ctx.nodes().filter(|node| *node != sender).for_each(|node| ctx.send(node, packet.clone()));
+        } else if !is_same_network(from, *to.ip()) {
             // Within the network, as in a real one, an address may have no host.
-            None if matches!(from, SocketAddr::V4(from) if from.ip().octets()[..2] == to.ip().octets()[..2]) =>
-                {}
-            None => ctx.caveat(
-                Caveat::NotSimulated,
-                format!("the address {}, which is outside the network", to.ip()),
-            ),
+            let what = format!("the address {}, which is outside the network", to.ip());
+            ctx.caveat(Caveat::NotSimulated, what);
         }
     }
+}
+
+fn is_same_network(from: SocketAddr, to: Ipv4Addr) -> bool {
+    const NETMASK: Ipv4Addr = Ipv4Addr::new(255, 255, 0, 0);
+    matches!(from, SocketAddr::V4(from) if from.ip() & NETMASK == to & NETMASK)
+}
+
+fn record_note(note: netsplit_linux::Note, ctx: &mut Context<Host>) {
+    match note {
+        netsplit_linux::Note::Unsupported(what) => {
+            Note::NotSimulated(what.to_string()).record(ctx);
+            ctx.caveat(Caveat::NotSimulated, what);
+        }
+        netsplit_linux::Note::Unrepeatable(what) => ctx.caveat(Caveat::MayDiffer, what),
+    }
+}
+
+/// Prints to stderr, because a run without observers records no notes. Once is enough for all seeds.
+fn warn_of_preemption() {
+    static WARNING: Once = Once::new();
+    WARNING.call_once(|| eprintln!("netsplit: {}", Note::Preempted));
 }
 
 fn send_to(node: NodeId, (packet, label): (Packet, Option<Label>), ctx: &mut Context<Host>) {

@@ -83,8 +83,8 @@ impl Account<'_> {
         let weight = 3 * group.signs as isize + 2 * isize::from(is_of_subject);
 
         // Each row of a node counts against its next one, so that no node or moment fills the account.
-        let own = chosen.iter().filter(|it| it.first.node == group.first.node);
-        let taken: isize = own.map(|it| if it.first.at == group.first.at { 3 } else { 1 }).sum();
+        let own = chosen.iter().filter(|row| row.first.node == group.first.node);
+        let taken: isize = own.map(|row| if row.first.at == group.first.at { 3 } else { 1 }).sum();
         weight - taken
     }
 }
@@ -127,8 +127,8 @@ impl Shape {
     /// Returns the number of [`SIGNS`] that count for it. A failed assertion need not say that it fails.
     fn signs(&self) -> usize {
         let has_failed = self.kind == LineKind::FailedAssertion;
-        let signs = SIGNS.iter().filter(|&&sign| self.words.contains(sign) || has_failed && sign == "fail");
-        signs.count().min(MAX_SIGNS)
+        let is_present = |sign: &str| self.words.contains(sign) || (has_failed && sign == "fail");
+        SIGNS.iter().filter(|sign| is_present(sign)).count().min(MAX_SIGNS)
     }
 }
 
