@@ -112,7 +112,7 @@ fn volume(service: &Service<'_>, mount: &Value, target: &str, warnings: &mut Vec
             name.to_string()
         }
         ("bind", Some(source)) => {
-            let shown = bound(service, source)?;
+            let shown = bind_source(service, source)?;
             // Docker would create the directory.
             is_empty = !service.directory.join(source).exists();
             if is_empty {
@@ -135,9 +135,10 @@ fn volume(service: &Service<'_>, mount: &Value, target: &str, warnings: &mut Vec
 }
 
 /// Returns the source of a bind mount in the key `volumes`.
-fn bound(service: &Service<'_>, source: &str) -> Result<String> {
+fn bind_source(service: &Service<'_>, source: &str) -> Result<String> {
     let shown = relative(service, source);
-    if source.ends_with(".sock") || source == "/" || is_live(Path::new(source)) && shown == source {
+    let is_outside_project = shown == source;
+    if source.ends_with(".sock") || source == "/" || (is_live(Path::new(source)) && is_outside_project) {
         bail!("volumes: cannot mount {source}: a node cannot reach the host's sockets, devices or kernel");
     }
     ensure!(!shown.contains(':'), "volumes: cannot mount {source}, whose name has a colon");

@@ -31,7 +31,7 @@ pub fn read(source: &ScenarioFile, settings: &[Setting], warnings: &mut Vec<Stri
         .with_context(|| format!("{}: {expected}", place(&text, &file, &["compose"])))?;
     let parameters = own.get("parameters").and_then(Value::as_table).into_iter().flatten();
     let variables: Vec<_> = parameters
-        .map(|(name, it)| (name.clone(), it.as_str().map_or(it.to_string(), str::to_string)))
+        .map(|(name, value)| (name.clone(), value.as_str().map_or(value.to_string(), str::to_string)))
         .collect();
     let mut project = resolve(&files, &variables, warnings)?;
     without::apply(&mut own, &mut project, warnings).with_context(|| place(&text, &file, &["without"]))?;
@@ -44,7 +44,8 @@ pub fn read(source: &ScenarioFile, settings: &[Setting], warnings: &mut Vec<Stri
     let mut nodes = nodes(&project, &real, &image_config, warnings).with_context(|| shown.clone())?;
     let environment = Environment::read(&files[0], directory);
     nodes.values_mut().for_each(|node| environment.locate(node));
-    rewrite(&mut text, &file, &own, nodes, &shown)?;
+    let places = merge_own_nodes(&text, &file, &own, &mut nodes)?;
+    rewrite(&mut text, &own, &nodes, &places, &shown)?;
 
     let name = match project["name"].as_str() {
         Some(name) if source.is_compose_file => name.to_string(),
@@ -67,7 +68,8 @@ fn image_config(name: &str) -> serde_json::Value {
     image::find(name, None).map(|image| image.config.clone()).unwrap_or_default()
 }
 
-/// Returns the files of the key `compose`. A list names all of them, as `-f` does, and a single name brings its override file.
+/// Returns the files of the key `compose`. A list names all of them, as `-f` does, and a single name brings
+/// its override file.
 fn files(named: &Value, directory: &Path, warnings: &mut Vec<String>) -> Option<Vec<PathBuf>> {
     if let Some(name) = named.as_str() {
         let file = directory.join(name);
@@ -87,14 +89,16 @@ fn place(text: &Document, file: &str, path: &[&str]) -> String {
     text.place(file, text.find(path).map_or(0, |span| span.start))
 }
 
-/// Writes the nodes of the services and the defaults into the text. The scenario's `own` keys win, and keep their place in errors.
-fn rewrite(
-    text: &mut Document,
+/// The place in the scenario of each key of a node, and under `None` that of a node that is not a service.
+type Places<'a> = BTreeMap<(&'a str, Option<&'a str>), String>;
+
+/// Merges the scenario's `own` nodes into those of the services. Its keys win, and keep their place in errors.
+fn merge_own_nodes<'a>(
+    text: &Document,
     file: &str,
-    own: &Table,
-    mut nodes: BTreeMap<String, Table>,
-    compose: &str,
-) -> Result<()> {
+    own: &'a Table,
+    nodes: &mut BTreeMap<String, Table>,
+) -> Result<Places<'a>> {
     let services: Vec<String> = nodes.keys().cloned().collect();
     let mut places = BTreeMap::new();
     let not_table = |path: &[&str]| format!("{}: expected a section [nodes.NAME]", place(text, file, path));
@@ -111,20 +115,33 @@ fn rewrite(
             if defaults::is_idle(keys) && keys.contains_key("image") {
                 nodes.entry(name.clone()).or_default().insert("entrypoint".into(), Value::from(vec![""]));
             }
-            places.insert((name.as_str(), ""), place);
+            places.insert((name.as_str(), None), place);
         }
         for (key, value) in keys {
-            places.insert((name, key), place(text, file, &["nodes", name, key]));
-            let node = nodes.entry(name.clone()).or_default();
-            let is_other_probe =
-                key == "ready" && ["port", "prints"].iter().any(|it| value.get(it).is_some());
-            match (node.get_mut(key), value) {
-                (Some(Value::Table(old)), Value::Table(new)) if !is_other_probe => old.extend(new.clone()),
-                _ => drop(node.insert(key.clone(), value.clone())),
-            }
+            places.insert((name, Some(key.as_str())), place(text, file, &["nodes", name, key]));
+            merge_key(nodes.entry(name.clone()).or_default(), key, value);
         }
     }
+    Ok(places)
+}
 
+/// Extends a table, and replaces any other value. A new kind of readiness probe replaces the old one, too.
+fn merge_key(node: &mut Table, key: &str, value: &Value) {
+    let is_other_probe = key == "ready" && ["port", "prints"].iter().any(|probe| value.get(probe).is_some());
+    match (node.get_mut(key), value) {
+        (Some(Value::Table(old)), Value::Table(new)) if !is_other_probe => old.extend(new.clone()),
+        _ => drop(node.insert(key.to_string(), value.clone())),
+    }
+}
+
+/// Writes the nodes and the defaults into the text, instead of the keys for Compose.
+fn rewrite(
+    text: &mut Document,
+    own: &Table,
+    nodes: &BTreeMap<String, Table>,
+    places: &Places<'_>,
+    compose: &str,
+) -> Result<()> {
     text.is_changed = true;
     ["compose", "without", "parameters", "nodes"].iter().for_each(|key| text.remove(key));
     if !own.contains_key("duration") {
@@ -133,15 +150,15 @@ fn rewrite(
     if !["nemesis", "faults", "failures"].iter().any(|key| own.contains_key(*key)) {
         text.append("[nemesis]", compose)?;
     }
-    for (name, node) in &nodes {
+    for (name, node) in nodes {
         let of_service = format!("{compose}: service {name}");
-        let place = |key: &str| places.get(&(name.as_str(), key)).unwrap_or(&of_service).clone();
+        let place = |key| places.get(&(name.as_str(), key)).unwrap_or(&of_service);
         let header = format!("\n[nodes.{}]\n", Document::key(name));
-        text.append(&header, &place(""))?;
+        text.append(&header, place(None))?;
         for (key, value) in node {
-            text.append(&format!("{header}{} = {value}", Document::key(key)), &place(key))?;
+            text.append(&format!("{header}{} = {value}", Document::key(key)), place(Some(key)))?;
         }
-        if defaults::must_recover(name, &nodes) {
+        if defaults::must_recover(name, nodes) {
             text.append(&format!("{header}recovers = true"), &of_service)?;
         }
     }
