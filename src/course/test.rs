@@ -24,8 +24,8 @@ use std::sync::{Mutex, PoisonError};
 pub struct Test {
     pub grade: GradeEntry,
     pub runner: Runner,
-    /// The failure with the smallest seed, and how a program has ended in its run.
-    failure: Mutex<Option<(FailedCheck, Option<Ending>)>>,
+    /// The failure with the smallest seed.
+    failure: Mutex<Option<FailedCheck>>,
     /// About how many times as long a run takes as with a program in Python.
     pub slowness: u64,
 }
@@ -38,6 +38,8 @@ pub struct FailedCheck {
     pub(crate) how: String,
     /// When a state has violated the check, unless `how` says that.
     time: Option<Time>,
+    /// How a program has ended in the run.
+    ending: Option<Ending>,
 }
 
 impl FailedCheck {
@@ -48,12 +50,10 @@ impl FailedCheck {
         let check = basic.or(finished.violated()).or(violated.next())?;
         let breach = check.breach.as_ref()?;
 
-        let mut failed = FailedCheck { seed, check: check.name.clone(), how: reason(check), time: None };
-        if check.must_hold(When::Always) && !breach.reason.is_empty() {
-            failed.how = breach.reason.clone();
-            failed.time = Some(breach.at);
-        }
-        Some(failed)
+        let has_own_reason = check.must_hold(When::Always) && !breach.reason.is_empty();
+        let (how, time) =
+            if has_own_reason { (breach.reason.clone(), Some(breach.at)) } else { (reason(check), None) };
+        Some(FailedCheck { seed, check: check.name.clone(), how, time, ending: finished.ending })
     }
 
     /// Says how and when the check is violated.
@@ -123,7 +123,7 @@ pub fn run(
     let mut keep = |index: usize, event: Event<Finished>| {
         // The first failing seed of a test is its last.
         if let Event::Ran { seed, run } = event {
-            let failure = FailedCheck::of(seed, &run).map(|failure| (failure, run.ending));
+            let failure = FailedCheck::of(seed, &run);
             *tests[index].failure.lock().unwrap_or_else(PoisonError::into_inner) = failure;
             let skipped = if run.all_hold() { 0 } else { tests[index].seeds().end - seed - 1 };
             (0..=skipped).for_each(|_| tick());
@@ -191,13 +191,12 @@ impl Test {
     }
 
     pub fn failure(&self) -> Option<FailedCheck> {
-        self.failure.lock().unwrap_or_else(PoisonError::into_inner).clone().map(|(failure, _)| failure)
+        self.failure.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
     /// Returns how a program has ended, if that is the failure.
     pub fn ending(&self) -> Option<Ending> {
-        let (failure, ending) = self.failure.lock().unwrap_or_else(PoisonError::into_inner).clone()?;
-        if failure.has_ended() { ending } else { None }
+        self.failure().filter(FailedCheck::has_ended)?.ending
     }
 
     pub fn points(&self) -> u32 {
