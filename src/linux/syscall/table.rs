@@ -1,13 +1,10 @@
 //! The table of all syscalls. The dispatch, the seccomp filter and the manual's page are generated from it.
 
 use super::args::Handler;
+use super::users::{self, GID, UID};
 use super::{
-    Call, Reply, attributes, copy, fd, futex, io, ioctl, locks, message, names, open, poll, process, signal,
-    socket, sockopt, stat, storage, system, time, timer,
-};
-use super::{
-    load,
-    users::{self, GID, UID},
+    Call, Reply, attributes, copy, fd, futex, io, ioctl, load, locks, message, names, open, poll, process,
+    signal, socket, sockopt, stat, storage, system, time, timer,
 };
 use crate::arch::numbers;
 use crate::errno::{ENOSYS, ENOTTY, EOPNOTSUPP, EPERM, Errno, Result};
