@@ -64,6 +64,14 @@ impl EarlyVerdict {
 /// Receives the first violation of each property that must always hold, with the state that violates it.
 type OnViolation<'o> = &'o dyn Fn(Checked, &World);
 
+/// The verdict on a property at the end of a run, with its evidence.
+pub(crate) struct Conclusion {
+    pub(crate) check: Checked,
+    pub(crate) lookups: Lookups,
+    /// Why the decision on a liveness property is inconclusive.
+    pub(crate) undecided: Option<Inconclusive>,
+}
+
 /// A property and its verdict so far.
 #[derive(Clone)]
 struct Judged<'j> {
@@ -133,8 +141,9 @@ impl<'j> Judge<'j> {
         if healed != self.healed {
             judge.healed = healed;
             judge.is_settled = false;
-            let eventual = judge.judged.iter_mut().filter(|it| it.property.when == When::EventuallyAfterHeal);
-            eventual.for_each(|it| it.was_true = false);
+            for judged in judge.judged.iter_mut().filter(|it| it.property.when == When::EventuallyAfterHeal) {
+                judged.was_true = false;
+            }
         }
         judge
     }
@@ -269,15 +278,6 @@ impl<'j> Judge<'j> {
         }
     }
 
-    /// Returns for each property why its decision is inconclusive.
-    pub(crate) fn inconclusive(&self) -> Vec<Option<Inconclusive>> {
-        let why = |judged: &Judged<'_>| match &judged.decision {
-            Some((Decision::Inconclusive(why), _)) => Some(why.clone()),
-            _ => None,
-        };
-        self.judged.iter().map(why).collect()
-    }
-
     /// Returns what the property called `name` remembers.
     pub(crate) fn memory(&self, name: &str) -> Memory {
         self.judged.iter().find(|it| it.property.name == name).map(|it| it.memory.clone()).unwrap_or_default()
@@ -300,11 +300,6 @@ impl<'j> Judge<'j> {
         self.judged.iter().any(|judged| judged.is_violated() && judged.property.name == name)
     }
 
-    /// Returns the lookups of each property.
-    pub(crate) fn lookups(&self) -> Vec<Lookups> {
-        self.judged.iter().map(|judged| judged.lookups.clone()).collect()
-    }
-
     /// Ends the run. `never` returns why an eventual property is violated, given whether it has ever held. If the run was
     /// `cut` short, or a fault is still in force, eventual properties are only judged if they have held.
     pub(crate) fn conclude(
@@ -313,11 +308,12 @@ impl<'j> Judge<'j> {
         now: Time,
         cut: bool,
         never: &dyn Fn(bool) -> String,
-    ) -> Vec<Checked> {
+    ) -> Vec<Conclusion> {
         let is_over = world.is_whole() && !cut;
-        let mut checks = Vec::new();
-        for Judged { property, mut memory, was_true, breach, decision, .. } in self.judged {
+        let mut conclusions = Vec::new();
+        for Judged { property, mut memory, was_true, breach, decision, lookups, .. } in self.judged {
             let mut check = Checked::new(&property.name, property.when.into(), None);
+            let mut undecided = None;
             match property.when {
                 When::Always => check.breach = breach,
                 When::Reachable => check.reached = was_true,
@@ -326,7 +322,11 @@ impl<'j> Judge<'j> {
                     Some((Decision::Violated(origin, how), at)) => {
                         check.breach = Some(Box::new(Breach::new(origin, how, at)))
                     }
-                    Some((Decision::Inconclusive(_), _)) | None => check.reached = false,
+                    Some((Decision::Inconclusive(why), _)) => {
+                        check.reached = false;
+                        undecided = Some(why);
+                    }
+                    None => check.reached = false,
                 },
                 When::EventuallyAfterHeal if self.is_settled => {}
                 When::EventuallyAfterHeal if !is_over => check.reached = false,
@@ -336,9 +336,9 @@ impl<'j> Judge<'j> {
                     }
                 }
             }
-            checks.push(check);
+            conclusions.push(Conclusion { check, lookups, undecided });
         }
-        checks
+        conclusions
     }
 }
 

@@ -6,7 +6,9 @@ use crate::base::caught::{Panic, caught};
 use crate::base::sorted::Set;
 use crate::base::time::{Time, format_span};
 use crate::properties::inconclusive::{Inconclusive, Lack};
-use crate::properties::judge::{Breach, CUT, CheckKind, Checked, EarlyVerdict, Judge, NAMES_LIMIT};
+use crate::properties::judge::{
+    Breach, CUT, CheckKind, Checked, Conclusion, EarlyVerdict, Judge, NAMES_LIMIT,
+};
 use crate::properties::origin::{Origin, ViolationKind};
 use crate::properties::promise::{Ended, Promise};
 use crate::properties::property::{Property, When};
@@ -14,7 +16,7 @@ use crate::run::experiment::{
     BECOMES_READY, End, Experiment, NO_PANIC, NO_SPIN, OnEvent, Reporting, SCRIPT_PASSES, Stop, Trial,
 };
 use crate::simulation::Engine;
-use crate::world::{Lookups, World};
+use crate::world::World;
 use std::any::Any;
 
 /// The verdicts of a run: those of properties, then built-in ones, then those of promises.
@@ -34,6 +36,12 @@ pub(crate) struct Evidence {
     pub(crate) absent_types: Set<&'static str>,
 }
 
+/// A verdict, and why the run has not exercised its check.
+struct Verdict {
+    check: Checked,
+    inconclusive: Option<Inconclusive>,
+}
+
 /// Attaches the observers of the promises, and returns their indices.
 pub(crate) fn observe_promises(experiment: &Experiment<'_>, sim: &mut Engine) -> Vec<usize> {
     sim.checking.has_partial_history = sim.checking.has_invoked;
@@ -41,12 +49,12 @@ pub(crate) fn observe_promises(experiment: &Experiment<'_>, sim: &mut Engine) ->
 }
 
 impl Judgement {
-    /// Runs a new simulation to its end. The reasons that its last state still shows have the names of nodes.
-    pub(super) fn named(
+    /// Runs a new simulation to its end, and puts the names of nodes into the reasons that its last state shows.
+    pub(super) fn run_and_name(
         experiment: &Experiment<'_>,
         sim: &mut Engine,
         trial: &Trial<'_>,
-        healed: Time,
+        planned_repair: Time,
         reporting: Reporting<'_>,
     ) -> Judgement {
         let naming = Naming { experiment, reporting };
@@ -60,30 +68,32 @@ impl Judgement {
                 at_once(violated);
             }
         };
-        let mut judge = Judge::new(&experiment.properties, healed);
+        let mut judge = Judge::new(&experiment.properties, planned_repair);
         judge.on_violation = Some(&on_violation);
 
-        let seen = observe_promises(experiment, sim);
+        let observers = observe_promises(experiment, sim);
+        let on_event = reporting.on_event;
         let mut judgement =
-            Judgement::with_ids(experiment, sim, trial, healed, judge, &seen, reporting.on_event);
-        naming.at_end(sim, healed, &seen, &mut judgement.checks);
+            Judgement::run_to_end(experiment, sim, trial, planned_repair, judge, &observers, on_event);
+        naming.at_end(sim, planned_repair, &observers, &mut judgement.checks);
         judgement
     }
 
-    /// Runs a simulation on to its end. `judge` has judged what has happened so far, and `seen` are the observers of the promises.
-    pub(crate) fn with_ids(
+    /// Runs a simulation on to its end. Reasons have the ids of nodes.
+    /// `judge` has judged the run so far, and `observers` are the indices from [`observe_promises`].
+    pub(crate) fn run_to_end(
         experiment: &Experiment<'_>,
         sim: &mut Engine,
         trial: &Trial<'_>,
-        healed: Time,
+        planned_repair: Time,
         mut judge: Judge<'_>,
-        seen: &[usize],
+        observers: &[usize],
         on_event: Option<OnEvent<'_>>,
     ) -> Judgement {
         let is_cancelled = sim.programs().is_cancelled;
         let interrupted = || is_cancelled() || trial.is_interrupted();
         let cancellable = Trial { interrupted: Some(&interrupted), ..*trial };
-        // Other runs save that call after each event.
+        // Only runs of programs are slow enough to be worth a check for cancellation after each event.
         let trial = if sim.programs().are_costly { &cancellable } else { trial };
 
         let mut story = String::new();
@@ -107,7 +117,7 @@ impl Judgement {
             is_stopped
         };
         let mut runner = Runner::new(experiment, trial, sim, &mut judge, &mut is_over, Purpose::Verdicts);
-        let panic = caught(|| runner.run(healed)).err();
+        let panic = caught(|| runner.run(planned_repair)).err();
         let spinner = runner.spinner.take();
         drop(runner);
         if panic.is_some() && sim.detail.wants_states {
@@ -115,7 +125,9 @@ impl Judgement {
         }
 
         let ending = Ending { experiment, sim, is_stopped, panic, spinner };
-        let (mut checks, evidence) = ending.conclude(judge, healed, seen);
+        let (verdicts, absent_types) = ending.conclude(judge, planned_repair, observers);
+        let (mut checks, inconclusive): (Vec<_>, Vec<_>) =
+            verdicts.into_iter().map(|verdict| (verdict.check, verdict.inconclusive)).unzip();
         if story.is_empty() && !checks.iter().all(Checked::holds) {
             story = sim.story();
         }
@@ -127,7 +139,7 @@ impl Judgement {
                 check.reached = false;
             }
         }
-        Judgement { checks, story, evidence }
+        Judgement { checks, story, evidence: Evidence { inconclusive, absent_types } }
     }
 }
 
@@ -143,33 +155,42 @@ struct Ending<'e> {
 }
 
 impl Ending<'_> {
-    fn conclude(&self, judge: Judge<'_>, planned_repair: Time, seen: &[usize]) -> (Vec<Checked>, Evidence) {
+    /// Returns the verdicts, and the process types that properties have looked up in vain.
+    fn conclude(
+        &self,
+        judge: Judge<'_>,
+        planned_repair: Time,
+        observers: &[usize],
+    ) -> (Vec<Verdict>, Set<&'static str>) {
         let Ending { experiment, sim, .. } = *self;
         let now = sim.now();
         let last_triggered = experiment.end.last_triggered(sim);
         let is_starting = sim.world().ready_at().is_none();
-        let quiet_from = sim.quiet_from(planned_repair).max(last_triggered.unwrap_or(Time::ZERO));
-        let healed = if is_starting { now } else { quiet_from };
+        let last_fault = sim.quiet_from(planned_repair).max(last_triggered.unwrap_or(Time::ZERO));
+        let quiet_from = if is_starting { now } else { last_fault };
 
-        let lookups = judge.lookups();
         let servers_never_ran = judge.servers_never_ran;
         let skips_minimizing = judge.early_verdict != EarlyVerdict::Never;
-        let undecided = judge.inconclusive();
         let expects_faults = is_starting || sim.keeps_failing() || last_triggered > Some(now);
         let is_cut = self.is_stopped || self.panic.is_some() || expects_faults;
-        let mut checks =
-            judge.conclude(sim.world(), now, is_cut, &|held| never(experiment.end, sim, healed, held));
-        checks.extend(self.built_in_violations(planned_repair));
+        let why_never = |held| never(experiment.end, sim, quiet_from, held);
 
-        let mut evidence = Evidence::of_properties(&checks, &lookups, &undecided, servers_never_ran, sim);
-        let healed = experiment.end.for_promises(sim, healed);
-        for (promise, seen) in experiment.promises.iter().zip(seen) {
-            let (check, inconclusive) =
-                judge_promise(promise, sim.observer_at(*seen), sim, healed, skips_minimizing);
-            checks.push(check);
-            evidence.inconclusive.push(inconclusive);
+        let mut verdicts = Vec::new();
+        let mut absent_types = Set::new();
+        for conclusion in judge.conclude(sim.world(), now, is_cut, &why_never) {
+            absent_types.extend(conclusion.lookups.absent.iter().copied());
+            verdicts.push(property_verdict(conclusion, servers_never_ran, sim));
         }
-        (checks, evidence)
+        for check in self.built_in_violations(planned_repair) {
+            verdicts.push(Verdict { check, inconclusive: None });
+        }
+
+        let promises_from = experiment.end.for_promises(sim, quiet_from);
+        for (promise, index) in experiment.promises.iter().zip(observers) {
+            let observer = sim.observer_at(*index);
+            verdicts.push(judge_promise(promise, observer, sim, promises_from, skips_minimizing));
+        }
+        (verdicts, absent_types)
     }
 
     fn built_in_violations(&self, planned_repair: Time) -> Vec<Checked> {
@@ -213,7 +234,7 @@ impl Ending<'_> {
 
 /// Returns why an eventual property is violated. `held` says whether it has held, but not together with the
 /// others.
-fn never(end: End, sim: &Engine, healed: Time, held: bool) -> String {
+fn never(end: End, sim: &Engine, quiet_from: Time, held: bool) -> String {
     let together = if held { " together with the other eventual checks" } else { "" };
     let why = match end {
         End::Settled { .. } if sim.is_at_rest() => {
@@ -224,7 +245,7 @@ fn never(end: End, sim: &Engine, healed: Time, held: bool) -> String {
             format!("the condition does not hold{together} within {within} of healing{NAMES_LIMIT}")
         }
         End::At(_) => {
-            let interval = format!("from {} to {}", healed.brief(), sim.now().brief());
+            let interval = format!("from {} to {}", quiet_from.brief(), sim.now().brief());
             format!("the condition never held{together} after the last fault, {interval}")
         }
     };
@@ -234,19 +255,36 @@ fn never(end: End, sim: &Engine, healed: Time, held: bool) -> String {
     }
 }
 
-/// Judges the history that the observer of a promise has `seen`.
+/// Completes the verdict on a property with the reason why the run has not exercised it.
+fn property_verdict(conclusion: Conclusion, servers_never_ran: bool, sim: &Engine) -> Verdict {
+    let Conclusion { check, lookups, undecided } = conclusion;
+    let inconclusive = if !lookups.found && !lookups.absent.is_empty() {
+        let types = Vec::from_iter(lookups.absent.iter().copied()).join("`, `");
+        Some(Lack::Nodes.because(format!("it is about `{types}`, which no node runs")))
+    } else if servers_never_ran && check.must_hold(When::Always) {
+        Some(Lack::Precondition.because("all nodes but clients are down for the whole run"))
+    } else if check.is_judged() {
+        None
+    } else {
+        Some(undecided.unwrap_or_else(|| unrepaired(sim)))
+    };
+    Verdict { check, inconclusive }
+}
+
+/// Judges the history that the `observer` of a promise has recorded.
 fn judge_promise(
     promise: &Promise<'_>,
-    seen: &dyn Any,
+    observer: &dyn Any,
     sim: &Engine,
-    healed: Time,
+    promises_from: Time,
     skips_minimizing: bool,
-) -> (Checked, Option<Inconclusive>) {
+) -> Verdict {
     let world = sim.world();
     let now = sim.now();
-    let judge = |healed| promise.judge(seen, &Ended { world, now, healed, skips_minimizing });
-    let verdict = |breach| Checked::new(promise.name(), CheckKind::History, breach);
-    let unjudged = |why| (Checked { reached: false, ..verdict(None) }, Some(why));
+    let judge = |healed| promise.judge(observer, &Ended { world, now, healed, skips_minimizing });
+    let checked = |breach| Checked::new(promise.name(), CheckKind::History, breach);
+    let unjudged =
+        |why| Verdict { check: Checked { reached: false, ..checked(None) }, inconclusive: Some(why) };
 
     if sim.checking.has_partial_history {
         return unjudged(Lack::Readable.because(
@@ -257,15 +295,16 @@ fn judge_promise(
     // While a fault is in force, only a violation counts that does not depend on the repairs.
     let is_repaired = world.is_whole() && !sim.keeps_failing();
     let counts = || promise.holds_before() || is_repaired || matches!(judge(now), Ok(Some(_)));
-    match judge(healed) {
-        Ok(None) if !promise.is_exercised(seen, healed) => {
+    match judge(promises_from) {
+        Ok(None) if !promise.is_exercised(observer, promises_from) => {
             // No later error explains what an optional promise needs.
             let needs =
                 if promise.is_optional { &promise.needs } else { "finished operation for it to compare" };
-            (verdict(None), Some(Lack::Operations.because(format!("the history has no {needs}"))))
+            let why = Lack::Operations.because(format!("the history has no {needs}"));
+            Verdict { check: checked(None), inconclusive: Some(why) }
         }
         Ok(Some(_)) if !counts() => unjudged(unrepaired(sim)),
-        Ok(breach) => (verdict(breach), None),
+        Ok(breach) => Verdict { check: checked(breach), inconclusive: None },
         Err(gave_up) => unjudged(gave_up),
     }
 }
@@ -274,31 +313,4 @@ fn judge_promise(
 pub(super) fn unrepaired(sim: &Engine) -> Inconclusive {
     let otherwise = if sim.keeps_failing() { "failures go on to the end" } else { CUT };
     Lack::Repair.because(sim.world().lasting_faults().unwrap_or_else(|| otherwise.to_string()))
-}
-
-impl Evidence {
-    /// The `lookups` and `undecided` belong to the first checks. The others are built in.
-    fn of_properties(
-        checks: &[Checked],
-        lookups: &[Lookups],
-        undecided: &[Option<Inconclusive>],
-        servers_never_ran: bool,
-        sim: &Engine,
-    ) -> Evidence {
-        let inconclusive = |(index, check): (usize, &Checked)| match lookups.get(index) {
-            Some(Lookups { found: false, absent }) if !absent.is_empty() => {
-                let types = Vec::from_iter(absent.iter().copied()).join("`, `");
-                Some(Lack::Nodes.because(format!("it is about `{types}`, which no node runs")))
-            }
-            Some(_) if servers_never_ran && check.must_hold(When::Always) => {
-                Some(Lack::Precondition.because("all nodes but clients are down for the whole run"))
-            }
-            _ if check.is_judged() => None,
-            _ => Some(undecided.get(index).cloned().flatten().unwrap_or_else(|| unrepaired(sim))),
-        };
-        Evidence {
-            inconclusive: checks.iter().enumerate().map(inconclusive).collect(),
-            absent_types: lookups.iter().flat_map(|lookups| lookups.absent.iter().copied()).collect(),
-        }
-    }
 }

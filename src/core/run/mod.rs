@@ -52,15 +52,18 @@ impl Experiment<'_> {
         let Started { mut sim, mut plan, mut drawn, healed } = Started::new(self, trial, observe)?;
         let unmet: Vec<_> = self.properties.iter().map(|it| it.unmet_precondition(sim.world())).collect();
         let Judgement { mut checks, story, mut evidence } =
-            Judgement::named(self, &mut sim, trial, healed, reporting);
+            Judgement::run_and_name(self, &mut sim, trial, healed, reporting);
         if reporting.on_event.is_none() {
             Naming { experiment: self, reporting }.by_repeating(trial, sim.world(), &mut checks);
         }
 
+        // A precondition counts as met if it holds at the start or at the end. Properties have the first verdicts.
         for ((property, unmet), inconclusive) in
             self.properties.iter().zip(unmet).zip(&mut evidence.inconclusive)
         {
-            if let Some(why) = unmet.filter(|_| property.unmet_precondition(sim.world()).is_some()) {
+            if let Some(why) = unmet
+                && property.unmet_precondition(sim.world()).is_some()
+            {
                 *inconclusive = Some(Lack::Precondition.because(why));
             }
         }
@@ -88,16 +91,18 @@ impl Experiment<'_> {
         observe: &mut dyn FnMut(&mut Engine),
     ) -> Result<(Engine, Vec<Checked>), Checked> {
         let Started { mut sim, healed, .. } = Started::new(self, trial, observe)?;
-        let seen = observe_promises(self, &mut sim);
+        let observers = observe_promises(self, &mut sim);
         let mut judge = Judge::new(&self.properties, healed);
         judge.early_verdict = early_verdict;
-        let Judgement { checks, .. } = Judgement::with_ids(self, &mut sim, trial, healed, judge, &seen, None);
+        let Judgement { checks, .. } =
+            Judgement::run_to_end(self, &mut sim, trial, healed, judge, &observers, None);
         Ok((sim, checks))
     }
 
     /// Runs a simulation to its end and judges it. Everything is repaired at `healed`.
     pub(crate) fn judge(&self, sim: &mut Engine, trial: &Trial<'_>, healed: Time) -> (Vec<Checked>, String) {
-        let Judgement { checks, story, .. } = Judgement::named(self, sim, trial, healed, Reporting::AT_END);
+        let Judgement { checks, story, .. } =
+            Judgement::run_and_name(self, sim, trial, healed, Reporting::AT_END);
         (checks, story)
     }
 }

@@ -98,7 +98,7 @@ impl Explainer<'_> {
         let seen: Vec<usize> =
             copies.map(|(promise, seen)| sim.attach(promise.copy(trunk.sim.observer_at(*seen)))).collect();
         let judge = trunk.judge.healed_at(healed);
-        Some(Judgement::with_ids(self.experiment, &mut sim, trial, healed, judge, &seen, None).checks)
+        Some(Judgement::run_to_end(self.experiment, &mut sim, trial, healed, judge, &seen, None).checks)
     }
 }
 

@@ -262,7 +262,7 @@ impl Walk<'_> {
         judge.early_verdict = EarlyVerdict::IfHolds;
         let on_event = Some(OnEvent(&on_event));
         let Judgement { mut checks, evidence, .. } =
-            Judgement::with_ids(experiment, &mut self.sim, &trial, healed, judge, seen, on_event);
+            Judgement::run_to_end(experiment, &mut self.sim, &trial, healed, judge, seen, on_event);
 
         for (index, (check, inconclusive)) in checks.iter().zip(&evidence.inconclusive).enumerate() {
             let is_exercised = match experiment.properties.get(index) {
