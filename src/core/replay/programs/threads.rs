@@ -5,12 +5,13 @@
 use crate::base::node::NodeId;
 use crate::base::time::Time;
 use crate::faults::fault::{Fault, Stall, ThreadFault};
-use crate::replay::shrink::{Mode, Options, Shrinking, Shrunk, Subject};
+use crate::replay::shrink::{Mode, Options, Shrinking, Shrunk, Size, Subject};
 use crate::run::case::{Case, Failure, FaultInterval};
 
 /// The max number of failed attempts to remove earlier stalls. If the last stall depends on them, all fail.
 const MAX_IN_VAIN: u32 = 24;
-/// The changes of an address that are tried: fewer syscalls, and more arrivals at its breakpoint.
+/// The changes of an address that are tried: fewer syscalls, and more arrivals at its breakpoint. The numbers
+/// are a heuristic, not derived from the kernel: a short sample of small offsets, since each costs a run.
 const NEARBY: [(u64, u32); 10] =
     [(0, 0), (1, 0), (2, 0), (3, 0), (4, 0), (7, 0), (12, 0), (1, 1), (6, 1), (11, 1)];
 
@@ -26,7 +27,7 @@ struct Search<'s> {
     runs: u64,
 }
 
-/// Shrinks the faults of threads, and calls `shrink_rest` for a case without them, whose subject adds them to each run.
+/// Shrinks the faults of threads, and calls `shrink_rest` with the other faults. Its subject adds the former.
 pub(in crate::replay) fn shrink(
     subject: Subject<'_>,
     case: &Case,
@@ -39,33 +40,38 @@ pub(in crate::replay) fn shrink(
     let ran = (subject.run)(case, Mode::Listening);
     let mut search = Search { subject, shrinking, rest, threads, failure: ran.failure?, runs: 0 };
 
-    let listed = listed(&search.threads, &ran.heard.threads);
-    if !search.threads.is_empty() && !search.try_threads(Vec::new()) && search.try_threads(listed.clone()) {
-        search.remove_later();
-        search.try_last_alone();
-    }
+    let explicit = with_listed_stalls(&search.threads, &ran.heard.threads);
+    let thread_faults_before = explicit.len();
+    search.find_deciding_stall(explicit);
     let mut is_minimal = search.remove_earlier();
 
     let run = |case: &Case, mode| (subject.run)(&joined(case, &search.threads), mode);
     let options = Options { runs: shrinking.options.runs - search.runs, ..shrinking.options };
     let left = Shrinking { options, ..*shrinking };
-    let mut shrunk = shrink_rest(Subject { run: &run, ..subject }, &search.rest, &left)?;
+    let shrunk = shrink_rest(Subject { run: &run, ..subject }, &search.rest, &left)?;
 
+    // The size of a case also counts the absent nodes that its failure needs.
+    let needed_absent = shrunk.after.faults - shrunk.case.faults.len();
     let has_fewer = shrunk.case.items() < search.rest.items() || !shrunk.case.absent.is_empty();
     search.rest = shrunk.case;
     search.failure = shrunk.failure;
     search.runs += shrunk.runs;
 
-    shrunk.after.faults -= search.rest.faults.len();
-    if search.remove_restart() || has_fewer {
+    // Stalls that the larger case needed may be superfluous now.
+    let has_removed_restart = search.remove_restart();
+    if has_removed_restart || has_fewer {
         is_minimal = search.remove_earlier();
     }
 
     let case = joined(&search.rest, &search.threads);
-    shrunk.before.faults += listed.len();
-    shrunk.after.faults += case.faults.len();
-    shrunk.is_minimal &= is_minimal;
-    Some(Shrunk { case, failure: search.failure, runs: search.runs, ..shrunk })
+    Some(Shrunk {
+        before: Size { faults: shrunk.before.faults + thread_faults_before, ..shrunk.before },
+        after: Size { faults: case.faults.len() + needed_absent, ..shrunk.after },
+        case,
+        failure: search.failure,
+        runs: search.runs,
+        is_minimal: is_minimal && shrunk.is_minimal,
+    })
 }
 
 fn of_threads(interval: &FaultInterval) -> Option<(NodeId, ThreadFault)> {
@@ -80,13 +86,18 @@ fn joined(rest: &Case, threads: &[FaultInterval]) -> Case {
     Case { faults: [threads, &rest.faults].concat(), ..rest.clone() }
 }
 
-/// Returns the faults with the stalls that have happened, in their order, in place of random ones.
-fn listed(threads: &[FaultInterval], happened: &[(NodeId, ThreadFault)]) -> Vec<FaultInterval> {
-    let is_setting = |it: &&FaultInterval| {
-        matches!(of_threads(it), Some((_, ThreadFault::Cpus(_) | ThreadFault::Schedule(_))))
+/// Returns the faults that set the CPUs or the schedule of a node.
+fn settings(threads: &[FaultInterval]) -> Vec<FaultInterval> {
+    let is_setting = |interval: &&FaultInterval| {
+        matches!(of_threads(interval), Some((_, ThreadFault::Cpus(_) | ThreadFault::Schedule(_))))
     };
+    threads.iter().filter(is_setting).cloned().collect()
+}
+
+/// Returns the faults with the stalls that have happened, in their order, in place of random ones.
+fn with_listed_stalls(threads: &[FaultInterval], happened: &[(NodeId, ThreadFault)]) -> Vec<FaultInterval> {
     let stalls = happened.iter().copied().filter(|(_, fault)| matches!(fault, ThreadFault::Stall(_)));
-    threads.iter().filter(is_setting).cloned().chain(stalls.map(from_start)).collect()
+    settings(threads).into_iter().chain(stalls.map(from_start)).collect()
 }
 
 impl Search<'_> {
@@ -113,6 +124,23 @@ impl Search<'_> {
         self.try_case(self.rest.clone(), threads)
     }
 
+    /// Removes all faults of threads if the failure needs none. Otherwise, goes on from their `explicit` form.
+    fn find_deciding_stall(&mut self, explicit: Vec<FaultInterval>) {
+        if self.threads.is_empty() {
+            return;
+        }
+        let fails_without = self.try_threads(Vec::new());
+        if fails_without {
+            return;
+        }
+
+        let fails_as_listed = self.try_threads(explicit);
+        if fails_as_listed {
+            self.remove_later();
+            self.try_last_alone();
+        }
+    }
+
     /// Bisects for the stall that decides the failure. Removing later ones leaves the run up to it as it is.
     fn remove_later(&mut self) {
         let mut passing = 0;
@@ -124,10 +152,10 @@ impl Search<'_> {
         }
     }
 
-    /// Tries the last stall without the others, at a few nearby addresses. Those others have added syscalls on contended locks, after
-    /// which arrivals count anew.
+    /// Tries the last stall without the others, at a few nearby addresses. Those others have added syscalls on
+    /// contended locks, after which arrivals count anew.
     fn try_last_alone(&mut self) {
-        let settings = listed(&self.threads, &[]);
+        let settings = settings(&self.threads);
         let Some((node, ThreadFault::Stall(last))) = self.threads.last().and_then(of_threads) else { return };
 
         for (fewer_syscalls, more_arrivals) in NEARBY {
@@ -179,6 +207,7 @@ impl Search<'_> {
             return false;
         }
 
+        // This run is free: the search has paid for the same case, and the memo has its turns.
         let ran = (self.subject.run)(&joined(&self.rest, &self.threads), Mode::Listening);
         let Some(node) = ran.failure.and_then(|failure| failure.origin.culprit) else { return false };
         let own = Vec::from_iter(ran.heard.threads.iter().filter(|(other, _)| *other == node));
@@ -187,7 +216,7 @@ impl Search<'_> {
             return false;
         };
 
-        let mut threads = listed(&self.threads, &[]);
+        let mut threads = settings(&self.threads);
         for &&(_, mut fault) in &own[last_start..] {
             if let ThreadFault::Stall(stall) = &mut fault {
                 stall.restarts = 0;

@@ -22,6 +22,23 @@ use std::panic::resume_unwind;
 use std::thread;
 use std::time::Duration;
 
+/// The search goes on from a case with no more faults and edits than this, and tries no other start.
+const GOOD_ENOUGH: usize = 2;
+/// Do not list every delay as an edit if there is already a case this small.
+const FEW_ITEMS: usize = 5;
+/// The number of attempts, from different starts or in different orders. The smallest result counts.
+const MAX_STARTS: usize = 6;
+/// Cases with more faults than this are not merged.
+const MAX_MERGED: usize = 8;
+/// The number of subsets to try, the smallest first.
+const MAX_SUBSETS: usize = 5_000;
+/// Subsets of all original items are tried only if more items than this are left.
+const MAX_SIMPLE: usize = 3;
+/// The maximum number of rounds of removing, merging and simplifying.
+const MAX_ROUNDS: usize = 5;
+/// Cases with at most this many edits are remembered, so as not to be tried twice.
+const MAX_REMEMBERED: usize = 50;
+
 struct Minimizer<'a> {
     subject: &'a Subject<'a>,
     target: &'a Failure,
@@ -68,67 +85,56 @@ pub(crate) fn shrink(
         latest: None,
         rejected: LargeSet::new(),
     };
-    let operations = match subject.phase {
-        None | Some(Phase::Drain) => search.operations(&heard),
-        // Clients must go on after the end of the run, which a list would prevent.
-        Some(_) => case.operations.clone(),
-    };
-    let kept = &case.edits;
-    let known: Set<Address> = kept.iter().map(|edit| edit.address).collect();
-    let new = |edits: &[Edit]| edits.iter().filter(|edit| !known.contains(&edit.address)).cloned().collect();
-    let (unusual, delays): (Vec<Edit>, Vec<Edit>) = (new(&heard.unusual), new(&heard.delays));
 
-    // The simplest case comes first, and the original run last.
-    let mut explicit = case.clone();
-    explicit.faults.retain(|interval| interval.at <= target.time || subject.is_eventual);
-    // A client that the case has silenced is not heard, and must stay silent.
-    explicit.operations.retain(|_, list| list.is_empty());
-    explicit.operations.extend(operations);
-    search.latest = subject.needs_recovery.then(|| {
-        let ([faults, heard], [_, listed]) = (explicit.last_times(), case.last_times());
-        [faults, heard.max(listed)]
-    });
-    let with = |base: Base, edits: &[&[Edit]]| Case { base, edits: edits.concat(), ..explicit.clone() };
-    let usual = median_delay(&heard.delays);
-    let mut starts = Vec::new();
-    if case.base == Base::Drawn {
-        let mut constants = round(usual);
-        constants.extend([usual, 1_000_000, 5_000_000, 10_000_000, 20_000_000]);
-        // A slower network can stall a correct system, too.
-        let is_fair = |delay: &&u64| subject.phase.is_none() || **delay <= usual;
-        for delay in constants.iter().filter(is_fair) {
-            starts.push(with(Base::Constant(Duration::from_nanos(*delay)), &[kept, &unusual]));
-        }
-    } else {
-        starts.push(explicit.clone());
+    let explicit = search.explicit_case(&heard);
+    if subject.needs_recovery {
+        let [last_fault, last_heard] = explicit.last_times();
+        let [_, last_listed] = case.last_times();
+        search.latest = Some([last_fault, last_heard.max(last_listed)]);
     }
-    let written = with(Base::Constant(Duration::from_nanos(usual)), &[kept, &unusual, &delays]);
-    let lossless = with(Base::Lossless, &[kept, &unusual]);
-    starts.extend([lossless, explicit.clone(), case.clone()]);
-    let found = search.smallest_of(&starts, &written, &heard);
+
+    let (starts, with_delays) = starts(case, &explicit, &heard, subject.phase);
+    let found = search.smallest_of(&starts, &with_delays, &heard);
     let (found, is_minimal) = found.unwrap_or_else(|| (case.clone(), false));
-    let Ran { failure, heard: small, .. } = subject.spend(&found, Mode::Listening);
-    // Count a missing node as a fault only if the failure depends on it.
-    let must_be_absent = |node: &&NodeId| {
-        let mut present = Case { absent: Default::default(), ..found.clone() };
-        present.absent.extend(found.absent.iter().copied().filter(|other| other != *node));
-        !small.clients.contains(node) && !search.fails(&present, Mode::Full)
-    };
-    let required = found.absent.iter().filter(must_be_absent).count();
-    let before =
-        Size { faults: explicit.faults.len(), edits: kept.len() + unusual.len(), ..size(&heard, case) };
-    let after =
-        Size { faults: found.faults.len() + required, edits: found.edits.len(), ..size(&small, &found) };
-    let failure = failure.unwrap_or_else(|| target.clone());
+
+    let last_run = subject.spend(&found, Mode::Listening);
+    let faults = found.faults.len() + search.count_needed_absent(&found, &last_run.heard);
+    let after = Size { faults, edits: found.edits.len(), ..size(&last_run.heard, &found) };
+    let edits = case.edits.len() + new_edits(case, &heard.unusual).len();
+    let before = Size { faults: explicit.faults.len(), edits, ..size(&heard, case) };
+    let failure = last_run.failure.unwrap_or_else(|| target.clone());
     Some(Shrunk { case: found, failure, before, after, runs: search.runs, is_minimal })
 }
 
-/// The search goes on from a case with no more faults and edits than this, and tries no other start.
-const GOOD_ENOUGH: usize = 2;
-/// Do not list every delay as an edit if there is already a case this small.
-const FEW_ITEMS: usize = 5;
-/// The number of attempts, from different starts or in different orders. The smallest result counts.
-const MAX_STARTS: usize = 6;
+/// Returns the cases to start from, the simplest first and the original last, and one that lists every delay.
+fn starts(case: &Case, explicit: &Case, heard: &Heard, phase: Option<Phase>) -> (Vec<Case>, Case) {
+    let edits = [case.edits.clone(), new_edits(case, &heard.unusual)].concat();
+    let over = |base| Case { base, edits: edits.clone(), ..explicit.clone() };
+    let over_constant = |delay| over(Base::Constant(Duration::from_nanos(delay)));
+    let usual = median_delay(&heard.delays);
+
+    let mut starts = Vec::new();
+    if case.base == Base::Drawn {
+        let mut delays = round(usual);
+        delays.extend([usual, 1_000_000, 5_000_000, 10_000_000, 20_000_000]);
+        // A slower network can stall a correct system, too.
+        delays.retain(|delay| phase.is_none() || *delay <= usual);
+        starts.extend(delays.into_iter().map(over_constant));
+    } else {
+        starts.push(explicit.clone());
+    }
+    starts.extend([over(Base::Lossless), explicit.clone(), case.clone()]);
+
+    let mut with_delays = over_constant(usual);
+    with_delays.edits.extend(new_edits(case, &heard.delays));
+    (starts, with_delays)
+}
+
+/// Returns those `edits` whose messages have none in the case.
+fn new_edits(case: &Case, edits: &[Edit]) -> Vec<Edit> {
+    let known: Set<Address> = case.edits.iter().map(|edit| edit.address).collect();
+    edits.iter().filter(|edit| !known.contains(&edit.address)).cloned().collect()
+}
 
 fn size(heard: &Heard, case: &Case) -> Size {
     let present = |nodes: &[NodeId]| nodes.iter().filter(|node| !case.absent.contains(node)).count();
@@ -141,10 +147,36 @@ fn size(heard: &Heard, case: &Case) -> Size {
 }
 
 impl Minimizer<'_> {
+    /// Returns the best case with its operations listed, and without the faults that follow its violation.
+    fn explicit_case(&mut self, heard: &Heard) -> Case {
+        let operations = match self.subject.phase {
+            None | Some(Phase::Drain) => self.operations(heard),
+            // Clients must go on after the end of the run, which a list would prevent.
+            Some(_) => self.best.operations.clone(),
+        };
+
+        let mut explicit = self.best.clone();
+        explicit.faults.retain(|interval| interval.at <= self.target.time || self.subject.is_eventual);
+        // A client that the case has silenced is not heard, and must stay silent.
+        explicit.operations.retain(|_, list| list.is_empty());
+        explicit.operations.extend(operations);
+        explicit
+    }
+
+    /// Counts the absent nodes, other than clients, on whose absence the failure depends.
+    fn count_needed_absent(&mut self, case: &Case, heard: &Heard) -> usize {
+        let mut count = 0;
+        for node in case.absent.iter().filter(|node| !heard.clients.contains(node)) {
+            let absent = case.absent.iter().copied().filter(|other| other != node).collect();
+            count += usize::from(!self.fails(&Case { absent, ..case.clone() }, Mode::Full));
+        }
+        count
+    }
+
     /// Minimizes several starts and returns the smallest result, and whether it is minimal. The first items
     /// that are removed decide what can be removed later, so each start can lead to another result. The start
     /// with an edit for every delay comes last, since it has the most items.
-    fn smallest_of(&mut self, starts: &[Case], written: &Case, heard: &Heard) -> Option<(Case, bool)> {
+    fn smallest_of(&mut self, starts: &[Case], with_delays: &Case, heard: &Heard) -> Option<(Case, bool)> {
         let mut found: Vec<(Case, bool)> = Vec::new();
         let size = |case: &Case| {
             let operations: usize = case.operations.values().map(Vec::len).sum();
@@ -152,12 +184,12 @@ impl Minimizer<'_> {
         };
         'all: for order in [RemovalOrder::Back, RemovalOrder::Front] {
             self.order = order;
-            for start in starts.iter().chain([written]) {
+            for start in starts.iter().chain([with_delays]) {
                 let smallest = found.iter().map(|(case, _)| case.items()).min().unwrap_or(usize::MAX);
                 if smallest <= GOOD_ENOUGH || found.len() == MAX_STARTS || self.stopped {
                     break 'all;
                 }
-                let is_last_resort = start == written || start.base == Base::Drawn;
+                let is_last_resort = start == with_delays || start.base == Base::Drawn;
                 if is_last_resort && smallest <= FEW_ITEMS {
                     continue;
                 }
@@ -235,7 +267,8 @@ impl Minimizer<'_> {
             sources.extend(drawn.take(2));
         }
         for from in sources {
-            let (mut left, mut few) = (MAX_SUBSETS, Vec::new());
+            let mut left = MAX_SUBSETS;
+            let mut few = Vec::new();
             for size in 1..best.items() {
                 let Some(rest) = left.checked_sub(subset_count(from.items(), size)) else { break };
                 left = rest;
@@ -243,7 +276,7 @@ impl Minimizer<'_> {
             }
             for chunk in few.chunks(self.options.threads.max(1)) {
                 let candidates: Vec<Case> = chunk.iter().map(|places| with_items(from, places)).collect();
-                if self.first(&candidates) || self.stopped {
+                if self.try_each(&candidates) || self.stopped {
                     return;
                 }
             }
@@ -271,7 +304,7 @@ impl Minimizer<'_> {
     }
 
     /// Tries cases in order and keeps the first that fails in the same way.
-    fn first(&mut self, candidates: &[Case]) -> bool {
+    fn try_each(&mut self, candidates: &[Case]) -> bool {
         let fresh: Vec<&Case> = candidates.iter().filter(|case| !self.is_rejected(case)).collect();
         fresh.chunks(self.options.threads.max(1)).any(|batch| self.try_batch(batch).is_some())
     }
@@ -331,7 +364,8 @@ impl Minimizer<'_> {
         while length > 0 {
             let mut left = 0..count(&self.best);
             while !left.is_empty() && !self.stopped {
-                let (mut pieces, mut rest) = (Vec::new(), left.clone());
+                let mut pieces = Vec::new();
+                let mut rest = left.clone();
                 while !rest.is_empty() && pieces.len() < self.options.threads.max(1) {
                     let piece = match order {
                         RemovalOrder::Back => rest.end.saturating_sub(length).max(rest.start)..rest.end,
@@ -397,7 +431,7 @@ impl Minimizer<'_> {
         let candidates = retimed(&self.best.clone(), &bases, &mut |case| {
             if self.is_stopped() { Heard::default() } else { self.listen(case) }
         });
-        self.first(&candidates);
+        self.try_each(&candidates);
     }
 
     fn remove_faults(&mut self) {
@@ -441,7 +475,7 @@ impl Minimizer<'_> {
         for &node in heard.clients.iter().chain(&heard.nodes) {
             if !self.best.absent.contains(&node) && culprit != Some(node) {
                 let candidate = without_node(&self.best, node);
-                self.first(&[candidate]);
+                self.try_each(&[candidate]);
             }
         }
     }
@@ -453,7 +487,8 @@ impl Minimizer<'_> {
             let best = self.best.clone();
             for one in 0..best.faults.len() {
                 for other in one + 1..best.faults.len() {
-                    if self.first(&merged(&best, one, other, &heard.nodes, may_stay, self.subject.permits)) {
+                    if self.try_each(&merged(&best, one, other, &heard.nodes, may_stay, self.subject.permits))
+                    {
                         continue 'again;
                     }
                 }
@@ -469,7 +504,7 @@ impl Minimizer<'_> {
         }
         let simpler = starts.iter().map(|start| start.base).take_while(|base| *base != self.best.base);
         let candidates = Vec::from_iter(simpler.map(|base| Case { base, ..self.best.clone() }));
-        self.first(&candidates);
+        self.try_each(&candidates);
     }
 
     /// Moves everything to earlier times, for programs also to whole seconds, and renumbers operations from one.
@@ -482,9 +517,9 @@ impl Minimizer<'_> {
         if self.subject.is_costly()
             && let Some(rounded) = in_whole_seconds(&self.best)
         {
-            self.first(&[shifted(&rounded, starts), vec![rounded]].concat());
+            self.try_each(&[shifted(&rounded, starts), vec![rounded]].concat());
         }
-        self.first(&shifted(&self.best, starts));
+        self.try_each(&shifted(&self.best, starts));
 
         for client in self.best.operations.keys().copied().collect::<Vec<_>>() {
             let mut case = self.best.clone();
@@ -492,7 +527,7 @@ impl Minimizer<'_> {
                 list.iter_mut().zip(1..).for_each(|((number, _), place)| *number = place);
             });
             if case != self.best {
-                self.first(&[case]);
+                self.try_each(&[case]);
             }
         }
     }
@@ -501,15 +536,14 @@ impl Minimizer<'_> {
     fn simplify(&mut self) {
         let in_order = self.best.clone().in_order();
         if in_order != self.best {
-            self.first(&[in_order]);
+            self.try_each(&[in_order]);
         }
         self.shift_earlier();
-        let stays = !self.subject.is_eventual;
         for place in 0..self.best.faults.len() {
-            if stays && self.best.faults[place].until.is_some() {
+            if !self.subject.is_eventual && self.best.faults[place].until.is_some() {
                 let mut case = self.best.clone();
                 case.faults[place].until = None;
-                self.first(&[case]);
+                self.try_each(&[case]);
             }
             while let Some(links) = self.best.faults[place].fault.links() {
                 let mut candidates = Vec::new();
@@ -518,7 +552,7 @@ impl Minimizer<'_> {
                     *case.faults[place].fault.links_mut().expect("the fault has links") = links;
                     candidates.push(case);
                 }
-                if !self.first(&candidates) {
+                if !self.try_each(&candidates) {
                     break;
                 }
             }
@@ -563,20 +597,6 @@ impl Minimizer<'_> {
                 candidates.push(case);
             }
         }
-        self.first(&candidates);
+        self.try_each(&candidates);
     }
 }
-
-/// Cases with more faults than this are not merged.
-const MAX_MERGED: usize = 8;
-
-/// The number of subsets to try, the smallest first.
-const MAX_SUBSETS: usize = 5_000;
-/// Subsets of all original items are tried only if more items than this are left.
-const MAX_SIMPLE: usize = 3;
-
-/// The maximum number of rounds of removing, merging and simplifying.
-const MAX_ROUNDS: usize = 5;
-
-/// Cases with at most this many edits are remembered, so as not to be tried twice.
-const MAX_REMEMBERED: usize = 50;

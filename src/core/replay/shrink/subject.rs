@@ -83,6 +83,7 @@ impl Budget {
 #[derive(Clone, Copy)]
 pub(crate) struct Subject<'s> {
     /// Runs a case. The caller spends its events, unless it has run the case ahead and in vain.
+    /// The search for faults of threads also spends none on the two runs that only list the stalls of a case.
     pub(crate) run: &'s (dyn Fn(&Case, Mode) -> Ran + Sync + 's),
     pub(crate) budget: &'s Budget,
     /// Whether the property is violated by something that never happens. A missing node would then prove nothing.
