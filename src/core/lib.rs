@@ -113,7 +113,8 @@ mod timed_simulation;
 mod viewer;
 mod world;
 
-// The rest of this file has the public paths that differ from the directories. The crate itself imports from the directories.
+// The rest of this file has the public paths that differ from the directories. The crate itself imports from the
+// directories, except that it reaches `simulation/` through the facade `simulation` below, which adds `page`.
 
 pub use base::{ENGINE, InvalidValue, distribution};
 #[cfg(feature = "checker")]

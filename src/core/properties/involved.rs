@@ -69,7 +69,8 @@ pub(crate) struct Seen<'s> {
 }
 
 /// Returns the name of each node that has fields about the topic, with these fields. A topic does not say why a run
-/// is stuck or an assertion fails, so if it `is_vague`, all short fields follow. The `involved` nodes, whose states break the property, have all their fields.
+/// is stuck or an assertion fails, so if it `is_vague`, all short fields follow. The `involved` nodes, whose states
+/// break the property, have all their fields.
 pub(crate) fn summarize_nodes(
     world: &World,
     nodes: &[Seen<'_>],
@@ -87,7 +88,7 @@ pub(crate) fn summarize_nodes(
         let mut fields = match state {
             None => vec!["is down".to_string()],
             Some(state) => state.summarize(&all, |field| {
-                is_involved || is_about(field, topic) || is_vague && state::is_short(field)
+                is_involved || is_about(field, topic) || (is_vague && state::is_short(field))
             }),
         };
         if is_involved && fields.is_empty() {

@@ -60,8 +60,8 @@ impl Engine {
                 "explore: {id} ({name}) is down or paused"
             );
         }
-        let (world, mail, in_flight) = (&self.world, &*self.mail, &self.transmission.sent_before);
-        SearchStart { world, mail, in_flight, has_started: self.stepped }
+        let in_flight = &self.transmission.sent_before;
+        SearchStart { world: &self.world, mail: &*self.mail, in_flight, has_started: self.stepped }
     }
 
     /// Removes time from a simulation that has run, so that a search can start from its state. Discards scheduled

@@ -144,7 +144,7 @@ impl Action {
         match self.kind.fault() {
             FaultKind::Loss | FaultKind::Duplication => true,
             FaultKind::SlowLinks => !has_server_traffic || is_of_all,
-            FaultKind::Partition => !has_server_traffic || is_of_all && splits_clients,
+            FaultKind::Partition => !has_server_traffic || (is_of_all && splits_clients),
             FaultKind::Throttle => !has_server_traffic,
             _ => false,
         }

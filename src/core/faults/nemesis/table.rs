@@ -185,7 +185,7 @@ pub(crate) fn focuses_on_small_roles(seed: u64) -> bool {
 /// Returns whether faults may last. If they are repaired later, they cost no evidence on other checks. Then seed 0 has them, too, so
 /// that the smallest sweep does.
 pub(crate) fn has_lasting_faults(seed: u64, are_repaired_later: bool) -> bool {
-    is_last_of(5, seed) || seed == 0 && are_repaired_later
+    is_last_of(5, seed) || (seed == 0 && are_repaired_later)
 }
 
 /// Returns whether the partitions of [`all`](super::all) split clients and servers alike. Otherwise, their shapes are about quorums.

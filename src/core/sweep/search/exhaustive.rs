@@ -41,7 +41,7 @@ const BUDGETS: [Budget; 4] = [
 /// The budget of the search for liveness. Only a system that is at rest after so few timers can show a violation.
 const TO_REST: Budget = Budget { timers: 3, crashes: 1, drops: 1 };
 
-/// It gets one of so many states of its share: it has only one budget, and runs on one thread.
+/// Divides the share of the search for liveness, which has only one budget, and runs on one thread.
 const STATES_PER_STATE_AT_REST: usize = 8;
 
 /// Later searches, which have more states. The first finds a vote that a crash has erased. Each gets one more timer whenever it has
@@ -97,12 +97,11 @@ impl Untimed {
 
 impl<'e> Exhaustive<'e> {
     pub(crate) fn new(experiment: &'e Experiment<'e>, states: usize) -> Self {
-        let (first, last) = (Some(states), states as u64);
         Exhaustive {
             experiment,
-            first,
-            last,
-            spent: last,
+            first: Some(states),
+            last: states as u64,
+            spent: states as u64,
             deeper: DEEPER,
             is_impossible: false,
             remarked: Set::new(),
@@ -127,7 +126,8 @@ impl<'e> Exhaustive<'e> {
         if states / 2 < self.last {
             return None;
         }
-        (self.last, self.spent) = (states, self.spent + states);
+        self.last = states;
+        self.spent += states;
         let mut deeper = self.deeper;
         let found = self.within(&mut deeper, MAX_TIMERS, states as usize, caller);
         self.deeper = deeper;
@@ -161,11 +161,12 @@ impl<'e> Exhaustive<'e> {
         Caller { threads, goes_on, say }: Caller<'_>,
     ) -> Option<Seen> {
         let experiment = self.experiment;
-        let sim = caught(|| (experiment.scenario)(0)).ok().filter(|_| !self.is_impossible)?;
-        if let Some(why) = why_unsearchable(&sim) {
-            say(Remark::Unsearchable { why: why.to_string() });
-            self.is_impossible = true;
+        let sim = caught(|| (experiment.scenario)(0)).ok()?;
+        if self.is_impossible {
             return None;
+        }
+        if let Some(why) = why_unsearchable(&sim) {
+            return self.give_up(Remark::Unsearchable { why: why.to_string() }, say);
         }
 
         let may_crash = spared(experiment, &sim).len() < sim.world().count();
@@ -174,29 +175,17 @@ impl<'e> Exhaustive<'e> {
         };
         let budgets: Vec<&mut Budget> = budgets.iter_mut().filter(is_possible).collect();
         let share = states / budgets.len();
+        let search = |budget, states| search(experiment, budget, &sim, states, threads, goes_on);
         for budget in budgets.into_iter().take_while(|_| goes_on()) {
             let mut left = share;
-            // A scenario that cannot be searched panics.
-            let verdict = caught(|| {
-                loop {
-                    let Explored { verdict, distinct, .. } =
-                        search(experiment, *budget, &sim, left, threads, goes_on);
-                    if !matches!(verdict, Verdict::Holds) || budget.timers >= max_timers {
-                        return verdict;
-                    }
-                    (budget.timers, left) = (budget.timers + 1, left.saturating_sub(distinct));
-                }
-            });
-            self.is_impossible = verdict.is_err();
-            let Verdict::Violated(path) =
-                verdict.map_err(|panic| say(Remark::Unsearchable { why: panic.text })).ok()?
-            else {
-                continue;
+            let path = match caught(|| deepen(budget, max_timers, &mut left, search)) {
+                Ok(Verdict::Violated(path)) => path,
+                Ok(_) => continue,
+                // A scenario that cannot be searched panics.
+                Err(panic) => return self.give_up(Remark::Unsearchable { why: panic.text }, say),
             };
             if path.needs_time() {
-                say(Remark::ReadsClock);
-                self.is_impossible = true;
-                return None;
+                return self.give_up(Remark::ReadsClock, say);
             }
 
             let why = match confirm(experiment, &path, &sim, goes_on) {
@@ -204,11 +193,12 @@ impl<'e> Exhaustive<'e> {
                 Err(why) => why,
             };
             let is_ruled_out = matches!(why, Untimed::RuledOut(_));
-            if !self.remarked.insert((path.property.clone(), is_ruled_out)) {
+            let is_new = self.remarked.insert((path.property.clone(), is_ruled_out));
+            if !is_new {
                 continue;
             }
 
-            let again = caught(|| search(experiment, *budget, &sim, left, threads, goes_on).verdict);
+            let again = caught(|| search(*budget, left).verdict);
             let repeats =
                 matches!(again, Ok(Verdict::Violated(again)) if again.steps.len() == path.steps.len());
             if !repeats && goes_on() {
@@ -217,6 +207,30 @@ impl<'e> Exhaustive<'e> {
             say(why.remark(path));
         }
         None
+    }
+
+    /// Says why the scenario cannot be searched, and prevents further searches.
+    fn give_up(&mut self, why: Remark, say: &dyn Fn(Remark)) -> Option<Seen> {
+        say(why);
+        self.is_impossible = true;
+        None
+    }
+}
+
+/// Searches with one more timer each time that all states hold. Takes these states from those that are `left`.
+fn deepen(
+    budget: &mut Budget,
+    max_timers: u32,
+    left: &mut usize,
+    search: impl Fn(Budget, usize) -> Explored,
+) -> Verdict {
+    loop {
+        let Explored { verdict, distinct, .. } = search(*budget, *left);
+        if !matches!(verdict, Verdict::Holds) || budget.timers >= max_timers {
+            return verdict;
+        }
+        budget.timers += 1;
+        *left = left.saturating_sub(distinct);
     }
 }
 

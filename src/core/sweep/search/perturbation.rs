@@ -34,12 +34,12 @@ const SEEDS_PER_COSTLY_RUN: u64 = 4;
 const EVENTS_OF_LONG_SEED: u64 = 2_000;
 /// A run with slow links through all phases takes about as long as so many seeds.
 const SEEDS_PER_WHOLE_RUN: u64 = 4;
-/// The most runs that look for an earlier violation.
-const MOST_RUNS: u64 = 10_000;
+/// The max number of runs that look for an earlier violation.
+const MAX_RUNS: u64 = 10_000;
 /// A finding with so many late messages is small enough.
 const FEW_EDITS: usize = 10;
-/// The most links that are slow in one run. Each message is compared with all of them.
-const MOST_LINKS: usize = 32;
+/// The max number of links that are slow in one run. Each message is compared with all of them.
+const MAX_LINKS: usize = 32;
 /// The longest delay is so many timeouts.
 const TIMEOUTS: u64 = 3;
 /// The longest delay of a link is so many times the shortest.
@@ -115,7 +115,7 @@ impl<'e> Spread<'e> {
     /// Runs the seeds after that of a finding, up to `end`, and returns the finding that comes earliest in its run. Each late message
     /// changes all later ones, so a late violation keeps dozens of delays when it is shrunk.
     fn earliest(&self, mut found: Seen, end: u64, caller: Caller<'_>) -> Seen {
-        let end = end.min(found.0.seed.saturating_add(MOST_RUNS));
+        let end = end.min(found.0.seed.saturating_add(MAX_RUNS));
         while let Some(breach) = found.1.breach.as_ref().filter(|_| found.0.edits.len() > FEW_EDITS) {
             let limit = Time::from_nanoseconds(breach.at.as_nanoseconds() / 4 * 3);
             let seeds = (found.0.seed + 1).min(end)..end;
@@ -242,7 +242,7 @@ impl<'e> Spread<'e> {
                 } else if stream.below(2) == 0
                     && let Fate::Arrives { after, .. } = sim.drawn_fate(address)
                 {
-                    // Uniform, so that most late messages outlive a time-out.
+                    // Uniform, so that most late messages outlive a timeout.
                     let delay = Duration::from_nanos(after.saturating_add(stream.below(longest)));
                     edits.push(Edit { address, kind: None, change: Change::Delay(delay) });
                 }
@@ -282,8 +282,8 @@ impl<'e> Spread<'e> {
 /// Returns all numbers below `count`, or some random ones if there are too many.
 fn some_of(count: usize, stream: &mut Stream<'_>) -> impl Iterator<Item = usize> + use<> {
     let numbers = match count {
-        ..=MOST_LINKS => Vec::from_iter(0..count),
-        _ => (0..MOST_LINKS).map(|_| stream.below(count as u64) as usize).collect(),
+        ..=MAX_LINKS => Vec::from_iter(0..count),
+        _ => (0..MAX_LINKS).map(|_| stream.below(count as u64) as usize).collect(),
     };
     numbers.into_iter()
 }
