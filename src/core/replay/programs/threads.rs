@@ -193,6 +193,9 @@ impl Search<'_> {
         }
 
         while let Some((_, earlier)) = self.threads.split_last() {
+            if self.is_stopped() {
+                return false;
+            }
             if !self.try_threads(earlier.to_vec()) {
                 break;
             }

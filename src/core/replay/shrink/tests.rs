@@ -7,9 +7,10 @@ use crate::base::node::NodeId;
 use crate::base::sorted::{Map, Set};
 use crate::base::test_sizes::sized;
 use crate::base::time::{Duration, Time, milliseconds, seconds};
-use crate::faults::fault::{Edit, Fault, FaultPlan};
+use crate::faults::fault::{Edit, Fault, FaultPlan, ThreadFault};
 use crate::network::links::Links;
 use crate::properties::origin::{Origin, ViolationKind};
+use crate::replay::programs::threads;
 use crate::run::case::*;
 use crate::run::heard::Heard;
 
@@ -264,6 +265,20 @@ fn a_search_ends_with_its_budget_or_an_interrupt_and_keeps_the_best_so_far() {
     assert_eq!(result(10_000, &|| true).case.items(), 80);
     let subject = Needs { faults: vec![0], ..subject };
     assert!(shrunk(&|case| subject.run(case), &Case::default(), options(9), &|| false).is_none());
+}
+
+#[test]
+fn a_search_that_stops_before_the_last_fault_of_threads_is_not_minimal() {
+    let mut case = crashes(1);
+    case.faults[0].fault = Fault::Threads { node: NodeId::new(0), fault: ThreadFault::Cpus(2) };
+    let run = |_: &Case, _| Ran { failure: Some(failure(Origin::default(), Time::ZERO)), ..Ran::default() };
+    let stopped = Shrinking { is_stopped: &|| true, ..Shrinking::new(Options::default()) };
+
+    let shrunk =
+        threads::shrink(subject(&run, &Budget::new(u64::MAX)), &case, &stopped, &|subject, rest, left| {
+            shrink(&subject, rest, left.options, &|| false)
+        });
+    assert!(!shrunk.expect("it fails").is_minimal);
 }
 
 #[test]
