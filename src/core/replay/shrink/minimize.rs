@@ -276,7 +276,7 @@ impl Minimizer<'_> {
             }
             for chunk in few.chunks(self.options.threads.max(1)) {
                 let candidates: Vec<Case> = chunk.iter().map(|places| with_items(from, places)).collect();
-                if self.try_each(&candidates) || self.stopped {
+                if self.try_any(&candidates) || self.stopped {
                     return;
                 }
             }
@@ -304,7 +304,7 @@ impl Minimizer<'_> {
     }
 
     /// Tries cases in order and keeps the first that fails in the same way.
-    fn try_each(&mut self, candidates: &[Case]) -> bool {
+    fn try_any(&mut self, candidates: &[Case]) -> bool {
         let fresh: Vec<&Case> = candidates.iter().filter(|case| !self.is_rejected(case)).collect();
         fresh.chunks(self.options.threads.max(1)).any(|batch| self.try_batch(batch).is_some())
     }
@@ -431,7 +431,7 @@ impl Minimizer<'_> {
         let candidates = retimed(&self.best.clone(), &bases, &mut |case| {
             if self.is_stopped() { Heard::default() } else { self.listen(case) }
         });
-        self.try_each(&candidates);
+        self.try_any(&candidates);
     }
 
     fn remove_faults(&mut self) {
@@ -475,20 +475,19 @@ impl Minimizer<'_> {
         for &node in heard.clients.iter().chain(&heard.nodes) {
             if !self.best.absent.contains(&node) && culprit != Some(node) {
                 let candidate = without_node(&self.best, node);
-                self.try_each(&[candidate]);
+                self.try_any(&[candidate]);
             }
         }
     }
 
     /// Replaces two faults by one, as long as possible. Removing single faults cannot find this.
     fn merge(&mut self, heard: &Heard) {
-        let may_stay = !self.subject.is_eventual;
+        let stays = !self.subject.is_eventual;
         'again: while self.best.faults.len() <= MAX_MERGED && !self.stopped {
             let best = self.best.clone();
             for one in 0..best.faults.len() {
                 for other in one + 1..best.faults.len() {
-                    if self.try_each(&merged(&best, one, other, &heard.nodes, may_stay, self.subject.permits))
-                    {
+                    if self.try_any(&merged(&best, one, other, &heard.nodes, stays, self.subject.permits)) {
                         continue 'again;
                     }
                 }
@@ -504,7 +503,7 @@ impl Minimizer<'_> {
         }
         let simpler = starts.iter().map(|start| start.base).take_while(|base| *base != self.best.base);
         let candidates = Vec::from_iter(simpler.map(|base| Case { base, ..self.best.clone() }));
-        self.try_each(&candidates);
+        self.try_any(&candidates);
     }
 
     /// Moves everything to earlier times, for programs also to whole seconds, and renumbers operations from one.
@@ -517,9 +516,9 @@ impl Minimizer<'_> {
         if self.subject.is_costly()
             && let Some(rounded) = in_whole_seconds(&self.best)
         {
-            self.try_each(&[shifted(&rounded, starts), vec![rounded]].concat());
+            self.try_any(&[shifted(&rounded, starts), vec![rounded]].concat());
         }
-        self.try_each(&shifted(&self.best, starts));
+        self.try_any(&shifted(&self.best, starts));
 
         for client in self.best.operations.keys().copied().collect::<Vec<_>>() {
             let mut case = self.best.clone();
@@ -527,7 +526,7 @@ impl Minimizer<'_> {
                 list.iter_mut().zip(1..).for_each(|((number, _), place)| *number = place);
             });
             if case != self.best {
-                self.try_each(&[case]);
+                self.try_any(&[case]);
             }
         }
     }
@@ -536,14 +535,14 @@ impl Minimizer<'_> {
     fn simplify(&mut self) {
         let in_order = self.best.clone().in_order();
         if in_order != self.best {
-            self.try_each(&[in_order]);
+            self.try_any(&[in_order]);
         }
         self.shift_earlier();
         for place in 0..self.best.faults.len() {
             if !self.subject.is_eventual && self.best.faults[place].until.is_some() {
                 let mut case = self.best.clone();
                 case.faults[place].until = None;
-                self.try_each(&[case]);
+                self.try_any(&[case]);
             }
             while let Some(links) = self.best.faults[place].fault.links() {
                 let mut candidates = Vec::new();
@@ -552,7 +551,7 @@ impl Minimizer<'_> {
                     *case.faults[place].fault.links_mut().expect("the fault has links") = links;
                     candidates.push(case);
                 }
-                if !self.try_each(&candidates) {
+                if !self.try_any(&candidates) {
                     break;
                 }
             }
@@ -597,6 +596,6 @@ impl Minimizer<'_> {
                 candidates.push(case);
             }
         }
-        self.try_each(&candidates);
+        self.try_any(&candidates);
     }
 }
