@@ -7,7 +7,7 @@ use super::description::Plot;
 use super::drawing::{Drawing, PlotError};
 use super::frame::draw;
 use super::lines::{cdf, cumulative, each_named, gap, time_column, window_caption};
-use super::presets::complete;
+use super::presets::{Complete, complete};
 use super::values::Kind;
 use super::varied::SweepData;
 use crate::base::time::{Duration, Time, format_span, nanoseconds_of};
@@ -55,11 +55,21 @@ pub fn draw_with(
     window: Duration,
     variables: &Variables,
 ) -> Result<Drawing, PlotError> {
-    let it = complete(plot, &[])?;
-    let is_divided = it.grouping.is_some() || it.plot.of.is_some();
-    let name = &it.name;
-    let kind = it.kind;
-    let y = &it.y;
+    let figure = complete(plot, &[])?;
+    let Complete { name, kind, y, .. } = &figure;
+    if !plot.shows_a_run() {
+        return Err(PlotError::Unfit(format!("the figure `{name}` needs a sweep, or x=time")));
+    }
+    let has_points = *y == [Measure::Latency] && *kind != Kind::Cdf;
+    let durations = match &figure.plot.of {
+        Some(of) if has_points => metrics.of_duration(of).map(|durations| (of, durations)),
+        _ => None,
+    };
+    let is_divided = figure.grouping.is_some() || figure.plot.of.is_some();
+    let needs_groups = is_divided && durations.is_none();
+    if needs_groups && window.is_zero() {
+        return Err(PlotError::EmptyWindow);
+    }
 
     let last = metrics.operations().last().map_or(Time::ZERO, |operation| operation.invoked);
     let end = last.max(Time::ZERO + duration);
@@ -67,61 +77,72 @@ pub fn draw_with(
     let mut runs = Runs::new(&[], end - Time::ZERO, windows).with_variables(variables.clone());
     runs.add(metrics, None);
     runs.set_words(&metrics.words);
-    let alone = SweepData { title, keys: &[], settings: vec![&runs] };
+    let sweep_of_one = SweepData { title, keys: &[], settings: vec![&runs] };
+    if needs_groups || *y == [Measure::Recovery] {
+        return sweep_of_one.draw(plot);
+    }
 
-    let has_points = *y == [Measure::Latency] && kind != Kind::Cdf;
-    let durations = match &it.plot.of {
-        Some(of) if has_points => metrics.of_duration(of).map(|durations| (of, durations)),
-        _ => None,
-    };
-
-    let mut chart = match (&y[..], &durations) {
-        _ if !plot.shows_a_run() => {
-            return Err(PlotError::Unfit(format!("the figure `{name}` needs a sweep, or x=time")));
-        }
-        (_, Some((of, durations))) => Chart { y: Quantity::latency(y, of), ..each_operation(durations, end) },
-        _ if is_divided && window.is_zero() => return Err(PlotError::EmptyWindow),
-        _ if is_divided || *y == [Measure::Recovery] => return alone.draw(plot),
-        _ if kind == Kind::Cdf => distribution(metrics),
-        ([Measure::Latency], _) => each_operation(metrics, end),
-        ([Measure::Gauge(_) | Measure::Gauges, ..], _) => gauges(metrics, y, end)?,
-        _ if window.is_zero() => return Err(PlotError::EmptyWindow),
-        _ => by_window(metrics, y, end, window, alone.basis()),
+    let mut chart = match &durations {
+        Some((of, durations)) => Chart { y: Quantity::latency(y, of), ..each_operation(durations, end) },
+        None => choose_chart(&figure, metrics, end, window, sweep_of_one.basis())?,
     };
     chart = chart.or_empty(y, metrics.operations().iter().any(|operation| operation.responded.is_some()));
+    annotate(&mut chart, metrics, y, *kind, end);
+    chart.scopes[0].variables = variables.clone();
+
+    if durations.is_none() {
+        chart.captions.extend(sweep_of_one.method(&figure));
+    }
+    chart.captions.extend(sweep_of_one.availability(&figure));
+    if !has_points {
+        chart.captions.extend(sweep_of_one.unfinished(&figure));
+    }
+    chart.captions.extend(sweep_of_one.cautions(&figure));
+    draw(chart, &figure.plot, name, title)
+}
+
+fn choose_chart(
+    figure: &Complete,
+    metrics: &Metrics,
+    end: Time,
+    window: Duration,
+    basis: Basis,
+) -> Result<Chart, PlotError> {
+    match (figure.kind, &figure.y[..]) {
+        (Kind::Cdf, _) => Ok(distribution(metrics)),
+        (_, [Measure::Latency]) => Ok(each_operation(metrics, end)),
+        (_, y @ [Measure::Gauge(_) | Measure::Gauges, ..]) => gauges(metrics, y, end),
+        _ if window.is_zero() => Err(PlotError::EmptyWindow),
+        (_, y) => Ok(by_window(metrics, y, end, window, basis)),
+    }
+}
+
+/// Adds the faults, the limits, the selected types of operation, and the words of the model.
+fn annotate(chart: &mut Chart, metrics: &Metrics, y: &[Measure], kind: Kind, end: Time) {
     if kind != Kind::Cdf {
         chart.lanes = [metrics.leaders(), metrics.bands()].concat();
         chart.panels = vec![Panel { shaded: metrics.bands().to_vec(), ..Panel::default() }];
     }
     chart.series.extend(metrics.limits.iter().filter_map(|limit| limit_line(*limit, &y[0], kind, end)));
-    if y[0].quantity() != "gauge"
+    if !matches!(y[0], Measure::Gauge(_) | Measure::Gauges)
         && let Some(types) = &metrics.selected_types
     {
         chart.series.push(Series::note(format!("operations: {}", types.join(", "))));
     }
     chart.add_aliases(y, &metrics.words);
-    chart.scopes[0].variables = variables.clone();
-
-    if durations.is_none() {
-        chart.captions.extend(alone.method(&it));
-    }
-    chart.captions.extend(alone.availability(&it));
-    if !has_points {
-        chart.captions.extend(alone.unfinished(&it));
-    }
-    chart.captions.extend(alone.cautions(&it));
-    draw(chart, &it.plot, name, title)
 }
 
 /// Returns the line of a limit, if that is one of the measure `y`.
 fn limit_line(limit: Limit, y: &Measure, kind: Kind, end: Time) -> Option<Series> {
     let (value, text) = match (limit, y) {
-        (Limit::Latency(span), _) if y.quantity() == "latency" => (span.as_secs_f64(), format_span(span)),
+        (Limit::Latency(span), Measure::Latency | Measure::Mean | Measure::Percentile(_)) => {
+            (span.as_secs_f64(), format_span(span))
+        }
         (Limit::Availability(share), Measure::Availability) => {
             (share, format!("{} %", significant(share * 100.0, 9)))
         }
         (Limit::Throughput(rate), Measure::Throughput) => (rate, format!("{rate} per second")),
-        (Limit::Gauge(value), _) if y.quantity() == "gauge" => (value as f64, value.to_string()),
+        (Limit::Gauge(value), Measure::Gauge(_) | Measure::Gauges) => (value as f64, value.to_string()),
         _ => return None,
     };
     let points = match kind {
@@ -146,37 +167,59 @@ fn sides(metrics: &Metrics) -> Vec<(String, Metrics)> {
     sides.map(|side| (metrics.names(&side.clients), metrics.of_clients(&side.clients))).collect()
 }
 
-/// Each outcome with its name and its mark, and the colour where colours do not tell clients apart. The rare ones come last, and
-/// so are on top.
-const OUTCOMES: [(Option<Outcome>, &str, Mark, Colour); 4] = [
-    (Some(Outcome::Ok), "ok", Mark::Dot, BLUE),
-    (Some(Outcome::Failed), "failed", Mark::Cross, VERMILLION),
-    (Some(Outcome::Unknown), "unknown", Mark::Stroke, BLACK),
-    (None, "open", Mark::Triangle, GREY),
+/// How the operations with one outcome are drawn.
+struct OutcomeStyle {
+    outcome: Option<Outcome>,
+    name: &'static str,
+    mark: Mark,
+    /// Unused if colours tell the sides of a partition apart.
+    colour: Colour,
+}
+
+/// The rare outcomes come last, and so are on top.
+const OUTCOMES: [OutcomeStyle; 4] = [
+    OutcomeStyle { outcome: Some(Outcome::Ok), name: "ok", mark: Mark::Dot, colour: BLUE },
+    OutcomeStyle { outcome: Some(Outcome::Failed), name: "failed", mark: Mark::Cross, colour: VERMILLION },
+    OutcomeStyle { outcome: Some(Outcome::Unknown), name: "unknown", mark: Mark::Stroke, colour: BLACK },
+    OutcomeStyle { outcome: None, name: "open", mark: Mark::Triangle, colour: GREY },
 ];
+
+impl OutcomeStyle {
+    fn applies_to(&self, operation: &Operation) -> bool {
+        operation.responded.map(|(_, outcome)| outcome) == self.outcome
+    }
+
+    fn points(&self, metrics: &Metrics) -> Vec<Point> {
+        let operations = metrics.operations().iter().filter(|operation| self.applies_to(operation));
+        operations.map(|it| Point::new(it.invoked.as_seconds(), metrics.waited(it).as_secs_f64())).collect()
+    }
+}
 
 /// Returns a point for each operation: how long its client waited, at the time of its invocation.
 fn each_operation(metrics: &Metrics, end: Time) -> Chart {
-    let outcome = |operation: &Operation| operation.responded.map(|(_, outcome)| outcome);
     let mut csv = "invoked_s,waited_ms,outcome\n".to_string();
     for operation in metrics.operations() {
-        let name = OUTCOMES.iter().find(|it| it.0 == outcome(operation)).map_or("", |it| it.1);
+        let name = OUTCOMES.iter().find(|style| style.applies_to(operation)).map_or("", |style| style.name);
         let waited = nanoseconds_of(metrics.waited(operation)) as f64 / 1e6;
         let _ = writeln!(csv, "{},{waited},{name}", operation.invoked.as_seconds());
     }
+
     let sides = Vec::from_iter(sides(metrics).into_iter().zip([BLUE, VERMILLION]));
     let entries = sides.iter().map(|((name, _), colour)| Series::new(name, Mark::Bar, *colour, Vec::new()));
     let mut series = Vec::from_iter(entries);
-    for (ended, name, mark, colour) in OUTCOMES {
-        let points = |metrics: &Metrics| {
-            let point =
-                |it: &Operation| Point::new(it.invoked.as_seconds(), metrics.waited(it).as_secs_f64());
-            Vec::from_iter(metrics.operations().iter().filter(|it| outcome(it) == ended).map(point))
-        };
-        let (all, colour) = (points(metrics), if sides.is_empty() { colour } else { BLACK });
-        let name = if all.is_empty() { String::new() } else { format!("{name} ({})", all.len()) };
-        series.push(Series::new(name, mark, colour, if sides.is_empty() { all } else { Vec::new() }));
-        series.extend(sides.iter().map(|((_, side), colour)| Series::new("", mark, *colour, points(side))));
+    for style in &OUTCOMES {
+        let all = style.points(metrics);
+        let name = if all.is_empty() { String::new() } else { format!("{} ({})", style.name, all.len()) };
+        if sides.is_empty() {
+            series.push(Series::new(name, style.mark, style.colour, all));
+            continue;
+        }
+
+        // The legend shows the mark in black, and the points have the colours of their sides.
+        series.push(Series::new(name, style.mark, BLACK, Vec::new()));
+        for ((_, side), colour) in &sides {
+            series.push(Series::new("", style.mark, *colour, style.points(side)));
+        }
     }
     let y = Quantity { label: "Response time".to_string(), ..Quantity::latency(&[], "latency") };
     Chart::new(Quantity::time("time", end.as_seconds()), y, series, csv)
@@ -195,6 +238,9 @@ fn by_window(metrics: &Metrics, y: &[Measure], end: Time, window: Duration, basi
         false => ("clients,", sides.iter().map(|(name, side)| (name.clone(), side, &y[0])).collect()),
     };
     let (column, unit) = time_column(y);
+    // `unit` is in billionths. Latencies are rounded to nanoseconds, so that their conversion adds no digits.
+    let needs_conversion = unit != 1e9;
+    let window_count = end.as_nanoseconds().div_ceil(nanoseconds_of(window));
     let mut csv = format!("{}window_start_s,{column}\n", if lines.len() > 1 { first } else { "" });
     let mut series = Vec::new();
     let mut has_gap = false;
@@ -203,11 +249,11 @@ fn by_window(metrics: &Metrics, y: &[Measure], end: Time, window: Duration, basi
         let csv_name = if sides.is_empty() { measure.short_label() } else { name.clone() };
         let cell = if lines.len() > 1 { csv_cell(&csv_name) + "," } else { String::new() };
         for (start, value) in &windows {
-            let value = if unit == 1e9 { *value } else { (value * 1e9).round() / unit };
+            let value = if needs_conversion { (value * 1e9).round() / unit } else { *value };
             let _ = writeln!(csv, "{cell}{},{value}", start.as_seconds());
         }
-        has_gap |=
-            (1..end.as_nanoseconds().div_ceil(nanoseconds_of(window))).contains(&(windows.len() as u64));
+        // Windows without a value are left out. A line without any is empty, and has no gap.
+        has_gap |= !windows.is_empty() && (windows.len() as u64) < window_count;
         let points =
             steps(windows.iter().map(|&(start, value)| (start, (start + window).min(end), value.into())));
         series.push(Series::new(name, Mark::Line(0), line_colour(index, lines.len()), points));
