@@ -72,7 +72,7 @@ pub(crate) fn visit_changed<'t>(
         let earlier;
         (earlier, before) = before.split_at(lengths[..known].get(index).copied().unwrap_or(0));
 
-        let is_same = rest == earlier || earlier.ends_with(',') && rest.starts_with(earlier);
+        let is_same = rest == earlier || (earlier.ends_with(',') && rest.starts_with(earlier));
         let length = if is_same { earlier.len() } else { find_comma(rest).map_or(rest.len(), |at| at + 1) };
         lengths.push(length);
 

@@ -69,7 +69,7 @@ impl Recording {
 /// Groups the rows into the steps of the viewer. Nodes that start together share one.
 fn steps(trace: &Trace) -> impl Iterator<Item = &[Row]> {
     let starts = |row: &Row| trace.rows[row.event].kind == Kind::Started;
-    trace.rows.chunk_by(move |a, b| a.event == b.event || a.time == b.time && starts(a) && starts(b))
+    trace.rows.chunk_by(move |a, b| a.event == b.event || (a.time == b.time && starts(a) && starts(b)))
 }
 
 fn write_fault(json: &mut Json, trace: &Trace, row: usize) {

@@ -162,11 +162,7 @@ impl Gauges {
     }
 
     pub(super) fn totals(&self) -> BTreeMap<&'static str, Gauge> {
-        let mut totals = BTreeMap::new();
-        for (&name, of_nodes) in self.by_name.iter() {
-            totals.insert(name, Gauge::sum(of_nodes.values()));
-        }
-        totals
+        self.by_name.iter().map(|(&name, of_nodes)| (name, Gauge::sum(of_nodes.values()))).collect()
     }
 
     #[cfg(feature = "plot")]
