@@ -5,7 +5,8 @@ use crate::observe::metrics::PROCESSING;
 use std::collections::BTreeMap;
 
 /// The groups of [`Grouping::Stage`] in a queue. Each other named duration is such a group, too.
-pub(crate) const STAGES: [&str; 2] = ["confirmation", PROCESSING];
+pub(crate) const STAGES: [&str; 2] = [CONFIRMATION, PROCESSING];
+pub(super) const CONFIRMATION: &str = "confirmation";
 /// The name of the first stage outside of queues.
 pub(crate) const LATENCY: &str = "latency";
 
@@ -33,6 +34,35 @@ impl Grouping {
             Grouping::Side => "a partition that separates clients",
             Grouping::Operation => "operations of clients",
             Grouping::Stage => "a queue with consumers, or a model that reports named durations",
+        }
+    }
+}
+
+/// The kinds of groups of [`Grouping::Stage`].
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Stage {
+    Latency,
+    Confirmation,
+    Processing,
+    NamedDuration,
+}
+
+/// One group of operations, with its sums.
+pub(crate) struct Group<'p> {
+    pub grouping: Grouping,
+    pub name: &'p str,
+    pub pool: &'p Pool,
+    pub has_all_operations: bool,
+}
+
+impl Group<'_> {
+    pub(super) fn stage(&self) -> Option<Stage> {
+        match (self.grouping, self.name) {
+            (Grouping::Stage, LATENCY) => Some(Stage::Latency),
+            (Grouping::Stage, CONFIRMATION) => Some(Stage::Confirmation),
+            (Grouping::Stage, PROCESSING) => Some(Stage::Processing),
+            (Grouping::Stage, _) => Some(Stage::NamedDuration),
+            _ => None,
         }
     }
 }
@@ -82,7 +112,7 @@ impl Groups {
     /// Adds the groups of other runs. `all` and `all_others` are the sums of all operations on either side, before they are merged.
     pub(crate) fn merge(&mut self, all: &Pool, others: &Groups, all_others: &Pool) {
         let is_empty = |groups: &Groups| matches!(groups, Groups::Named(named) if named.is_empty());
-        if is_empty(others) || matches!(others, Groups::One(_)) && self == others {
+        if is_empty(others) || (matches!(others, Groups::One(_)) && self == others) {
             return;
         }
         if is_empty(self) || *others == Groups::TooMany {

@@ -29,12 +29,12 @@ pub trait RunsOfSweep {
 
 impl RunsOfSweep for Runs {
     fn with_variables(mut self, variables: Variables) -> Runs {
-        self.variables = variables;
+        self.shown.variables = variables;
         self
     }
 
     fn with_theory(mut self, theory: Theory) -> Runs {
-        self.theory = match &self.pooled.method.types {
+        self.shown.theory = match &self.pooled.method.types {
             Some(types) => theory.of_types(types),
             None => theory,
         };
@@ -42,11 +42,11 @@ impl RunsOfSweep for Runs {
     }
 
     fn set_unlimited(&mut self, key: &str, words: &str) {
-        self.unlimited.insert(key.to_string(), words.to_string());
+        self.shown.unlimited.insert(key.to_string(), words.to_string());
     }
 
     fn add_given_names(&mut self, names: &[String]) {
-        self.given_names.extend_from_slice(names);
+        self.shown.given_names.extend_from_slice(names);
     }
 
     fn has_windows(&self) -> bool {

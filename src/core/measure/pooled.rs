@@ -6,7 +6,7 @@ use super::ratio::Ratio;
 use super::trend::Trend;
 use crate::base::sorted::Map;
 use crate::base::time::{Duration, Time};
-use crate::measure::grouping::{Grouping, Groups, LATENCY, SIDES, STAGES};
+use crate::measure::grouping::{CONFIRMATION, Group, Grouping, Groups, LATENCY, SIDES, Stage};
 use crate::measure::quantity::Measure;
 use crate::observe::metrics::{Attempts, Metrics};
 
@@ -57,7 +57,7 @@ pub(crate) struct Pooled {
     /// The messages of each kind, in the runs that have any.
     #[cfg_attr(feature = "data", serde(default))]
     pub kinds: Map<String, Ratio>,
-    /// One for each of the [`STAGES`].
+    /// One for each of the [`STAGES`](super::grouping::STAGES).
     pub trends: [Trend; 2],
     pub ignored_calls: u64,
     /// The measured operations that are served only because a timeout has extended their default deadline.
@@ -149,14 +149,52 @@ impl Pooled {
         &self.groups[Grouping::Stage as usize]
     }
 
-    /// Returns the name and the sums of each group, or `None` if there are too many.
-    pub(crate) fn named_pools(&self, grouping: Grouping) -> Option<Vec<(&str, &Pool)>> {
-        let mut groups = self.groups[grouping as usize].each(&self.all)?;
+    /// Returns the groups of operations, or `None` if there are too many.
+    pub(crate) fn divide(&self, grouping: Grouping) -> Option<Vec<Group<'_>>> {
+        let stored = &self.groups[grouping as usize];
+        let has_all_operations = matches!(stored, Groups::One(_));
+        let group = |(name, pool)| Group { grouping, name, pool, has_all_operations };
+        let mut groups = Vec::from_iter(stored.each(&self.all)?.into_iter().map(group));
+
         if grouping == Grouping::Stage && !groups.is_empty() {
-            let is_queue = groups.iter().any(|(name, _)| *name == STAGES[1]);
-            groups.insert(0, (if is_queue { STAGES[0] } else { LATENCY }, &self.all));
+            let is_queue = groups.iter().any(|group| group.stage() == Some(Stage::Processing));
+            let name = if is_queue { CONFIRMATION } else { LATENCY };
+            groups.insert(0, Group { grouping, name, pool: &self.all, has_all_operations: true });
         }
         Some(groups)
+    }
+
+    /// Returns the sums as if the runs had only the operations of one group.
+    pub(super) fn of_group(&self, group: &Group) -> Pooled {
+        let mut all = group.pool.clone();
+        if group.grouping != Grouping::Side {
+            all.spread_over(&self.all);
+        }
+
+        let mut method = self.method.clone();
+        match group.stage() {
+            None | Some(Stage::Latency) => {}
+            Some(Stage::Confirmation | Stage::Processing) => {
+                method.latency = format!("publish to {}", group.name)
+            }
+            Some(Stage::NamedDuration) => method.latency.clear(),
+        }
+        if method.latency.is_empty() {
+            // A named duration belongs to no type of operation.
+            method.types = None;
+        }
+
+        let has_clients = !matches!(group.stage(), Some(Stage::Processing | Stage::NamedDuration));
+        Pooled {
+            runs: self.runs,
+            runs_by_deadline: self.runs_by_deadline,
+            method,
+            all,
+            faults: self.faults,
+            given_up_after: if has_clients { self.given_up_after } else { None },
+            attempts: self.attempts,
+            ..Pooled::default()
+        }
     }
 
     /// Returns the sums that a measure is taken from, and which measure of these it is.

@@ -2,7 +2,6 @@
 
 use super::counts::{BAND_FROM, Counts, OverSeeds, billionths, rounded};
 use super::levels::{Total, time_windows};
-use super::pool::Pool;
 use super::pooled::Pooled;
 use super::ratio::Ratio;
 use super::theory::Theory;
@@ -12,10 +11,10 @@ use crate::base::sorted::Map;
 use crate::base::time::{Duration, Time, nanoseconds_of};
 use crate::base::variables::Variables;
 use crate::faults::fault::FaultKind;
-use crate::measure::grouping::{Grouping, LATENCY, STAGES};
+use crate::measure::grouping::{Group, Grouping, Stage};
 use crate::measure::quantity::Measure;
 use crate::measure::windows::widened;
-use crate::observe::metrics::{Band, BandKind, BandTarget, Deadlines, Outcomes, Side, Words};
+use crate::observe::metrics::{Band, BandKind, BandTarget, Deadlines, Outcomes, PROCESSING, Side, Words};
 use crate::tables::csv::csv_cell;
 
 const ZERO: OverSeeds = OverSeeds { billionths: 0, band: None };
@@ -38,6 +37,7 @@ pub struct Runs {
     #[cfg_attr(feature = "data", serde(default))]
     pub(crate) pooled: Pooled,
     /// Only [unpooled runs](super::unpooled) fill this and the next two. A window has a value per run.
+    /// Saved sweeps have the three as separate keys, and binary formats cannot flatten a struct.
     pub(super) windows: [Map<u64, Counts>; 3],
     #[cfg_attr(feature = "data", serde(default))]
     pub(super) more_windows: [Map<u64, Counts>; 6],
@@ -59,23 +59,32 @@ pub struct Runs {
     bands: Option<Vec<Band>>,
     deadlines: Option<Deadlines>,
     #[cfg_attr(feature = "data", serde(skip))]
-    pub(crate) victims: Vec<(Time, String)>,
-    #[cfg_attr(feature = "data", serde(skip))]
-    pub(crate) counted: Vec<(String, u64)>,
-    #[cfg_attr(feature = "data", serde(skip))]
-    pub(crate) variables: Variables,
-    #[cfg_attr(feature = "data", serde(skip))]
-    pub(crate) theory: Theory,
+    pub(crate) shown: Presentation,
+}
+
+/// What figures need besides the statistics. It is neither merged nor serialized.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct Presentation {
+    pub victims: Vec<(Time, String)>,
+    pub counted: Vec<(String, u64)>,
+    pub variables: Variables,
+    pub theory: Theory,
     /// The varied keys whose value of zero stands for infinity, each with the words for that.
-    #[cfg_attr(feature = "data", serde(skip))]
-    pub(crate) unlimited: Map<String, String>,
-    #[cfg_attr(feature = "data", serde(skip))]
-    pub(crate) given_names: Vec<String>,
-    #[cfg_attr(feature = "data", serde(skip))]
-    pub(crate) words: Words,
-    /// Whether it has a named duration in place of operations.
-    #[cfg_attr(feature = "data", serde(skip))]
-    pub(crate) is_duration: bool,
+    pub unlimited: Map<String, String>,
+    pub given_names: Vec<String>,
+    pub words: Words,
+    /// Whether the runs have a named duration in place of operations.
+    pub is_duration: bool,
+}
+
+/// A gauge, summed over all nodes, in the median run.
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+#[non_exhaustive]
+pub struct GaugeSummary {
+    /// Its mean over the run.
+    pub mean: Option<OverSeeds>,
+    /// How long it was above zero.
+    pub above_zero: Option<OverSeeds>,
 }
 
 /// One gauge, summed over all nodes, with one value for each run.
@@ -119,19 +128,21 @@ impl Runs {
     /// Says whom the faults at these times hit, such as `leader`. Figures use these names for faults that hit different
     /// nodes in different runs. They are neither merged nor serialized.
     #[must_use]
-    pub fn with_victims(self, victims: Vec<(Time, String)>) -> Runs {
-        Runs { victims, ..self }
+    pub fn with_victims(mut self, victims: Vec<(Time, String)>) -> Runs {
+        self.shown.victims = victims;
+        self
     }
 
     /// Sets what all runs together have counted, for the figure `counted`. It is neither merged nor serialized.
     #[must_use]
-    pub fn with_counted(self, counted: Vec<(String, u64)>) -> Runs {
-        Runs { counted, ..self }
+    pub fn with_counted(mut self, counted: Vec<(String, u64)>) -> Runs {
+        self.shown.counted = counted;
+        self
     }
 
     /// Sets the words that the models of the sweep declare. They are neither merged nor serialized.
     pub fn set_words(&mut self, words: &Words) {
-        self.words = words.clone();
+        self.shown.words = words.clone();
     }
 
     /// Fills an empty summary with a run that is measured until `end`.
@@ -274,7 +285,7 @@ impl Runs {
     /// Returns the fraction of operations that succeeded in a run's first partition, for the clients of its smaller and of
     /// its larger side, or `None` unless every run has the same partition.
     pub fn sides(&self) -> [Option<OverSeeds>; 2] {
-        [0, 1].map(|side| self.sides[side].over_seeds().filter(|_| self.has_same_partition()))
+        if self.has_same_partition() { self.sides.each_ref().map(Counts::over_seeds) } else { [None; 2] }
     }
 
     fn has_same_partition(&self) -> bool {
@@ -296,10 +307,11 @@ impl Runs {
         self.stale.over_seeds()
     }
 
-    /// Returns, for each gauge summed over all nodes, its mean over a run and how long it was above zero.
-    pub fn gauges(&self) -> impl Iterator<Item = (&str, [Option<OverSeeds>; 2])> + '_ {
-        let over_seeds = |levels: &GaugeCounts| [levels.mean.over_seeds(), levels.above_zero.over_seeds()];
-        self.gauges.iter().map(move |(name, levels)| (name.as_str(), over_seeds(levels)))
+    /// Returns the name and the summary of each gauge.
+    pub fn gauges(&self) -> impl Iterator<Item = (&str, GaugeSummary)> + '_ {
+        self.gauges.iter().map(|(name, GaugeCounts { mean, above_zero, .. })| {
+            (name.as_str(), GaugeSummary { mean: mean.over_seeds(), above_zero: above_zero.over_seeds() })
+        })
     }
 
     /// Returns the faults that occurred at the same time in every run, in the order of their start.
@@ -313,17 +325,17 @@ impl Runs {
             Measure::Gauge(name) if self.is_unset(name) => Some(ZERO),
             Measure::Gauge(name) => Ratio::mean_of(&self.gauges.get(name)?.mean, self.count).mean(),
             Measure::Count(name) => {
-                let (_, total) = self.counted.iter().find(|(other, _)| other == name)?;
+                let (_, total) = self.shown.counted.iter().find(|(other, _)| other == name)?;
                 Some(OverSeeds { billionths: total.saturating_mul(1_000_000_000), band: None })
             }
             Measure::SmallerSide | Measure::LargerSide if !self.has_same_partition() => None,
             _ if self.is_unpooled() => self.unpooled_value(measure),
-            _ => Some(self.or_open(measure, self.pooled.value(measure, self.has_random_faults())?)),
+            _ => Some(self.with_open_band(measure, self.pooled.value(measure, self.has_random_faults())?)),
         }
     }
 
     /// Opens the band of a value that too few of the runs have. Without one, it would look exact beside the others.
-    fn or_open(&self, measure: &Measure, value: OverSeeds) -> OverSeeds {
+    fn with_open_band(&self, measure: &Measure, value: OverSeeds) -> OverSeeds {
         let high = if measure.quantity() == "fraction" { billionths(1.0) } else { OverSeeds::OPEN };
         let needs_band = self.count >= BAND_FROM && *measure != Measure::LongestOutage;
         OverSeeds { band: value.band.or(needs_band.then_some((0, high))), ..value }
@@ -331,7 +343,7 @@ impl Runs {
 
     /// Like [`value`](Self::value), for the messages of a queue from their publication to their processing.
     pub fn value_of_processing(&self, measure: &Measure) -> Option<OverSeeds> {
-        self.value_of(STAGES[1], measure)
+        self.value_of(PROCESSING, measure)
     }
 
     /// Like [`value`](Self::value), with a [named duration](crate::process::Context::start_duration) in the place of the latency.
@@ -362,55 +374,30 @@ impl Runs {
 
     /// Returns a summary for each group of operations, with its name as the last value. Returns `None` if there are too many.
     pub(crate) fn groups(&self, grouping: Grouping) -> Option<Vec<Runs>> {
-        let Pooled { runs, all, faults, .. } = &self.pooled;
-        let groups = self.pooled.named_pools(grouping)?;
-        let group = |(name, pool_of_group): (&str, &Pool)| {
-            let mut pool = pool_of_group.clone();
-            let mut method = self.pooled.method.clone();
-            if grouping != Grouping::Side {
-                pool.spread_over(all);
-            }
-            let is_duration = grouping == Grouping::Stage && name != LATENCY && !STAGES.contains(&name);
-            let has_clients = !is_duration && (grouping, name) != (Grouping::Stage, STAGES[1]);
-            let of_durations = Deadlines::only(method.deadline_of_durations.unwrap_or(Duration::MAX));
-            let deadlines = if is_duration { Some(of_durations) } else { self.deadlines };
-            if grouping == Grouping::Stage && name != LATENCY {
-                method.latency =
-                    if STAGES.contains(&name) { format!("publish to {name}") } else { String::new() };
-            }
-            if method.latency.is_empty() {
-                // A named duration belongs to no type of operation.
-                method.types = None;
-            }
-            let is_all = std::ptr::eq(pool_of_group, all);
-            Runs {
-                values: [&self.values[..], &[name.to_string()]].concat(),
-                operations: pool.whole.invoked,
-                pooled: Pooled {
-                    runs: *runs,
-                    runs_by_deadline: self.pooled.runs_by_deadline,
-                    method,
-                    all: pool,
-                    faults: *faults,
-                    given_up_after: if has_clients { self.pooled.given_up_after } else { None },
-                    attempts: self.pooled.attempts,
-                    ..Pooled::default()
-                },
-                count: self.count,
-                longest: self.longest,
-                bands: self.bands.clone(),
-                deadlines,
-                is_duration,
-                words: self.words.clone(),
-                victims: self.victims.clone(),
-                unlimited: self.unlimited.clone(),
-                variables: self.variables.clone(),
-                theory: if is_all { self.theory.clone() } else { self.theory.of(name) },
-                is_window_widened: self.is_window_widened,
-                ..Runs::new(&[], self.duration, self.window)
-            }
-        };
-        Some(groups.into_iter().map(group).collect())
+        Some(self.pooled.divide(grouping)?.iter().map(|group| self.of_group(group)).collect())
+    }
+
+    fn of_group(&self, group: &Group) -> Runs {
+        let pooled = self.pooled.of_group(group);
+        let is_duration = group.stage() == Some(Stage::NamedDuration);
+        let of_durations = Deadlines::only(pooled.method.deadline_of_durations.unwrap_or(Duration::MAX));
+
+        let mut shown = Presentation { counted: Vec::new(), is_duration, ..self.shown.clone() };
+        if !group.has_all_operations {
+            shown.theory = shown.theory.of(group.name);
+        }
+        Runs {
+            values: [&self.values[..], &[group.name.to_string()]].concat(),
+            operations: pooled.all.whole.invoked,
+            pooled,
+            count: self.count,
+            longest: self.longest,
+            bands: self.bands.clone(),
+            deadlines: if is_duration { Some(of_durations) } else { self.deadlines },
+            shown,
+            is_window_widened: self.is_window_widened,
+            ..Runs::new(&[], self.duration, self.window)
+        }
     }
 
     /// Returns whether any operation has an outcome or is overdue.
@@ -452,7 +439,7 @@ impl Runs {
         } else if let Some((pool, measure)) = self.pooled.source(measure).filter(|_| self.operations > 0) {
             // Within one window, a run meets a random fault or it does not.
             values = pool.by_window(measure, self.has_random_faults().then_some(self.count));
-            values.iter_mut().for_each(|(_, value, _)| *value = self.or_open(measure, *value));
+            values.iter_mut().for_each(|(_, value, _)| *value = self.with_open_band(measure, *value));
         }
 
         let step = |(index, value, seeds): (u64, OverSeeds, u64)| {

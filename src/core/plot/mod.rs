@@ -44,7 +44,7 @@ pub(crate) mod varied;
 
 pub use crate::measure::counts::{Counts, OverSeeds};
 pub use crate::measure::quantity::Measure;
-pub use crate::measure::runs::Runs;
+pub use crate::measure::runs::{GaugeSummary, Runs};
 pub use description::Plot;
 pub use drawing::{Drawing, PlotError};
 pub use presets::NAMES;

@@ -78,9 +78,9 @@ fn row_json(sweep: &SweepResults, row: &Row, stated: &[Stated]) -> Json {
     });
     let [p50, _, p99] = runs.percentiles();
     let values = row.values.iter().map(|(key, value)| (key.clone(), json!(value)));
-    let gauges = runs.gauges().map(|(name, [mean, above_zero])| {
-        let mean = median_json(mean, ONE);
-        let above_zero = median_json(above_zero, MILLISECOND);
+    let gauges = runs.gauges().map(|(name, gauge)| {
+        let mean = median_json(gauge.mean, ONE);
+        let above_zero = median_json(gauge.above_zero, MILLISECOND);
         (name.to_string(), json!({"mean": mean, "above_zero_ms": above_zero}))
     });
     let measures = stated.iter().map(|stated| {
@@ -251,8 +251,8 @@ pub(crate) fn csv(rows: &[Row]) -> String {
         cells.extend(has_unjudged.then(|| tally.unjudged().to_string()));
         for name in &gauges {
             let in_row = runs.gauges().find(|(other, _)| other == name);
-            let [mean, above_zero] = in_row.map_or([None; 2], |(_, values)| values);
-            cells.extend([estimate_cells(mean, ONE), estimate_cells(above_zero, MILLISECOND)]);
+            let gauge = in_row.map(|(_, gauge)| gauge).unwrap_or_default();
+            cells.extend([estimate_cells(gauge.mean, ONE), estimate_cells(gauge.above_zero, MILLISECOND)]);
         }
         cells.extend(
             counted.iter().map(|name| measured.counts.get(*name).map(u64::to_string).unwrap_or_default()),
@@ -374,9 +374,9 @@ fn print_metrics(sweep: &SweepResults, row: &Row, is_verbose: bool) {
     }
     say_under("latency", latencies(runs));
     let mut estimates = estimates(row, is_verbose);
-    for (name, [_, above_zero]) in runs.gauges() {
+    for (name, gauge) in runs.gauges() {
         let label = format!("{} (time above zero) median", gauge_label(name));
-        estimates.extend(above_zero.map(|time| (label, Cell::of_estimate(time, latency))));
+        estimates.extend(gauge.above_zero.map(|time| (label, Cell::of_estimate(time, latency))));
     }
     // One by one, since a long list would be cut.
     for (index, (label, cell)) in estimates.iter().enumerate() {

@@ -156,10 +156,9 @@ fn measured(rows: &[Row]) -> Vec<Column> {
         columns.push(column("answered", &|row| Some(row.measured.runs.deadlines()?.to_string())).of(VERDICT));
     }
     for name in gauges(rows) {
-        let gauge =
-            |row: &Row| row.measured.runs.gauges().find(|(other, _)| *other == name).map(|(_, it)| it);
+        let time = |row: &Row| row.measured.runs.gauges().find(|(other, _)| *other == name)?.1.above_zero;
         let label = format!("{} (median time above zero)", gauge_label(name));
-        columns.push(Column::new(&label, rows, |row| Some(Cell::of_estimate(gauge(row)?[1]?, latency))));
+        columns.push(Column::new(&label, rows, |row| Some(Cell::of_estimate(time(row)?, latency))));
     }
     for name in counted(rows) {
         columns.push(column(name, &|row| row.measured.counts.get(name).map(u64::to_string)).of("counted"));

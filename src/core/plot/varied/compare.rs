@@ -54,7 +54,7 @@ fn table(
         });
         [&column, &ends[0], &ends[1]].map(|name| csv_cell(name)).join(",")
     };
-    let is_predicted = |it: &&Measure| settings.iter().any(|runs| runs.theory.value(it).is_some());
+    let is_predicted = |it: &&Measure| settings.iter().any(|runs| runs.shown.theory.value(it).is_some());
     let predicted = Vec::from_iter(measures.iter().filter(is_predicted));
     let head = x.map(|x| csv_cell(&x.column().0)).into_iter().chain(measures.iter().map(columns));
     let head = head.chain(predicted.iter().map(|it| csv_cell(&format!("theory_{}", it.column().0))));
@@ -65,8 +65,9 @@ fn table(
         });
         let cells =
             first.into_iter().chain(measures.iter().map(|it| estimate_cells(runs.value(it), it.column().1)));
-        let of_theory =
-            |it: &&Measure| Some(significant(runs.theory.value(it)? * 1e9 / it.column().1, 6).to_string());
+        let of_theory = |it: &&Measure| {
+            Some(significant(runs.shown.theory.value(it)? * 1e9 / it.column().1, 6).to_string())
+        };
         let cells = cells.chain(predicted.iter().map(|it| of_theory(it).unwrap_or_default()));
         let _ = writeln!(csv, "{}{}", runs.csv_values(), Vec::from_iter(cells).join(","));
     }
@@ -76,7 +77,7 @@ fn table(
 fn table_of_counts(sweep: &SweepData) -> String {
     let mut csv = sweep.csv_header("counted,total,seeds");
     for runs in &sweep.settings {
-        for (name, total) in &runs.counted {
+        for (name, total) in &runs.shown.counted {
             let _ = writeln!(csv, "{}{},{total},{}", runs.csv_values(), csv_cell(name), runs.count());
         }
     }
@@ -99,7 +100,7 @@ fn single(
 
 pub(super) fn lacks_latencies(runs: &Runs) -> bool {
     // A named duration has its length even if it is late.
-    !runs.is_duration && availability(runs).is_some_and(|it| it < RELIABLE_FROM)
+    !runs.shown.is_duration && availability(runs).is_some_and(|it| it < RELIABLE_FROM)
 }
 
 /// Returns the availability of a setting, in billionths.
@@ -136,11 +137,11 @@ fn ordered<'a>(sweep: &SweepData<'a>, it: &Complete, x: &dyn Fn(&Runs) -> Option
 
 /// Returns lines or bars along one key, for each measure and each combination of the other keys.
 pub(super) fn lines(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotError> {
-    let ((y, mut y_axis), key) = (sweep.axis(it, &it.y)?, it.along.map(|key| &sweep.keys[key]));
+    let (y, mut y_axis) = sweep.axis(it, &it.y)?;
     let measured = (!it.x.quantity().is_empty()).then(|| single(sweep, it, &it.x, 0)).transpose()?;
-    let (mut x_axis, places) = match (&measured, key) {
+    let (mut x_axis, places) = match (&measured, it.along) {
         (Some((_, axis)), _) => (axis.clone(), Vec::new()),
-        (None, Some(key)) => key_axis(sweep, key, it),
+        (None, Some(key)) => key_axis(sweep, &sweep.keys[key], it),
         (None, None) => (Quantity::names("", vec![String::new()]), Vec::new()),
     };
     let measured = measured.map(|(x, _)| x);
@@ -181,7 +182,7 @@ pub(super) fn lines(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotError
         };
 
         let over_bar = |runs: &&Runs| {
-            let ([left, right], height) = (point(runs)?.x.ends, runs.theory.value(&y[place])?);
+            let ([left, right], height) = (point(runs)?.x.ends, runs.shown.theory.value(&y[place])?);
             Some([Point::new(left, height), Point::new(right, height), Point::new(right, f64::NAN)])
         };
         let curve = match it.kind {
@@ -235,7 +236,7 @@ fn predicted<'r>(
     let (axis, numbers) = sweep.positions(key, &it.plot);
     // An axis of names has no places between its values.
     let onward = if axis.names.is_empty() { key.name.as_str() } else { "" };
-    let theories = settings.map(|runs| (numbers[sweep.place(runs, along)], &runs.theory));
+    let theories = settings.map(|runs| (numbers[sweep.place(runs, along)], &runs.shown.theory));
     theory::curve(theories.collect(), onward, x, y)
 }
 
@@ -267,7 +268,7 @@ fn key_axis(sweep: &SweepData, key: &Key, it: &Complete) -> (Quantity, Vec<f64>)
     }
     let (mut axis, places) = sweep.positions(key, &it.plot);
     // The name of a variable does not tell whether it is a fraction.
-    let is_variable = sweep.settings.iter().any(|runs| runs.variables.0.contains_key(key.variable()));
+    let is_variable = sweep.settings.iter().any(|runs| runs.shown.variables.0.contains_key(key.variable()));
     if is_variable && key.values.iter().all(|value| value.ends_with('%')) {
         axis.unit = Unit::Percent;
     }
@@ -338,8 +339,8 @@ pub(super) fn heat_map(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotEr
     let ((measure, mut axis), across) = (single(sweep, it, &it.y[0], 0)?, it.along.unwrap_or(0));
     axis.fit(sweep.settings.iter().filter_map(|runs| Some(Value::from(runs.value(&measure)?).middle)));
     let keys = Keys('y', None, None, None, None);
-    let ((unit, _), label) =
-        (keys.unit(&axis).map_err(PlotError::Invalid)?, keys.label(&axis).map_err(PlotError::Invalid)?);
+    let (unit, _) = keys.unit(&axis).map_err(PlotError::Invalid)?;
+    let label = keys.label(&axis).map_err(PlotError::Invalid)?;
     let value = |runs: &Runs| runs.value(&measure).map(|value| Value::from(value).middle / unit);
     let values = Vec::from_iter(sweep.settings.iter().filter_map(|runs| value(runs)));
     let (low, high) =
@@ -427,7 +428,7 @@ pub(super) fn distributions(sweep: &SweepData, it: &Complete) -> Chart {
         chart.y = Quantity::share("recovered");
     } else if it.plot.reference.is_none() {
         let lines = chart.series.iter().zip(&sweep.settings);
-        let curves = lines.map(|(line, runs)| (line.colour, runs.theory.distribution()));
+        let curves = lines.map(|(line, runs)| (line.colour, runs.shown.theory.distribution()));
         chart.theory = theory::series(curves.collect());
     }
     chart

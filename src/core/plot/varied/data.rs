@@ -138,7 +138,7 @@ impl SweepData<'_> {
     /// Returns the words that its models declare.
     pub(super) fn words(&self) -> &Words {
         static NONE: LazyLock<Words> = LazyLock::new(Words::default);
-        self.settings.first().map_or(&NONE, |runs| &runs.words)
+        self.settings.first().map_or(&NONE, |runs| &runs.shown.words)
     }
 
     /// Returns whether a measure is above zero in any setting.
@@ -209,7 +209,7 @@ impl SweepData<'_> {
 
     /// Returns the name that the user has given, if a value is one.
     pub(super) fn given_name(&self, key: &Key, value: &str) -> Option<String> {
-        words::given_name(&key.name, value, &self.settings.first()?.given_names)
+        words::given_name(&key.name, value, &self.settings.first()?.shown.given_names)
     }
 
     /// Returns the words for the only key in which lines differ, if its values are names that need them, such as `acks`.
@@ -232,7 +232,7 @@ impl SweepData<'_> {
     pub(super) fn common_variables(&self, settings: &[usize]) -> Variables {
         let of_setting = |setting: &usize| {
             let runs = self.settings[*setting];
-            let mut variables = runs.variables.clone();
+            let mut variables = runs.shown.variables.clone();
             for (key, value) in self.keys.iter().zip(&runs.values) {
                 variables.0.entry(key.variable().to_string()).or_insert_with(|| unquoted(value).to_string());
             }
@@ -278,14 +278,14 @@ impl SweepData<'_> {
 
         let mut groups = Vec::new();
         for (runs, mut own) in self.settings.iter().zip(divided) {
-            let given_names = [&runs.given_names[..], &values].concat();
+            let given_names = [&runs.shown.given_names[..], &values].concat();
             for value in &values {
                 let values = [&runs.values[..], std::slice::from_ref(value)].concat();
                 let mut group = match own.iter().position(|group| group.values == values) {
                     Some(place) => own.swap_remove(place),
                     None => Runs::new(&values, runs.duration, None),
                 };
-                group.given_names.clone_from(&given_names);
+                group.shown.given_names.clone_from(&given_names);
                 groups.push(group);
             }
         }
@@ -297,7 +297,7 @@ impl SweepData<'_> {
         if !is_zero(value) {
             return None;
         }
-        self.settings.iter().find_map(|runs| runs.unlimited.get(&key.name))
+        self.settings.iter().find_map(|runs| runs.shown.unlimited.get(&key.name))
     }
 
     /// Returns the other names that `rename` accepts for a setting and its value, each with the name that is drawn.
@@ -361,7 +361,7 @@ impl SweepData<'_> {
     /// Returns the sorted names of all of a kind: `gauge`, `count` or `message`.
     pub(super) fn names(&self, kind: &str) -> Vec<&str> {
         let gauges = self.settings.iter().flat_map(|runs| runs.gauges()).map(|(name, _)| name);
-        let counts = self.settings.iter().flat_map(|runs| &runs.counted).map(|(name, _)| &**name);
+        let counts = self.settings.iter().flat_map(|runs| &runs.shown.counted).map(|(name, _)| &**name);
         let messages = self.settings.iter().flat_map(|runs| runs.pooled.kinds.keys()).map(String::as_str);
         Vec::from_iter(match kind {
             "gauge" => Set::from_iter(gauges),

@@ -127,7 +127,7 @@ impl SweepData<'_> {
         }
 
         // Most closed forms are about the mean.
-        let has_theory = self.settings.iter().any(|runs| runs.theory.value(&Measure::Mean).is_some());
+        let has_theory = self.settings.iter().any(|runs| runs.shown.theory.value(&Measure::Mean).is_some());
         Some(if is_against_key && is_latency && has_theory { plot.y(Measure::Mean) } else { plot })
     }
 }

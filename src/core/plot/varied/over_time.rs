@@ -156,7 +156,7 @@ fn faults(sweep: &SweepData) -> (Vec<Band>, Vec<Band>) {
     // A fault that hits different nodes in different runs is named by its target, such as `leader`.
     let named = |band: &Band, runs: &[&&Runs], setting: &str| {
         let mut victims =
-            runs.iter().flat_map(|runs| &runs.victims).filter(|it| it.0 == band.from).map(|it| &it.1);
+            runs.iter().flat_map(|runs| &runs.shown.victims).filter(|it| it.0 == band.from).map(|it| &it.1);
         let is_random = band.target == BandTarget::Unspecified;
         let victim = victims.next().filter(|first| is_random && victims.all(|it| it == *first));
         let victim = victim.map(|victim| format!(" {victim}")).unwrap_or_default();

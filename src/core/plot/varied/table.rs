@@ -77,11 +77,11 @@ impl Table {
     /// Returns the name that the figures have for the measure of a datum of these runs.
     pub fn label(&self, datum: &Datum, runs: &Runs) -> String {
         if datum.group.is_none()
-            && let Some(renamed) = self.new_name(&datum.measure.label_in(&runs.words))
+            && let Some(renamed) = self.new_name(&datum.measure.label_in(&runs.shown.words))
         {
             return renamed;
         }
-        datum.label_in(&runs.words)
+        datum.label_in(&runs.shown.words)
     }
 
     /// Returns the label of an axis if it has one measure, and else the label that it would have with this one alone.

@@ -120,8 +120,8 @@ impl Runs {
     fn pools_of(&self, it: &Complete) -> Vec<&Pool> {
         let Some((grouping, only)) = it.groups() else { return vec![&self.pooled.all] };
         let is_shown = |name: &str| only.as_ref().is_none_or(|Names(only)| only.iter().any(|it| it == name));
-        let groups = self.pooled.named_pools(grouping).unwrap_or_default();
-        groups.into_iter().filter(|(name, _)| is_shown(name)).map(|(_, pool)| pool).collect()
+        let groups = self.pooled.divide(grouping).unwrap_or_default();
+        groups.into_iter().filter(|group| is_shown(group.name)).map(|group| group.pool).collect()
     }
 
     /// Returns why one of these measures of one of these sums would move, if any would.
