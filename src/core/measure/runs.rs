@@ -231,9 +231,13 @@ impl Runs {
         if self.window.is_none() || others.count == 0 {
             return;
         }
-        if self.count == 0 {
+        if self.window == others.window {
+            // A run that was measured for this summary does not know that its window is widened.
+            self.is_window_widened |= others.is_window_widened;
+        } else if self.count == 0 {
             self.window = others.window;
-        } else if self.window != others.window {
+            self.is_window_widened = others.is_window_widened;
+        } else {
             self.window = None;
         }
     }

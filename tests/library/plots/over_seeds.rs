@@ -413,3 +413,12 @@ fn a_gauge_against_another_has_a_point_for_each_setting() {
         assert!(figure.svg().contains(text), "{text}");
     }
 }
+
+#[test]
+fn an_empty_summary_with_a_widened_window_takes_the_plain_one_of_saved_runs() {
+    let saved = runs(&[], 1, false, 0..1);
+    let mut merged = Runs::new(&[], seconds(10), Some(Duration::from_nanos(1)));
+    assert!(format!("{merged:?}").contains("is_window_widened: true"));
+    merged.merge(&saved);
+    assert!(format!("{merged:?}").contains("window: Some(1s), is_window_widened: false"));
+}
