@@ -7,7 +7,7 @@ use super::layout::{Table, unknown_unit};
 use super::names::{JOIN, find, has_zone, is_duration, is_end, stem};
 use super::reading::Reading;
 use super::split::SAMPLE;
-use super::units::{Unit, symbol, unit_of_corner, unit_of_name};
+use super::units::{Unit, has_factor, symbol, unit_of_corner, unit_of_name};
 use super::words::{has_word, words};
 
 /// The names of columns that count requests, without the spaces between their words.
@@ -63,7 +63,7 @@ fn mentions_other_unit(text: &str, default: u64) -> bool {
     let Some(unit) = mentioned_unit(text) else { return false };
 
     // A longer unit describes the measurement, as in `Pings of 30 days`.
-    unit != default && i128::from(unit) <= SECOND
+    (unit != default || has_factor(text, unit)) && i128::from(unit) <= SECOND
 }
 
 /// Axes show rates per second.

@@ -7,7 +7,9 @@ use super::keys::{Condition, Keys, as_list};
 use super::names::{self, JOIN, is_total, stem};
 use super::reading::{Flaw, Reading};
 use super::split::{Row, SAMPLE, rows_and_separator};
-use super::units::{Unit, is_unit, symbol, unit_of_name, unit_of_title, unit_of_word};
+use super::units::{
+    Unit, has_factor, is_fallback, is_unit, symbol, unit_of_name, unit_of_title, unit_of_word,
+};
 use std::collections::BTreeSet;
 
 /// The max number of values that an error lists.
@@ -318,9 +320,9 @@ impl Table {
 
     /// Returns the units that belong to no single column: that of a title, and those in a column `unit`.
     pub(crate) fn common_units(&self) -> Vec<(String, Unit)> {
-        let mut titles = self.titles.iter().map(|row| row.cells.join(" "));
-        let mut units =
-            Vec::from_iter(titles.find_map(|title| unit_of_title(&title).map(|unit| (title, unit))));
+        let titles = self.titles.iter().map(|row| row.cells.join(" "));
+        let stated = titles.filter_map(|title| unit_of_title(&title).map(|unit| (title, unit)));
+        let mut units = Vec::from_iter(stated.min_by_key(|(_, unit)| is_fallback(unit)));
         for cell in self.cells_of_units() {
             units.extend(unit_of_word(cell).map(|unit| (cell.to_string(), unit)));
         }
@@ -345,6 +347,10 @@ impl Table {
         let mut agreed = key.map(|unit| ("unit", unit));
         for (text, unit) in stated {
             let problem = match (unit, agreed) {
+                (Unit::Time(unit), _) if key.is_none() && has_factor(text, *unit) => {
+                    agreed = agreed.or(Some((text, *unit)));
+                    unknown_unit(text)
+                }
                 (Unit::Time(unit), Some((source, other))) if *unit != other => {
                     format!(
                         "contradictory units: `{text}` says {}, but `{source}` says {}; a column has one unit, unless its cells are like 5ms",

@@ -62,7 +62,7 @@ pub(crate) fn symbol(nanoseconds: u64) -> &'static str {
 }
 
 pub(super) fn unit_of_word(word: &str) -> Option<Unit> {
-    if UNSUPPORTED.contains(&word) {
+    if UNSUPPORTED.contains(&word.to_lowercase().as_str()) {
         return Some(Unit::Unknown(word.to_string()));
     }
     time_unit(word).map(Unit::Time)
@@ -71,7 +71,7 @@ pub(super) fn unit_of_word(word: &str) -> Option<Unit> {
 /// Returns whether a cell can be part of a row of units.
 pub(super) fn is_unit(cell: &str) -> bool {
     let text = cell.trim_matches(['(', ')', '[', ']']);
-    if ["", "-", "%"].contains(&text) || unit_of_word(&text.to_lowercase()).is_some() {
+    if ["", "-", "%"].contains(&text) || unit_of_word(text).is_some() {
         return true;
     }
 
@@ -115,6 +115,19 @@ fn is_multiple(text: &str) -> bool {
     };
     let is_number = factor.parse::<f64>().is_ok() || factor.contains(['^', '×']);
     is_number && time_unit(unit.trim_end_matches([')', ']'])).is_some()
+}
+
+/// Returns whether a text states a part of `unit`, as in `tenths of a second` or `RTT (in 1/10 ms)`.
+/// Stored tables read it as the whole unit, so [`unit_of_name`] does, too, and new tables are refused.
+pub(super) fn has_factor(text: &str, unit: u64) -> bool {
+    let (_, inside) = split_at_bracket(text);
+    let tokens = Vec::from_iter(inside.split([' ', ')', ']']));
+    let has_number = tokens.array_windows().any(|[factor, word]| {
+        factor.split('/').all(|number| number.parse::<f64>().is_ok()) && time_unit(word) == Some(unit)
+    });
+    let is_part = |word: &String| ["tenth", "tenths", "hundredth", "hundredths"].contains(&word.as_str());
+    let mut after_part = words(text).into_iter().skip_while(|word| !is_part(word));
+    has_number || after_part.any(|word| time_unit(&word) == Some(unit))
 }
 
 /// Returns the words of a text that may be units.
@@ -191,16 +204,16 @@ fn without_row_name(corner: &str) -> &str {
     corner
 }
 
-/// Returns the first unit in a sentence.
+/// Returns the first unit in a sentence. See [`is_fallback`] for the exception.
 pub(super) fn unit_of_title(title: &str) -> Option<Unit> {
-    let mut previous = "";
-    for token in title.split_whitespace() {
-        if let Some(unit) = unit_of_token(token, previous) {
-            return Some(unit);
-        }
-        previous = token;
-    }
-    None
+    let previous = std::iter::once("").chain(title.split_whitespace());
+    let tokens = title.split_whitespace().zip(previous);
+    tokens.filter_map(|(token, previous)| unit_of_token(token, previous)).min_by_key(is_fallback)
+}
+
+/// A unit such as `Mbps` counts only if titles have no other, because stored tables were read with that other.
+pub(super) fn is_fallback(unit: &Unit) -> bool {
+    matches!(unit, Unit::Unknown(word) if word.contains(char::is_uppercase))
 }
 
 /// A word of a sentence is a unit if it is in brackets, or follows `in` or `Unit:`.

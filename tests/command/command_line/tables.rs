@@ -121,6 +121,12 @@ fn all_kinds_refuse_the_same_variants() {
             (table.replace("(ms)", "(jiffies)").as_bytes(), "t.csv:1: unknown unit"),
             (table.replace("(ms)", "(0.1 ms)").as_bytes(), "t.csv:1: unknown unit"),
             (table.replace("(ms)", "(10^-3 s)").as_bytes(), "t.csv:1: unknown unit"),
+            (table.replace("(ms)", "(tenths of ms)").as_bytes(), "t.csv:1: unknown unit"),
+            (table.replace("(ms)", "(tenths of a second)").as_bytes(), "t.csv:1: unknown unit"),
+            (table.replace("(ms)", "(1/10 ms)").as_bytes(), "t.csv:1: unknown unit"),
+            (table.replace("(ms)", "(in 0.1 ms)").as_bytes(), "t.csv:1: unknown unit"),
+            (format!("Distance in KM\n{table}").as_bytes(), "t.csv:2: unknown unit"),
+            (format!("Bandwidth (Mbps)\n{table}").as_bytes(), "t.csv:2: unknown unit"),
             (format!("In tenths of ms\n{table}").as_bytes(), "t.csv:2: unknown unit"),
             (format!("Measured in seconds\n{table}").as_bytes(), "t.csv:2: contradictory units"),
             (table.replace("250", "\"1,250\"").as_bytes(), "can mean 1250 or 1.250"),
@@ -135,6 +141,25 @@ fn all_kinds_refuse_the_same_variants() {
             let error = report(&directory, keys, content).expect_err(expected);
             assert!(error.contains(expected), "{table}{error}");
         }
+    }
+}
+
+#[test]
+fn a_table_with_a_doubtful_unit_keeps_its_meaning_in_stored_files() {
+    let directory = empty_directory("stored-units");
+    for (table, is_refused, expected) in [
+        ("latency (tenths of a second),A\nA,5\n", true, "from 5 s"),
+        ("from,to,rtt (1/10 s)\nA,B,5\n", true, "from 5 s"),
+        ("Latency (tenths of ms)\nr,A\nA,5\n", true, "from 5 ms"),
+        ("Distance in KM\nr,A\nA,5\n", true, "from 5 ms"),
+        ("Slow links (Mbps) measured in seconds\nr,A\nA,5\n", false, "from 5 s"),
+    ] {
+        assert_eq!(read(&directory, TOPOLOGY, table).is_err(), is_refused, "{table}");
+
+        // Stored files are read without `check_tables`.
+        let stored = Scenario::read(&directory.join("s.toml"), &[]).expect(table);
+        let summary = stored.tables[0].to_string();
+        assert!(summary.contains(expected), "{table}{summary}");
     }
 }
 
