@@ -91,8 +91,7 @@ impl Metrics {
         self.deadline.unwrap_or(DEFAULT_DEADLINE)
     }
 
-    /// Returns whether a finite timeout has extended the default deadline of any operation. An unlimited one
-    /// removes the deadline, which reports state as `without a deadline`.
+    /// Returns whether a finite timeout has extended any default deadline. An unlimited one removes it.
     #[cfg(feature = "plot")]
     pub(crate) fn has_extended_deadlines(&self) -> bool {
         self.deadline.is_none() && !self.longest_timeout.is_zero()
