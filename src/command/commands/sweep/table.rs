@@ -3,37 +3,35 @@
 use super::blocks::{self, Align, Block};
 use super::cell::{Cell, Interval};
 use super::row::Row;
-use super::values::{DETAIL, PROCESSING, SERVED, Stated, basis, counted, gauges, latency, method};
+use super::values::{Stated, Topic, basis, counted, gauges, latency, method};
 use crate::results::received::Per;
 use crate::system::terminal::{say, say_fitted, say_wrapped};
 use netsplit::internal::metrics::gauge_label;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
+use std::num::NonZero;
 
-/// The largest number of lines about received messages. The kinds that are received most come first.
-const LINES: usize = 24;
+/// The max size of the table of received messages. The kinds that are received most come first.
+const MAX_LINES: usize = 24;
+const MAX_KINDS: usize = 3;
 
 /// A column with a cell for each line, which is empty if there is no value.
 struct Column {
     name: String,
     cells: Vec<Cell>,
-    /// A part of the names of the figures that show this measure, [`VERDICT`] or [`DETAIL`].
-    figure: &'static str,
+    topic: Topic,
     /// Whether it has an availability that is not 100 % in every line.
     has_unserved: bool,
 }
 
-/// Marks a column that comes first in the brief table.
-const VERDICT: &str = "(verdict)";
-
 impl Column {
     fn new<T, C: Into<Cell>>(name: &str, lines: &[T], cell: impl Fn(&T) -> Option<C>) -> Column {
         let cells = lines.iter().map(|line| cell(line).map(Into::into).unwrap_or_default()).collect();
-        Column { name: name.to_string(), cells, figure: DETAIL, has_unserved: false }
+        Column { name: name.to_string(), cells, topic: Topic::Detail, has_unserved: false }
     }
 
-    fn of(self, figure: &'static str) -> Column {
-        Column { figure, ..self }
+    fn of(self, topic: Topic) -> Column {
+        Column { topic, ..self }
     }
 
     fn is_empty(&self) -> bool {
@@ -50,28 +48,31 @@ impl Column {
     }
 }
 
-/// Prints one table without confidence intervals. Of the measures in which the rows differ, it has those that fit, beginning with
-/// those that the figures of the scenario show. An availability below 100 % is always there, and so are errors.
+/// Prints one table without confidence intervals. Of the measures in which the rows differ, it has those that
+/// fit, beginning with those that the figures of the scenario show. Outages and errors are always there.
 pub(crate) fn print_brief(rows: &[Row]) {
     let plots = &rows[0].runner.scenario.content.plots;
-    let place =
-        |column: &Column| plots.iter().position(|plot| plot.get_ref().to_string().contains(column.figure));
+    let first_figure = |column: &Column| {
+        let keyword = column.topic.keyword()?;
+        plots.iter().position(|plot| plot.get_ref().to_string().contains(keyword))
+    };
     let mut columns = measured(rows);
-    columns.retain(|column| !column.is_empty() && column.figure != DETAIL);
+    columns.retain(|column| !column.is_empty() && column.topic != Topic::Detail);
     for cell in columns.iter_mut().flat_map(|column| &mut column.cells) {
         cell.omit_interval();
     }
 
-    let has_errors = columns.iter().any(|column| column.figure == "errors");
+    let has_errors = columns.iter().any(|column| column.topic == Topic::Errors);
     let has_unserved = columns.iter().any(|column| column.has_unserved);
-    let has_outage = |column: &Column| match column.figure {
+    let has_outage = |column: &Column| match column.topic {
         // Without the second, the fractions would not add up.
-        "errors" | "unanswered" => has_errors,
-        figure => figure == SERVED && has_unserved,
+        Topic::Errors | Topic::Unanswered => has_errors,
+        Topic::Served => has_unserved,
+        _ => false,
     };
     columns.sort_by_key(|column| {
-        let place = place(column).unwrap_or(plots.len());
-        (column.figure != VERDICT, !has_outage(column), column.figure != PROCESSING, place)
+        let place = first_figure(column).unwrap_or(plots.len());
+        (column.topic != Topic::Verdict, !has_outage(column), column.topic != Topic::Processing, place)
     });
 
     if columns.iter().any(|column| column.common().is_none()) {
@@ -80,7 +81,8 @@ pub(crate) fn print_brief(rows: &[Row]) {
     let keys = blocks_of(&keys(rows, |row| row));
     columns.truncate(blocks::fitting(&keys, &blocks_of(&columns)));
     blocks::print(&keys, &blocks_of(&columns));
-    if columns.iter().any(|column| [SERVED, "availability", "latency"].contains(&column.figure)) {
+    let needs_method = [Topic::Served, Topic::Availability, Topic::Latency];
+    if columns.iter().any(|column| needs_method.contains(&column.topic)) {
         explain(rows, columns.iter().flat_map(|column| &column.cells));
     }
     say("  --verbose adds confidence intervals and all other measures");
@@ -139,11 +141,9 @@ fn measured(rows: &[Row]) -> Vec<Column> {
     let has_checks = rows.iter().any(Row::has_checks);
     let mut columns = vec![
         of_seeds("seeds", |row| row.tally.seeds),
-        column("failing", &|row| has_checks.then(|| row.tally.failing.to_string())).of(VERDICT),
-        column("inconclusive", &|row| {
-            Some(row.tally.unjudged()).filter(|seeds| *seeds > 0).map(|seeds| seeds.to_string())
-        })
-        .of(VERDICT),
+        column("failing", &|row| has_checks.then(|| row.tally.failing.to_string())).of(Topic::Verdict),
+        column("inconclusive", &|row| Some(NonZero::new(row.tally.unjudged())?.to_string()))
+            .of(Topic::Verdict),
         of_operations("ok", &|row| Some(row.measured.operations.ok.to_string())),
         of_operations("failed", &|row| Some(row.measured.operations.failed.to_string())),
         of_operations("unknown", &|row| Some(row.measured.operations.unknown.to_string())),
@@ -153,7 +153,8 @@ fn measured(rows: &[Row]) -> Vec<Column> {
         columns.push(column_of(&stated, rows));
     }
     if basis(rows).is_uneven {
-        columns.push(column("answered", &|row| Some(row.measured.runs.deadlines()?.to_string())).of(VERDICT));
+        let deadlines = |row: &Row| Some(row.measured.runs.deadlines()?.to_string());
+        columns.push(column("answered", &deadlines).of(Topic::Verdict));
     }
     for name in gauges(rows) {
         let gauge =
@@ -162,9 +163,10 @@ fn measured(rows: &[Row]) -> Vec<Column> {
         columns.push(Column::new(&label, rows, |row| Some(Cell::of_estimate(gauge(row)?[1]?, latency))));
     }
     for name in counted(rows) {
-        columns.push(column(name, &|row| row.measured.counts.get(name).map(u64::to_string)).of("counted"));
+        let count = |row: &Row| row.measured.counts.get(name).map(u64::to_string);
+        columns.push(column(name, &count).of(Topic::Other("counted")));
     }
-    columns.push(of_seeds("all messages", |row| row.measured.sent).of("messages"));
+    columns.push(of_seeds("all messages", |row| row.measured.sent).of(Topic::Other("messages")));
     columns.push(of_seeds("dropped", |row| row.measured.dropped));
     columns
 }
@@ -176,7 +178,7 @@ fn column_of(stated: &Stated, rows: &[Row]) -> Column {
     });
 
     let are_all_served = values.iter().all(|value| value.is_some_and(|value| value.value() >= 1.0));
-    Column { figure: stated.figure, has_unserved: stated.figure == SERVED && !are_all_served, ..column }
+    Column { topic: stated.topic, has_unserved: stated.topic == Topic::Served && !are_all_served, ..column }
 }
 
 /// Prints how many messages each node has received, of the most frequent kinds in which the rows differ.
@@ -198,7 +200,7 @@ fn print_received(rows: &[Row]) {
     let mut kinds: Vec<&str> = totals.keys().copied().collect();
     kinds.retain(|kind| rows.len() == 1 || rows.iter().any(|row| differs(kind, row)));
     kinds.sort_by_key(|kind| Reverse(totals[kind]));
-    kinds.truncate(3.min(LINES / rows.len()));
+    kinds.truncate(MAX_KINDS.min(MAX_LINES / rows.len()));
 
     let lines: Vec<(&str, &Row)> =
         kinds.iter().flat_map(|kind| rows.iter().map(|row| (*kind, row))).collect();
@@ -212,10 +214,8 @@ fn print_received(rows: &[Row]) {
 }
 
 fn blocks_of(columns: &[Column]) -> Vec<Block> {
-    let mut blocks = Vec::new();
-    for Column { name, cells, .. } in columns {
-        let texts = cells.iter().map(|cell| if cell.is_empty() { "-".to_string() } else { cell.to_string() });
-        blocks.push(Block::new([name.clone()].into_iter().chain(texts).collect(), Align::Left));
-    }
-    blocks
+    let text = |cell: &Cell| if cell.is_empty() { "-".to_string() } else { cell.to_string() };
+    let lines =
+        |column: &Column| [column.name.clone()].into_iter().chain(column.cells.iter().map(text)).collect();
+    columns.iter().map(|column| Block::new(lines(column), Align::Left)).collect()
 }

@@ -16,22 +16,45 @@ pub(super) struct Stated {
     pub(super) of: Option<String>,
     /// The seconds to which a printed rate refers, and else 1.
     scale: u64,
-    /// A part of the names of the figures that show it, or [`DETAIL`].
-    pub(super) figure: &'static str,
+    pub(super) topic: Topic,
 }
 
-/// Marks a measure that only `--verbose` prints.
-pub(super) const DETAIL: &str = "(detail)";
+/// Decides whether the brief table has a measure, and where.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Topic {
+    /// Only `--verbose` prints it.
+    Detail,
+    /// It comes first.
+    Verdict,
+    /// The latency of a queue that includes its waiting. It comes before all other measures.
+    Processing,
+    /// The two fractions of availability.
+    Served,
+    Availability,
+    Latency,
+    Errors,
+    Unanswered,
+    /// Any other measure, with its [keyword](Topic::keyword).
+    Other(&'static str),
+}
 
-/// Marks the latency of a queue that includes its waiting. It comes before all other measures.
-pub(super) const PROCESSING: &str = "(processing)";
-
-/// Marks the two fractions of availability.
-pub(super) const SERVED: &str = "(served)";
+impl Topic {
+    /// Returns a part of the names of the figures that show it.
+    pub(super) fn keyword(self) -> Option<&'static str> {
+        match self {
+            Topic::Detail | Topic::Verdict | Topic::Processing | Topic::Served => None,
+            Topic::Availability => Some("availability"),
+            Topic::Latency => Some("latency"),
+            Topic::Errors => Some("errors"),
+            Topic::Unanswered => Some("unanswered"),
+            Topic::Other(keyword) => Some(keyword),
+        }
+    }
+}
 
 impl Stated {
-    fn new(label: &str, measure: Measure, figure: &'static str) -> Stated {
-        Stated { label: label.to_string(), scale: 1, measure, of: None, figure }
+    fn new(label: &str, measure: Measure, topic: Topic) -> Stated {
+        Stated { label: label.to_string(), scale: 1, measure, of: None, topic }
     }
 
     /// Gives a rate the unit of time that suits these rows.
@@ -49,55 +72,55 @@ impl Stated {
     /// Returns the measures of these rows, in the order of the columns of `sweep.csv`.
     pub(super) fn all(rows: &[Row]) -> Vec<Stated> {
         let words = words_of(rows);
-        let new = |measure: Measure, figure| {
+        let new = |measure: Measure, topic| {
             let label = Datum::new(0, measure.clone(), 0).label_in(&words);
-            Stated::new(&label, measure, figure)
+            Stated::new(&label, measure, topic)
         };
-        let unless_zero = |measure: Measure, figure| {
+        let unless_zero = |measure: Measure, topic| {
             let occurs = |row: &Row| row.measured.runs.value(&measure).is_some_and(|it| it.value() > 0.0);
-            let figure = if rows.iter().any(occurs) { figure } else { DETAIL };
-            new(measure, figure)
+            let topic = if rows.iter().any(occurs) { topic } else { Topic::Detail };
+            new(measure, topic)
         };
 
         let estimate = if is_estimated(rows) { " (estimate)" } else { "" };
-        let served = |measure: Measure, figure| Stated::new(&(measure.label() + estimate), measure, figure);
-        let of_time = if basis(rows).has_closed_loops { SERVED } else { DETAIL };
+        let served = |measure: Measure, topic| Stated::new(&(measure.label() + estimate), measure, topic);
+        let of_time = if basis(rows).has_closed_loops { Topic::Served } else { Topic::Detail };
         // Most closed forms are about the mean.
         let has_theory = !rows[0].runner.model.theory(&rows[0].runner.scenario).is_empty();
         let mut all = vec![
-            new(Measure::Throughput, "throughput").per_unit(rows),
-            new(Measure::Load, DETAIL).per_unit(rows),
-            new(Measure::Mean, if has_theory { "latency" } else { DETAIL }),
-            new(Measure::P50, "latency"),
-            new(Measure::P90, DETAIL),
-            new(Measure::P99, "latency"),
-            new(Measure::Availability, "availability"),
-            new(Measure::SmallerSide, "availability"),
-            new(Measure::LargerSide, "availability"),
-            new(Measure::StaleReads, "availability"),
-            new(Measure::LongestOutage, "availability"),
+            new(Measure::Throughput, Topic::Other("throughput")).per_unit(rows),
+            new(Measure::Load, Topic::Detail).per_unit(rows),
+            new(Measure::Mean, if has_theory { Topic::Latency } else { Topic::Detail }),
+            new(Measure::P50, Topic::Latency),
+            new(Measure::P90, Topic::Detail),
+            new(Measure::P99, Topic::Latency),
+            new(Measure::Availability, Topic::Availability),
+            new(Measure::SmallerSide, Topic::Availability),
+            new(Measure::LargerSide, Topic::Availability),
+            new(Measure::StaleReads, Topic::Availability),
+            new(Measure::LongestOutage, Topic::Availability),
             served(Measure::TimeServed, of_time),
-            served(Measure::OperationsServed, SERVED),
-            unless_zero(Measure::Refused, "availability"),
-            unless_zero(Measure::Errors, "errors"),
-            unless_zero(Measure::Unanswered, "unanswered"),
-            new(Measure::Recovery, DETAIL),
-            new(Measure::Messages, DETAIL),
-            new(Measure::Syncs, DETAIL),
+            served(Measure::OperationsServed, Topic::Served),
+            unless_zero(Measure::Refused, Topic::Availability),
+            unless_zero(Measure::Errors, Topic::Errors),
+            unless_zero(Measure::Unanswered, Topic::Unanswered),
+            new(Measure::Recovery, Topic::Detail),
+            new(Measure::Messages, Topic::Detail),
+            new(Measure::Syncs, Topic::Detail),
         ];
         let durations = BTreeSet::from_iter(rows.iter().flat_map(|row| row.measured.runs.durations()));
         all.extend(durations.get(QUEUED).into_iter().flat_map(|name| Stated::of_duration(name)));
         for name in gauges(rows) {
             let gauge = Measure::Gauge(name.to_string());
             let label = format!("{} (mean)", gauge.label_in(&words));
-            all.push(Stated::new(&label, gauge, "gauge"));
+            all.push(Stated::new(&label, gauge, Topic::Other("gauge")));
         }
         all.extend(
             durations.iter().filter(|name| **name != QUEUED).flat_map(|name| Stated::of_duration(name)),
         );
         all.extend(
-            Some(unless_zero(Measure::Conflicts, "conflicts").per_unit(rows))
-                .filter(|it| it.figure != DETAIL),
+            Some(unless_zero(Measure::Conflicts, Topic::Other("conflicts")).per_unit(rows))
+                .filter(|it| it.topic != Topic::Detail),
         );
         all
     }
@@ -105,13 +128,13 @@ impl Stated {
     /// Returns the measures of a named duration.
     fn of_duration(name: &str) -> [Stated; 3] {
         [Measure::Mean, Measure::P50, Measure::P99].map(|measure| {
-            let (label, figure) = match (name, &measure) {
-                (QUEUED, Measure::Mean) => (format!("{measure} to {name}"), DETAIL),
-                (QUEUED, _) => (format!("{measure} to {name}"), PROCESSING),
-                (_, Measure::Mean) => (format!("{measure} {name}"), "of = "),
-                _ => (format!("{measure} {name}"), DETAIL),
+            let (label, topic) = match (name, &measure) {
+                (QUEUED, Measure::Mean) => (format!("{measure} to {name}"), Topic::Detail),
+                (QUEUED, _) => (format!("{measure} to {name}"), Topic::Processing),
+                (_, Measure::Mean) => (format!("{measure} {name}"), Topic::Other("of = ")),
+                _ => (format!("{measure} {name}"), Topic::Detail),
             };
-            Stated { of: Some(name.to_string()), ..Stated::new(&label, measure, figure) }
+            Stated { of: Some(name.to_string()), ..Stated::new(&label, measure, topic) }
         })
     }
 
@@ -135,7 +158,8 @@ impl Stated {
 
     /// Returns what the models of these rows count.
     pub(super) fn counts(rows: &[Row]) -> impl Iterator<Item = Stated> {
-        counted(rows).into_iter().map(|name| Stated::new(name, Measure::Count(name.clone()), "counted"))
+        let topic = Topic::Other("counted");
+        counted(rows).into_iter().map(move |name| Stated::new(name, Measure::Count(name.clone()), topic))
     }
 
     pub(super) fn value(&self, runs: &Runs) -> Option<OverSeeds> {
