@@ -11,6 +11,7 @@ use netsplit::internal::search::Found;
 use netsplit::process::fingerprint;
 use netsplit_scenario::Models;
 use netsplit_scenario::internal::failure::Counterexample;
+use netsplit_scenario::internal::failure::file::Occupant;
 use netsplit_scenario::internal::file::overrides::Setting;
 use netsplit_scenario::internal::file::{Scenario, shipped};
 use netsplit_scenario::internal::runner::Runner;
@@ -128,7 +129,7 @@ fn report(runner: &Runner, found: Found) -> Result<()> {
     counterexample.confirm(runner, &repeated);
     let file = counterexample.file(runner)?.context("the violation does not occur again")?;
 
-    let path = Path::new(env!("CARGO_TARGET_TMPDIR")).join(file.name(&|_| None));
+    let path = Path::new(env!("CARGO_TARGET_TMPDIR")).join(file.name(&|_| Occupant::Nothing));
     fs::write(&path, serde_json::to_string_pretty(&file)?)?;
     println!("netsplit shrink {}", path.display());
     Ok(())

@@ -72,17 +72,13 @@ pub(crate) fn resolve(models: &Models, name: &Path) -> Result<Named> {
     directory.map(Named::Scenario).ok_or_else(|| unknown_name(models, &name))
 }
 
-/// Returns the names of the models, the subjects and the built-in scenarios.
-fn known_names(models: &Models) -> Vec<String> {
+/// Returns the error for a name that is no model, subject or built-in scenario.
+fn unknown_name(models: &Models, name: &str) -> anyhow::Error {
     let scenarios = models.scenarios();
     let mut known = Vec::from_iter(models.iter().map(|model| model.name()));
     known.extend(Lesson::all(models).filter_map(|lesson| lesson.subject()));
     known.extend(scenarios.iter().filter_map(|(file, _)| file.strip_suffix(".toml")));
-    known.into_iter().map(str::to_string).collect()
-}
 
-fn unknown_name(models: &Models, name: &str) -> anyhow::Error {
-    let known = known_names(models);
     match closest(name, &known) {
         None => {
             anyhow!("unknown scenario \"{name}\"; expected a file, or a model or scenario of `netsplit list`")

@@ -5,25 +5,18 @@ use netsplit_scenario::internal::file::overrides::Setting;
 use netsplit_scenario::internal::file::{Scenario, ScenarioFile};
 
 /// Returns the scenario of a file after `settings`.
-#[cfg(not(target_family = "wasm"))]
+#[cfg_attr(target_family = "wasm", allow(unused_variables, clippy::ptr_arg, reason = "only Compose warns"))]
 pub(crate) fn scenario_of(
     source: &ScenarioFile,
     settings: &[Setting],
     warnings: &mut Vec<String>,
 ) -> Result<Scenario> {
+    #[cfg(not(target_family = "wasm"))]
     if source.needs_compose() {
         return netsplit_compose::read(source, settings, warnings);
     }
-    source.scenario(settings)
-}
-
-#[cfg(target_family = "wasm")]
-pub(crate) fn scenario_of(
-    source: &ScenarioFile,
-    settings: &[Setting],
-    _: &mut Vec<String>,
-) -> Result<Scenario> {
     // The services of a compose file are programs.
+    #[cfg(target_family = "wasm")]
     if source.is_compose_file {
         netsplit_course::executable::check_platform()?;
     }

@@ -156,7 +156,7 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
             found.confirm(&runner, &found.rerun(&runner, false)?);
             let search = options.shrink.search(&options.jobs);
             let saved = save_and_shrink(&runner, &mut found, search, &own_line(), &mut |found| {
-                save(&runner, found, directory.as_mut())
+                save(&runner, found, directory.as_mut().map(Directory::shared))
             });
             if !options.json {
                 say_fitted("\n  timed    a simulated run violates it, too:\n");

@@ -6,9 +6,9 @@ use crate::inspection::{keep, say_logs};
 use crate::results::failure::{replay_line, save, save_and_shrink, tell};
 use crate::results::gaps;
 use crate::results::operations::{Operations, three_digits};
-use crate::system::output::{Directory, say_written};
+use crate::system::output::Directory;
 use crate::system::terminal::{
-    note, program, quoted, report, say, say_caveats, say_heading, say_under, warn,
+    note, program, quoted, report, say, say_caveats, say_heading, say_under, say_written, warn,
 };
 use crate::system::{interrupt, progress};
 use anyhow::{Result, bail, ensure};
@@ -368,7 +368,7 @@ pub(super) fn write(
     if let Some(violated) = finished.violated() {
         let mut found = Counterexample::of_seed(runner, seed, &finished, violated);
         failure = save_and_shrink(runner, &mut found, search, &again, &mut |found| {
-            save(runner, found, Some(&mut directory))
+            save(runner, found, Some(directory.shared()))
         });
         say("");
         tell(runner, &mut found.finding, false);

@@ -6,10 +6,10 @@ use crate::inspection::{gdb, keep};
 use crate::results::failure::say_finding;
 use crate::results::outcome;
 use crate::results::trace::TraceFile;
-use crate::system::output::{Directory, say_written};
+use crate::system::output::Directory;
 use crate::system::progress;
 use crate::system::terminal::{
-    program, quoted_path, report, say, say_aside, say_caveats, say_fitted, say_heading, warn,
+    program, quoted_path, report, say, say_aside, say_caveats, say_fitted, say_heading, say_written, warn,
 };
 use anyhow::{Result, bail};
 use netsplit::check::shrink::Failure;

@@ -10,10 +10,10 @@ use crate::results::received::{Per, Received};
 use crate::results::trace::TraceOptions;
 use crate::results::undrawn::Undrawn;
 use crate::results::{gaps, outcome, timers};
-use crate::system::output::{Directory, say_written};
+use crate::system::output::Directory;
 use crate::system::terminal::{
     program, program_name, report, say, say_all_under, say_aside, say_caveats, say_fitted, say_heading,
-    say_under, warn,
+    say_under, say_written, warn,
 };
 use crate::system::{interrupt, progress};
 use anyhow::{Result, ensure};
@@ -164,7 +164,7 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
     let saved = found.as_mut().and_then(|found| {
         let search = options.shrink.search(&options.jobs);
         save_and_shrink(&runner, found, search, &command, &mut |found| {
-            save(&runner, found, directory.as_mut())
+            save(&runner, found, directory.as_mut().map(Directory::shared))
         })
     });
 

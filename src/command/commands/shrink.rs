@@ -71,7 +71,7 @@ pub(crate) fn shrink(models: &Models, options: &Options) -> Result<Exit> {
 
     // The file of the same run gets the smaller case, and keeps all else.
     inputs::allow_update(&input.scenario);
-    let file = save(runner, &found, directory.as_mut());
+    let file = save(runner, &found, directory.as_mut().map(Directory::shared));
     file.iter().for_each(|file| failure::set_best(&shrunk.failure, Some(&replay_line(file))));
     tell(runner, &mut found.finding, false);
     outcome::print_of_shrunk(runner, found.finding.trial(), &run);

@@ -46,7 +46,7 @@ pub(crate) fn keep(runner: &Runner, trial: &Trial<'_>, directory: &mut Directory
         directory.add(&format!("{name}.log"), log.text_of(node))?;
         kept.extend(has_failed.then_some((name, machine)));
     }
-    directory.add_tree(files::DIRECTORY, move |path| files::replace(path, &kept));
+    directory.add_tree(files::DIRECTORY, Box::new(move |path| files::replace(path, &kept)));
     Ok(())
 }
 

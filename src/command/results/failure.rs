@@ -1,6 +1,6 @@
 //! Failures in the terminal and on disk: saves them, shrinks them with a progress bar, and prints them.
 
-use crate::system::output::Directory;
+use crate::system::output::SharedDirectory;
 use crate::system::terminal::{
     program, quoted, quoted_path, report, report_lost, say_aside, say_document, warn,
 };
@@ -145,19 +145,19 @@ fn shrink_with(runner: &Runner, found: &mut Counterexample, options: Search, not
 pub(crate) fn save(
     runner: &Runner,
     found: &Counterexample,
-    directory: Option<&mut Directory>,
+    directory: Option<&mut SharedDirectory>,
 ) -> Option<String> {
     let mut file = found.file(runner).map_err(|error| report_lost(&error)).ok()??;
     crate::consent::sign(&mut file);
 
-    let add = |directory: &mut Directory| {
-        let name = file.name(&|name| directory.read(name));
+    let add = |directory: &mut SharedDirectory| {
+        let name = file.name(&|name| directory.occupant(name));
         directory.add_failure(&name, &(serde_json::to_string_pretty(&file)? + "\n"))
     };
     if let Some(directory) = directory {
         return add(directory).map_err(|error| report_lost(&error)).ok();
     }
-    let saved = Directory::for_failures(Path::new(DIRECTORY)).and_then(|mut directory| add(&mut directory));
+    let saved = SharedDirectory::open(Path::new(DIRECTORY)).and_then(|mut directory| add(&mut directory));
     let problem = "could not save the failure; choose another directory with --out";
     saved.map_err(|error| warn(&format!("{problem}: {error:#}"))).ok()
 }

@@ -1,7 +1,7 @@
 //! Reports in the XML format of JUnit, which CI services show as a list of tests.
 
 use crate::system::foreign;
-use crate::system::output::{Directory, PartialFile};
+use crate::system::output::{PartialFile, SharedDirectory};
 use crate::system::terminal::printable;
 use anyhow::Result;
 use quick_xml::Writer;
@@ -41,8 +41,8 @@ pub(crate) fn write(path: &Path, suites: &[Suite]) -> Result<()> {
 }
 
 /// Creates the file and its directory. Both disappear unless the file is finished.
-fn create(path: &Path) -> Result<(PartialFile, Directory)> {
-    let directory = Directory::for_failures(path.parent().unwrap_or(path))?;
+fn create(path: &Path) -> Result<(PartialFile, SharedDirectory)> {
+    let directory = SharedDirectory::open(path.parent().unwrap_or(path))?;
     Ok((PartialFile::create(path)?, directory))
 }
 

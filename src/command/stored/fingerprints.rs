@@ -31,7 +31,7 @@ impl Fingerprints {
     /// Returns whether these saved fingerprints are those of the same scenarios as `other`.
     pub(super) fn matches(&self, other: &Fingerprints) -> bool {
         let meanings = [&other.meaning, &other.earlier_meaning];
-        self.text == other.text || self.meaning.is_some() && meanings.contains(&&self.meaning)
+        self.text == other.text || (self.meaning.is_some() && meanings.contains(&&self.meaning))
     }
 }
 

@@ -37,7 +37,7 @@ impl Header {
         let mut scenarios = self.scenarios.iter().zip(&now.scenarios);
         !self.scenarios.is_empty()
             && self.scenarios.len() == now.scenarios.len()
-            && scenarios.all(|(then, now)| then == now || then.built_in && now.built_in)
+            && scenarios.all(|(then, now)| then == now || (then.built_in && now.built_in))
     }
 
     /// Warns if another engine has run a part.

@@ -27,20 +27,18 @@ pub(crate) fn restore(
     let mut plan = Plan::of_stored(&saved.sweep.command);
     plan.input.consent = consent.clone();
 
+    let with_saved = |plan: Plan, why: &str| {
+        let sweep = SweepResults::new(models, plan, Figures::Later, plots)?;
+        note(&format!("{}: {why}; using the saved one", path.display()));
+        Ok(sweep)
+    };
     if !saved.scenarios.is_empty() && plan.scenarios().any(|name| is_gone(models, name)) {
-        let sweep = SweepResults::new(models, plan.as_saved(saved), Figures::Later, plots)?;
-        note(&format!("{}: its scenario is not here; using the saved one", path.display()));
-        return Ok(sweep);
+        return with_saved(plan.as_saved(saved), "its scenario is not here");
     }
 
     let today = closest(models, plan, saved, plots)?;
     if let Some(plan) = saved.plan_of_release(models, &today)? {
-        let sweep = SweepResults::new(models, plan, Figures::Later, plots)?;
-        note(&format!(
-            "{}: a default or a built-in scenario has changed; using the saved one",
-            path.display()
-        ));
-        return Ok(sweep);
+        return with_saved(plan, "a default or a built-in scenario has changed");
     }
 
     let same = saved.sweep.check_same(path, &today.header(saved.part()).sweep, "the scenario as it is now");

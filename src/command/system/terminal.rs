@@ -184,6 +184,24 @@ pub(crate) fn say_all_under(heading: &str, lines: Vec<String>) {
     }
 }
 
+/// Prints which files were written: pages first, and a figure with its extensions on one line.
+pub(crate) fn say_written(files: &[String]) {
+    let parts = Vec::from_iter(files.iter().map(|file| match file.rsplit_once('.') {
+        Some(parts) if !file.ends_with('/') => parts,
+        _ => (file.as_str(), ""),
+    }));
+    let mut groups = Vec::from_iter(parts.chunk_by(|(stem, _), (next, _)| stem == next));
+    groups.sort_by_key(|group| !matches!(group, [(_, "html"), ..]));
+    for group in groups {
+        let (stem, _) = group[0];
+        match Vec::from_iter(group.iter().map(|&(_, extension)| extension)).as_slice() {
+            [""] => say(&format!("  wrote {stem}")),
+            [extension] => say(&format!("  wrote {stem}.{extension}")),
+            extensions => say(&format!("  wrote {stem}.{{{}}}", extensions.join(","))),
+        }
+    }
+}
+
 /// Returns a progress bar on stderr, which is hidden if stderr is not a terminal.
 #[cfg(not(target_family = "wasm"))]
 pub(crate) fn progress_bar(length: Option<u64>, template: &str) -> ProgressBar {

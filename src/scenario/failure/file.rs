@@ -100,6 +100,19 @@ impl SavedViolation {
     }
 }
 
+/// What a directory has under a name that a failure could take.
+#[derive(Debug)]
+pub enum Occupant {
+    /// The name is free.
+    Nothing,
+    /// A file with this text.
+    Text(String),
+    /// An input of the command.
+    Input,
+    /// Something that cannot be read as text.
+    Unreadable,
+}
+
 impl FailureFile {
     /// Describes a run, without its violations.
     fn new(runner: &Runner, seed: u64, plan: FaultPlan, digest: &str) -> FailureFile {
@@ -303,8 +316,8 @@ impl FailureFile {
         Ok(scenario)
     }
 
-    /// Returns the name to save it under. `read` returns the text of the file that has a name already.
-    pub fn name(&self, read: &dyn Fn(&str) -> Option<String>) -> String {
+    /// Returns the name to save it under. `occupant` returns what has a name already.
+    pub fn name(&self, occupant: &dyn Fn(&str) -> Occupant) -> String {
         // The digest distinguishes runs of one seed with different settings.
         let digest = self.digest.get(..8).unwrap_or_default();
         // The name and the digest may come from somebody else's file.
@@ -312,7 +325,12 @@ impl FailureFile {
             format!("{}-seed-{}-{digest}", self.scenario, self.seed).replace(std::path::is_separator, "_");
         let later = (2..).map(|number| format!("{stem}-{number}.json"));
         let mut names = std::iter::once(format!("{stem}.json")).chain(later);
-        names.find(|name| read(name).is_none_or(|text| self.is_same_run(&text))).unwrap_or_default()
+        let is_available = |name: &String| match occupant(name) {
+            Occupant::Nothing => true,
+            Occupant::Text(text) => self.is_same_run(&text),
+            Occupant::Input | Occupant::Unreadable => false,
+        };
+        names.find(is_available).unwrap_or_default()
     }
 
     /// Returns whether `text` is the file of the same run, shrunk or not. Other files are not replaced.

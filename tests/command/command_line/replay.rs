@@ -1,6 +1,7 @@
 //! `netsplit replay`, and the reports that lead to it.
 
 use crate::support::{Capture, empty_directory, netsplit_line, shell};
+use netsplit_scenario::internal::failure::file::{FailureFile, Occupant};
 use netsplit_tests::sample;
 use std::collections::BTreeSet;
 use std::fs;
@@ -150,12 +151,12 @@ fn a_failure_without_a_digest_replaces_no_other_case() {
         file["shrunk"]["case"][1] = edit.into();
         file.to_string()
     };
-    let file: netsplit_scenario::internal::failure::file::FailureFile =
-        serde_json::from_str(&text("drop n0>n1#1")).expect("a failure");
-    let taken = file.name(&|_| None);
+    let file: FailureFile = serde_json::from_str(&text("drop n0>n1#1")).expect("a failure");
+    let taken = file.name(&|_| Occupant::Nothing);
 
     for (edit, is_replaced) in [("drop n0>n1#1", true), ("drop n0>n1#2", false)] {
-        let name = file.name(&|name| if name == taken { Some(text(edit)) } else { None });
+        let name =
+            file.name(&|name| if name == taken { Occupant::Text(text(edit)) } else { Occupant::Nothing });
         assert_eq!(name == taken, is_replaced, "{edit}");
     }
 }

@@ -1,7 +1,7 @@
 //! The runs that follow a sweep: they confirm, save, shrink, trace and record its failures.
 
 use super::row::FailedRun;
-use super::state::{Shared, SweepResults};
+use super::state::{Out, Shared, SweepResults};
 use crate::inspection::{keep, say_logs};
 use crate::results::failure::{save, save_and_shrink};
 use crate::system::terminal::{note, program_name, report, warn};
@@ -87,7 +87,7 @@ impl Examination<'_> {
 
     fn save(&self, found: &Counterexample) -> Option<String> {
         let mut results = self.shared.lock();
-        let file = save(self.runner, found, results.directory.as_mut());
+        let file = save(self.runner, found, results.directory.as_mut().map(Out::shared));
         results.rows[self.row].update(FailedRun { found: found.clone(), file: file.clone() });
         file
     }
@@ -99,7 +99,7 @@ pub(super) fn rescue(results: &mut SweepResults) {
         row.keep_pending();
         for FailedRun { found, file } in &mut row.failures {
             if found.rescue(row.runner) {
-                *file = save(row.runner, found, results.directory.as_mut());
+                *file = save(row.runner, found, results.directory.as_mut().map(Out::shared));
             }
         }
     }
@@ -131,7 +131,9 @@ pub(super) fn inspect(shared: &Shared, prints_logs: bool) -> Result<()> {
         say_logs(runner, &trial)?;
     }
     // This runs only programs, which a cancellation ends.
-    if let Some(directory) = shared.lock().directory.as_mut().filter(|_| !interrupt::is_cancelled()) {
+    if let Some(Out::Results(directory)) = &mut shared.lock().directory
+        && !interrupt::is_cancelled()
+    {
         report(keep(runner, &trial, directory));
     }
     Ok(())

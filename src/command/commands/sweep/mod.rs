@@ -36,9 +36,9 @@ mod verdicts;
 use crate::Exit;
 use crate::stored::header::Header;
 use crate::system::interrupt;
-use crate::system::output::{Directory, say_written};
+use crate::system::output::SharedDirectory;
 use crate::system::progress::preparing;
-use crate::system::terminal::{has_lost_output, report, say};
+use crate::system::terminal::{has_lost_output, report, say, say_written};
 use anyhow::{Result, ensure};
 use checkpoint::Checkpoint;
 use netsplit::check::seeds::Part;
@@ -52,7 +52,7 @@ use plan::Plan;
 use question::Question;
 use results::ReportOptions;
 use row::Figures;
-use state::{Shared, SweepResults};
+use state::{Out, Shared, SweepResults};
 use std::sync::OnceLock;
 use std::time::Duration;
 
@@ -129,7 +129,7 @@ fn run(options: &Options, mut results: SweepResults, time: Option<TimeLimit>) ->
     results.directory = if part.is_some() {
         ensure!(report.plots.plot.is_empty(), "a part draws no figures; give --plot to `netsplit merge`");
         ensure!(report.junit.is_none(), "a part has no verdicts; give --junit to `netsplit merge`");
-        report.out.as_deref().map(Directory::for_failures).transpose()?
+        report.out.as_deref().map(SharedDirectory::open).transpose()?.map(Out::Part)
     } else {
         report.directory(plan, &results.rows)?
     };
@@ -202,8 +202,11 @@ fn conclude_part(results: &mut SweepResults, part: Part) -> Exit {
     say(&format!("{name}  part {part}: {} runs finished{}", results.runs(), results.and_failing()));
 
     let checkpoint = results.checkpoint.as_ref().expect("--part requires --out");
-    let failures = results.directory.take().map_or(Ok(Vec::new()), Directory::finish);
-    report(failures.map(|failures| say_written(&[Vec::from_iter(checkpoint.path()), failures].concat())));
+    let mut files = Vec::from_iter(checkpoint.path());
+    if let Some(Out::Part(directory)) = results.directory.take() {
+        files.extend(directory.failures);
+    }
+    say_written(&files);
     if !checkpoint.header.left().is_empty() {
         checkpoint.say_how_to_resume();
         return Exit::Interrupted;

@@ -24,15 +24,9 @@ use std::path::{Path, PathBuf};
 /// The file with all runs of a sweep whose results are written, from which `netsplit merge` draws its figures again.
 pub(crate) const FINISHED: &str = "sweep.jsonl";
 
-/// The parts of a header that take time: they parse each scenario, and may call Git.
-pub(super) struct Contents {
-    fingerprints: Fingerprints,
-    scenarios: Vec<StoredScenario>,
-    values: Vec<Values>,
-}
-
-impl Contents {
-    pub(super) fn of(plan: &Plan, rows: &[Row]) -> Contents {
+impl Header {
+    /// Describes a whole sweep without runs. This is slow: it parses each scenario, and may call Git.
+    pub(super) fn new(plan: &Plan, rows: &[Row]) -> Header {
         let (fingerprints, scenarios) = match &plan.saved {
             // It stays the same sweep, although its rows now state what were defaults.
             Some(saved) => (saved.sweep.fingerprints.clone(), saved.scenarios.clone()),
@@ -41,28 +35,21 @@ impl Contents {
                 (Fingerprints::of(&scenarios), sources_of(plan, rows).unwrap_or_default())
             }
         };
-        Contents { fingerprints, scenarios, values: values_of(rows) }
-    }
-}
-
-impl Header {
-    /// Describes a part without runs.
-    pub(super) fn new(plan: &Plan, rows: &[Row], contents: &Contents, part: Part) -> Header {
         Header {
             format: FORMAT,
             sweep: Identity {
                 netsplit: env!("CARGO_PKG_VERSION").to_string(),
                 engine: ENGINE,
-                parts: part.of,
+                parts: Part::WHOLE.of,
                 command: plan.to_stored(),
-                fingerprints: contents.fingerprints.clone(),
+                fingerprints,
             },
-            part: part.number,
-            runs: part.share(0..plan.runs(rows)),
+            part: Part::WHOLE.number,
+            runs: 0..plan.runs(rows),
             finished: 0,
             plots: Vec::new(),
-            scenarios: contents.scenarios.clone(),
-            values: contents.values.clone(),
+            scenarios,
+            values: values_of(rows),
         }
     }
 

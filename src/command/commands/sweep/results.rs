@@ -4,7 +4,7 @@ use super::page::SweepPage;
 use super::part::FINISHED;
 use super::plan::Plan;
 use super::row::Row;
-use super::state::{Shared, SweepResults};
+use super::state::{Out, Shared, SweepResults};
 use super::{cases, failures, figures, summary};
 use crate::Exit;
 use crate::arguments::{Jobs, PlotOptions, ShrinkOptions};
@@ -52,7 +52,7 @@ pub(crate) struct ReportOptions {
 
 impl ReportOptions {
     /// Prepares the directory of `--out`, and checks the file of `--junit`.
-    pub(crate) fn directory(&self, plan: &Plan, rows: &[Row]) -> Result<Option<Directory>> {
+    pub(crate) fn directory(&self, plan: &Plan, rows: &[Row]) -> Result<Option<Out>> {
         ensure!(self.plots.plot.is_empty() || self.out.is_some(), "--plot needs --out DIR");
         ensure!(
             self.junit.is_none() || !plan.only_measures,
@@ -65,7 +65,7 @@ impl ReportOptions {
         if let Some(file) = &self.junit {
             directory.refuse_collision("--junit", file)?;
         }
-        Ok(Some(directory))
+        Ok(Some(Out::Results(Box::new(directory))))
     }
 
     /// Returns a driver that runs all seeds, and searches beside them.
@@ -123,8 +123,8 @@ impl ReportOptions {
         }
 
         report(self.junit.as_deref().map(|path| junit::write(path, &cases::suites(results))).transpose());
-        if let Some((directory, page)) = results.directory.take().zip(page.get()) {
-            report(self.write(directory, results, page, &summary));
+        if let (Some(Out::Results(directory)), Some(page)) = (results.directory.take(), page.get()) {
+            report(self.write(*directory, results, page, &summary));
         }
         results.status().into()
     }

@@ -1,13 +1,12 @@
 //! The results of a sweep so far. They can be reported at any moment, also while a run is stuck.
 
 use super::checkpoint::Checkpoint;
-use super::part::Contents;
 use super::plan::Plan;
 use super::row::{FailedRun, Figures, Row};
 use crate::arguments::{PlotOptions, command_line};
-use crate::stored::header::Header;
+use crate::stored::header::{Header, Identity};
 use crate::system::interrupt;
-use crate::system::output::Directory;
+use crate::system::output::{Directory, SharedDirectory};
 use crate::system::terminal::program;
 use anyhow::Result;
 use netsplit::check::seeds::Part;
@@ -30,12 +29,27 @@ pub(crate) struct SweepResults {
     pub(super) is_searching: bool,
     /// The flags that decide how far the search goes, such as `--seeds`.
     pub(super) search_flags: Vec<String>,
-    /// The directory of `--out`.
-    pub(crate) directory: Option<Directory>,
+    pub(crate) directory: Option<Out>,
     /// The file from which the sweep can be resumed.
     pub(super) checkpoint: Option<Checkpoint>,
-    /// Only a sweep with files needs these.
-    contents: OnceCell<Contents>,
+    /// The header of all parts together. Only a sweep with files needs it.
+    whole: OnceCell<Header>,
+}
+
+/// The directory of `--out`.
+pub(crate) enum Out {
+    Results(Box<Directory>),
+    /// A part only saves its runs and failures, so several parts can share a directory.
+    Part(SharedDirectory),
+}
+
+impl Out {
+    pub(super) fn shared(&mut self) -> &mut SharedDirectory {
+        match self {
+            Out::Results(directory) => directory.shared(),
+            Out::Part(directory) => directory,
+        }
+    }
 }
 
 /// The results, which no thread may lock while a model runs.
@@ -67,14 +81,16 @@ impl SweepResults {
             search_flags: Vec::new(),
             directory: None,
             checkpoint: None,
-            contents: OnceCell::new(),
+            whole: OnceCell::new(),
         })
     }
 
     /// Returns the first line of the file of a part, without runs.
     pub(crate) fn header(&self, part: Part) -> Header {
-        let contents = self.contents.get_or_init(|| Contents::of(&self.plan, &self.rows));
-        Header::new(&self.plan, &self.rows, contents, part)
+        let whole = self.whole.get_or_init(|| Header::new(&self.plan, &self.rows)).clone();
+        // `--time` can shorten the seeds of the plan after the first call.
+        let sweep = Identity { parts: part.of, command: self.plan.to_stored(), ..whole.sweep };
+        Header { sweep, part: part.number, runs: part.share(0..self.plan.runs(&self.rows)), ..whole }
     }
 
     /// Returns the command that finds a failure of a row without its file: the run of its seed, or else the same search.

@@ -7,8 +7,7 @@ use crate::commands::sweep::plan::Plan;
 use crate::commands::sweep::row_input::Values;
 use crate::commands::sweep::{choice, comparison, theory};
 use anyhow::{Result, bail};
-use netsplit::internal::figures::RunsOfSweep;
-use netsplit::internal::figures::{Examples, Key, Theory};
+use netsplit::internal::figures::{Examples, Key, RunsOfSweep, Theory};
 use netsplit::plot::Runs;
 use netsplit_scenario::Models;
 use netsplit_scenario::internal::file::overrides::path_of;
@@ -205,12 +204,8 @@ impl Builder<'_> {
         let has_time = self.figures == Figures::Later
             || choice::may_be_over_time(self.plan, &runner.scenario, &self.free);
 
-        let mut unlimited = Vec::new();
-        for key in &self.free {
-            if let Some(label) = words::unlimited(&*runner.model, key) {
-                unlimited.push((key.name.clone(), label));
-            }
-        }
+        let unlimited = |key: &Key| Some((key.name.clone(), words::unlimited(&*runner.model, key)?));
+        let unlimited = self.free.iter().filter_map(unlimited).collect();
         self.axes.insert(Axes { has_time, unlimited }).clone()
     }
 

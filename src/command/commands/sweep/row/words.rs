@@ -23,15 +23,10 @@ fn words_of_models(rows: &[Row]) -> Vec<Wording> {
     let models = BTreeMap::from_iter(rows.iter().map(|row| (row.runner.model.name(), &row.runner.model)));
     let declared = Vec::from_iter(models.values().map(|model| model.words()));
 
-    let mut words = Vec::new();
-    for wording @ (name, _) in declared.iter().flatten() {
-        // All models share the axis of a measure, so they must agree on its words.
-        let is_measure = name.starts_with("y=");
-        if !is_measure || declared.iter().all(|own| own.contains(wording)) {
-            words.push(wording.clone());
-        }
-    }
-    words
+    // All models share the axis of a measure, so they must agree on its words.
+    let is_measure = |(name, _): &Wording| name.starts_with("y=");
+    let is_agreed = |wording: &Wording| declared.iter().all(|own| own.contains(wording));
+    declared.iter().flatten().filter(|wording| !is_measure(wording) || is_agreed(wording)).cloned().collect()
 }
 
 /// Returns the words for faults on which all rows agree. Each scenario can have other kinds of fault.
