@@ -62,20 +62,7 @@ impl ScenarioArguments {
         };
         let mut scenario = read(&settings)?;
         scenario.drop_words_if_changed();
-
-        // Only the model tells whether a short key is another name of a long one.
-        let is_own = |key: &str| {
-            scenario.content.parameters.contains_key(key) || scenario.variable_names().any(|it| it == key)
-        };
-        for (short, long) in SHORT_KEYS.into_iter().filter(|(short, _)| !is_own(short)) {
-            let both = settings.iter().filter(|setting| [short, long].contains(&setting.key()));
-            let texts = Vec::from_iter(both.map(|setting| setting.with_key(long).to_string()));
-            if let Some(problem) =
-                contradiction(&texts).filter(|_| settings.iter().any(|setting| setting.key() == short))
-            {
-                bail!(problem);
-            }
-        }
+        check_short_keys(&scenario, &settings)?;
         warn_of_overridden(&scenario);
         if let Some(model) = models.find(scenario.content.model.get_ref()) {
             warn_of_parameters(&**model, &scenario)?;
@@ -136,6 +123,23 @@ impl ScenarioArguments {
     fn varied(&self) -> impl Iterator<Item = String> {
         self.varied.iter().map(|(key, value)| format!("{key}={value}"))
     }
+}
+
+/// Fails if a short key contradicts its long one. Only the scenario tells whether the two are the same key.
+fn check_short_keys(scenario: &Scenario, settings: &[Setting]) -> Result<()> {
+    for (short, long) in SHORT_KEYS {
+        let is_own = scenario.content.parameters.contains_key(short)
+            || scenario.variable_names().any(|name| name == short);
+        if is_own || !settings.iter().any(|setting| setting.key() == short) {
+            continue;
+        }
+        let both = settings.iter().filter(|setting| [short, long].contains(&setting.key()));
+        let texts = Vec::from_iter(both.map(|setting| setting.with_key(long).to_string()));
+        if let Some(problem) = contradiction(&texts) {
+            bail!(problem);
+        }
+    }
+    Ok(())
 }
 
 /// Returns the line of a command with a scenario, these flags, and the `--images` of this process.

@@ -63,7 +63,10 @@ impl Change {
 
         let (mut finished, case) = self.first_run(&runner)?;
         let has_duration = self.settings.iter().any(|setting| setting.starts_with("duration="));
-        if let Some(end) = later_end(&finished, &case).filter(|_| self.sketch && !has_duration) {
+        if self.sketch
+            && !has_duration
+            && let Some(end) = later_end(&finished, &case)
+        {
             runner = lasting(end)?;
             finished = runner.run(&Trial::case(&case), &Observe::PAGE)?;
         }
@@ -97,11 +100,14 @@ impl Change {
         let judged = finished.checks.iter().find(|check| check.is_judged());
         let failure = finished.violated().map(Failure::from).or_else(|| judged.map(holds));
         let test = failure.and_then(|failure| rust_test::test(runner, case, &failure));
+
         let trial = if self.case.is_some() { Trial::case(case) } else { Trial::of(case.seed) };
         let tasks = changed_tasks(runner, &finished, &self.settings, &trial)?;
         let mut run = Run { test: test.unwrap_or_default(), ..run("", case, &finished) };
         annotations(&mut run.recording).tasks = tasks;
-        finished.violated().inspect(|check| runner.explain(&trial, &check.name, false, &mut run.recording));
+        if let Some(check) = finished.violated() {
+            runner.explain(&trial, &check.name, false, &mut run.recording);
+        }
         if self.sketch {
             add_sketch(&mut run.recording);
         }
@@ -127,7 +133,8 @@ fn later_end(finished: &Finished, case: &Case) -> Option<Time> {
 /// Returns the page of a scenario, on which one can change its run or move its slider.
 pub(crate) fn page(runner: &Runner, runner_with: RunnerWith<'_>) -> Result<LabPage> {
     let scenario = &*runner.scenario;
-    let (seed, about) = (scenario.content.seed, scenario.content.model.get_ref().clone());
+    let seed = scenario.content.seed;
+    let about = scenario.content.model.get_ref().clone();
     if let Some(slider) = Slider::of(scenario, runner_with)? {
         let page = page_of(scenario, about, slider.runs()?);
         return Ok(LabPage { page, ..LabPage::default() });
@@ -168,27 +175,29 @@ pub(crate) fn check_offered(models: &Models, scenario: &Scenario, settings: &[St
 }
 
 /// Returns the keys of every scenario that readers can change like parameters.
-fn common_keys(model: &dyn AnyModel, scenario: &Scenario) -> impl Iterator<Item = Parameter> {
+fn common_keys(model: &dyn AnyModel, scenario: &Scenario) -> Vec<Parameter> {
+    let mut keys = Vec::new();
+    let mut add = |name: &str, value: toml::Value, help: &str| {
+        keys.push(Parameter {
+            name: name.into(),
+            value: value.to_string(),
+            help: help.into(),
+            ..Parameter::default()
+        });
+    };
+
     // A model can have another default delay.
     let link = model.setup(Some(scenario)).link;
-    let shown = |value: Result<toml::Value, _>| value.map(|value: toml::Value| value.to_string()).ok();
-    let delay = shown(toml::Value::try_from(&link.delay)).filter(|_| scenario.setup.topology.is_none());
-    let loss = shown(toml::Value::try_from(link.loss_probability));
-    let duration = shown(Ok(format_span(scenario.content.duration).into()));
-    let keys = [
-        ("network.delay", delay, "the delay of a message"),
-        ("network.loss_probability", loss, "the probability that a message is lost"),
-        ("duration", duration, "how long the run lasts"),
-    ];
-    let parameter = |(name, value, help): (&str, Option<String>, &str)| {
-        Some(Parameter {
-            name: name.to_string(),
-            value: value?,
-            help: help.to_string(),
-            ..Parameter::default()
-        })
-    };
-    keys.into_iter().filter_map(parameter)
+    if scenario.setup.topology.is_none()
+        && let Ok(delay) = toml::Value::try_from(&link.delay)
+    {
+        add("network.delay", delay, "the delay of a message");
+    }
+    if let Ok(loss) = toml::Value::try_from(link.loss_probability) {
+        add("network.loss_probability", loss, "the probability that a message is lost");
+    }
+    add("duration", format_span(scenario.content.duration).into(), "how long the run lasts");
+    keys
 }
 
 /// A scenario without files, for a page that runs it in the browser.

@@ -63,6 +63,22 @@ pub(crate) struct Options {
 }
 
 impl Options {
+    /// Returns the time limit. A bare number means seconds.
+    fn limit(&self) -> Result<Duration> {
+        match self.budget.trim().parse::<u64>() {
+            Ok(seconds) => Ok(Duration::from_secs(seconds)),
+            Err(_) => parse_span(&self.budget).map_err(|error| anyhow!("--budget: {error}")),
+        }
+    }
+
+    /// Returns the model that applies without `--consistency`.
+    fn default_model(&self, spec: &str, file: &RecordedHistory) -> Model {
+        if self.spec.is_none() && file.has_final_reads() && ["set", "counter"].contains(&spec) {
+            return Model::Eventual;
+        }
+        Model::Of(Consistency::strongest_for(spec, file))
+    }
+
     /// Checks the names of the data type and the figure.
     fn check_names(&self) -> Result<()> {
         if let Some(spec) = self.spec.as_deref().filter(|spec| !SPECIFICATIONS.contains(spec)) {
@@ -83,59 +99,75 @@ impl Options {
 const MEMORY: usize = 2 << 30;
 
 pub(crate) fn history(options: &Options) -> Result<Exit> {
-    let limit = match options.budget.trim().parse::<u64>() {
-        Ok(seconds) => Duration::from_secs(seconds),
-        Err(_) => parse_span(&options.budget).map_err(|error| anyhow!("--budget: {error}"))?,
-    };
+    let limit = options.limit()?;
     options.check_names()?;
     let asked = options.consistency.as_deref().map(Model::parse).transpose()?;
     let path = find(&options.file)?;
     let text = read_text(&path, "the history")?;
-    let initial = options.initial.as_deref().map(|initial| {
-        let expected = "expected one EDN value, such as 0, nil or \"x\"";
-        Datum::parse_like(initial, &text)
-            .map_err(|problem| anyhow!("--initial {initial}: {problem}; {expected}"))
-    });
-    let initial = initial.transpose()?;
+    let initial = options.initial.as_deref().map(|initial| parse_initial(initial, &text)).transpose()?;
+
     // Reports a path that cannot be written before the search.
     options.out.as_deref().map(check_svg).transpose()?;
-    let place = |error: &HistoryError| format!("{}:{}: {}", path.display(), error.line, error.what);
-    let file = RecordedHistory::parse(&text).map_err(|error| anyhow!(place(&error)))?;
-    if file.events().is_empty() {
-        bail!("{}: no client has an operation in this history, so there is nothing to check", path.display());
-    }
-    for warning in file.warnings() {
-        warn(&place(warning));
-    }
+
+    let file = parse(&path, &text)?;
     let spec = match &options.spec {
         Some(spec) => spec,
         None => specification_of(&file, &path)?,
     };
-    let is_eventual = options.spec.is_none() && file.has_final_reads() && ["set", "counter"].contains(&spec);
-    let model = match asked {
-        Some(model) => model,
-        None if is_eventual => Model::Eventual,
-        None => Model::Of(Consistency::strongest_for(spec, &file)),
-    };
-    if options.spec.is_none() || asked.is_none() && file.has_responses_only() {
-        let name = model.name();
-        say_aside(&format!("{}: checking --spec {spec} --consistency {name}", path.display()));
+    let model = asked.unwrap_or_else(|| options.default_model(spec, &file));
+    if options.spec.is_none() || (asked.is_none() && file.has_responses_only()) {
+        say_aside(&format!("{}: checking --spec {spec} --consistency {}", path.display(), model.name()));
     }
+
     let fail = if options.fail_is_answer { Fail::IsAnswer } else { Fail::DidNotTakePlace };
     let consistency = if let Model::Of(consistency) = model { consistency } else { Consistency::default() };
     let checked = CheckedFile { file: &file, specification: spec, consistency, initial, fail };
+    check_and_report(options, model, &checked, &path, limit)
+}
 
+/// Parses `--initial` in the syntax of the `history`.
+fn parse_initial(initial: &str, history: &str) -> Result<Datum> {
+    let expected = "expected one EDN value, such as 0, nil or \"x\"";
+    Datum::parse_like(initial, history)
+        .map_err(|problem| anyhow!("--initial {initial}: {problem}; {expected}"))
+}
+
+/// Parses a history that must have operations, and prints its warnings.
+fn parse(path: &Path, text: &str) -> Result<RecordedHistory> {
+    let file = RecordedHistory::parse(text).map_err(|error| anyhow!(located(path, &error)))?;
+    if file.events().is_empty() {
+        bail!("{}: no client has an operation in this history, so there is nothing to check", path.display());
+    }
+    for warning in file.warnings() {
+        warn(&located(path, warning));
+    }
+    Ok(file)
+}
+
+fn located(path: &Path, error: &HistoryError) -> String {
+    format!("{}:{}: {}", path.display(), error.line, error.what)
+}
+
+fn check_and_report(
+    options: &Options,
+    model: Model,
+    checked: &CheckedFile,
+    path: &Path,
+    limit: Duration,
+) -> Result<Exit> {
+    let file = checked.file;
     let start = Instant::now();
     interrupt::listen();
     let stop = || start.elapsed() >= limit || interrupt::happened();
     let budget = Budget { steps: u64::MAX, bytes: MEMORY, stop: Some(&stop) };
-    let check = || progress::during("checking the history", || model.check(&checked, &budget));
-    let (verdict, other_initial) = interrupt::ticking(watchdog(&stop, options, model, count(&file)), check);
+    let check = || progress::during("checking the history", || model.check(checked, &budget));
+    let (verdict, other_initial) = interrupt::ticking(watchdog(&stop, options, model, count(file)), check);
     if let Some(initial) = other_initial {
-        return Ok(report_initial(options, model, &file, &initial));
+        return Ok(report_initial(options, model, file, &initial));
     }
+
     let verdict = verdict.map_err(|error| match error {
-        CannotCheck::File(error) => anyhow!(place(&error)),
+        CannotCheck::File(error) => anyhow!(located(path, &error)),
         CannotCheck::Asked(problem) => anyhow!("{}: {problem}", path.display()),
     })?;
     if let Verdict::Violated(witness) = &verdict
@@ -143,17 +175,18 @@ pub(crate) fn history(options: &Options) -> Result<Exit> {
     {
         note(&hint);
     }
+
     if matches!(verdict, Verdict::Holds) && !checked.has_observation() {
         let why = "unknown: no response shows the state, as a read does, so there is nothing to compare";
         if options.json {
             say_aside(why);
-            say(&as_json(model, count(&file), None).to_string());
+            say(&as_json(model, count(file), None).to_string());
         } else {
             say(why);
         }
         return Ok(Exit::Undecided);
     }
-    report(options, model, &file, &verdict)
+    report(options, model, file, &verdict)
 }
 
 /// How long after its limit or an interrupt a check may still report its progress.

@@ -37,7 +37,8 @@ pub(super) fn lesson(lab: &Lab<'_>, lesson: &Lesson) -> Site {
         return Site { front: format!("{}.html", lesson.file), ..all(lab) };
     }
 
-    let (files, site) = (scenarios(), RefCell::new(Site::default()));
+    let files = scenarios();
+    let site = RefCell::new(Site::default());
     let address = |scenario: &str| {
         let (name, run) = run_of(lab, &files, scenario)?;
         site.borrow_mut().items.insert(lab.path_of(&name), Item::Run(run));
@@ -102,6 +103,7 @@ fn named(file: &Path) -> (String, Run) {
 
 /// Returns the list of these scenarios by the topics of their models, and that of all exercises, as HTML.
 fn list(lab: &Lab<'_>, files: &[PathBuf]) -> String {
+    // "Others" comes last, and the rest in the order of their places.
     let mut topics: BTreeMap<(bool, usize, &str), String> = BTreeMap::new();
     let mut random = String::new();
     for file in files {

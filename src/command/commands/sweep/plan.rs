@@ -158,22 +158,26 @@ impl Plan {
         Some(first.trim())
     }
 
-    /// Returns the keys that vary on their own, which figures show. One whose values repeat also shows those that vary with it.
+    /// Returns the keys that vary on their own, which figures show.
     pub(crate) fn free_keys(&self) -> Vec<Key> {
         let keys = self.keys();
-        let shown = |key: &Key| {
-            let followers =
-                Vec::from_iter(keys.iter().filter(|other| self.leader_of(&other.name) == Some(&key.name)));
-            if followers.is_empty() || BTreeSet::from_iter(&key.values).len() == key.values.len() {
-                return key.clone();
-            }
-            let setting = |key: &Key, place: usize| Some(format!("{}={}", key.name, key.values.get(place)?));
-            let all =
-                |place| [key].into_iter().chain(followers.clone()).filter_map(move |key| setting(key, place));
-            let values = (0..key.values.len()).map(|place| Vec::from_iter(all(place)).join(", "));
-            Key { name: key.name.clone(), values: values.collect() }
+        let free = keys.iter().filter(|key| self.leader_of(&key.name).is_none());
+        free.map(|key| self.with_distinct_values(key, &keys)).collect()
+    }
+
+    /// If the values of `leader` repeat, adds those of its followers among the `keys`: `a=1, b=2`.
+    fn with_distinct_values(&self, leader: &Key, keys: &[Key]) -> Key {
+        let mut group = vec![leader];
+        group.extend(keys.iter().filter(|key| self.leader_of(&key.name) == Some(&leader.name)));
+        if group.len() == 1 || BTreeSet::from_iter(&leader.values).len() == leader.values.len() {
+            return leader.clone();
+        }
+
+        let settings = |place: usize| {
+            let all = group.iter().filter_map(|key| Some(format!("{}={}", key.name, key.values.get(place)?)));
+            Vec::from_iter(all).join(", ")
         };
-        keys.iter().filter(|key| self.leader_of(&key.name).is_none()).map(shown).collect()
+        Key { name: leader.name.clone(), values: (0..leader.values.len()).map(settings).collect() }
     }
 
     /// Returns the values of the [free keys](Self::free_keys) in the row at `index` of the [combinations](Self::combinations).

@@ -90,7 +90,7 @@ impl SweepResults {
         let whole = self.whole.get_or_init(|| Header::new(&self.plan, &self.rows)).clone();
         // `--time` can shorten the seeds of the plan after the first call.
         let sweep = Identity { parts: part.of, command: self.plan.to_stored(), ..whole.sweep };
-        Header { sweep, part: part.number, runs: part.share(0..self.plan.runs(&self.rows)), ..whole }
+        Header { sweep, part: part.number, runs: part.share(0..self.plan.runs(self.rows.len())), ..whole }
     }
 
     /// Returns the command that finds a failure of a row without its file: the run of its seed, or else the same search.
