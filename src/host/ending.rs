@@ -14,16 +14,16 @@ pub(crate) struct Exit {
 
 impl Exit {
     /// Reads the output of a program that has exited.
-    pub(crate) fn new(status: i32, stderr: &[&str]) -> Exit {
+    pub(crate) fn new(status: i32, output: &[&str]) -> Exit {
         let origin = Origin::new(ViolationKind::Exit(status));
         let status = match SIGNALS.iter().find(|number| status == 128 + *number) {
             Some(number) => format!("{status} ({})", Signal(*number)),
             None => status.to_string(),
         };
 
-        let traced = python(stderr).or_else(|| go(stderr)).or_else(|| rust(stderr)).or_else(|| java(stderr));
+        let traced = python(output).or_else(|| go(output)).or_else(|| rust(output)).or_else(|| java(output));
         if let Some((place, error)) = traced {
-            let text = if SYNTAX.iter().any(|name| error.starts_with(name)) {
+            let text = if fails_to_compile(output, error) {
                 format!("does not compile: {place}: {error}")
             } else {
                 format!("ended with status {status}: {place}: {error}")
@@ -31,7 +31,7 @@ impl Exit {
             return Exit { text, origin: origin.at(Some(Site::Reported(place))) };
         }
 
-        let Some(error) = error_line(stderr) else {
+        let Some(error) = error_line(output) else {
             return Exit { text: format!("ended with status {status}"), origin };
         };
         let site = Site::Reported(constant_words(error));
@@ -53,10 +53,10 @@ impl Exit {
 }
 
 /// Returns the line that best explains an exit without a stack trace.
-fn error_line<'a>(stderr: &[&'a str]) -> Option<&'a str> {
-    let recent = &stderr[stderr.len().saturating_sub(RECENT)..];
+fn error_line<'a>(output: &[&'a str]) -> Option<&'a str> {
+    let recent = &output[output.len().saturating_sub(RECENT)..];
     let fatal = recent.iter().find(|line| FATAL.iter().any(|word| line.to_lowercase().contains(word)));
-    sanitizer(stderr).or(fatal.or(stderr.last()).copied())
+    sanitizer(output).or(fatal.or(output.last()).copied())
 }
 
 /// Returns the first of the longest runs of words without digits or quotes in a program's error message.
@@ -81,8 +81,14 @@ fn is_recent(lines: &[&str], index: usize) -> bool {
     lines.len() - index <= RECENT
 }
 
-/// Python compiles a program when it starts.
-const SYNTAX: [&str; 3] = ["SyntaxError:", "IndentationError:", "TabError:"];
+/// Returns whether Python could not compile a file. Code that runs can raise these errors, too, but its frame
+/// names a function.
+fn fails_to_compile(output: &[&str], error: &str) -> bool {
+    let is_running =
+        output.iter().rfind(|line| python_frame(line).is_some()).is_some_and(|it| it.contains(", in "));
+    !is_running
+        && ["SyntaxError:", "IndentationError:", "TabError:"].iter().any(|name| error.starts_with(name))
+}
 
 /// The innermost place outside of the standard library, such as `node.py:12`, and the error.
 type RaisedError<'a> = Option<(String, &'a str)>;
@@ -104,18 +110,18 @@ fn python_frame(line: &str) -> Option<String> {
     Some(format!("{name}:{}", rest.split([',', ' ']).next()?))
 }
 
-fn python<'a>(stderr: &[&'a str]) -> RaisedError<'a> {
-    let last = stderr.iter().rposition(|line| python_frame(line).is_some())?;
-    let error = last + stderr[last..].iter().position(|line| !line.starts_with(' '))?;
-    if !is_recent(stderr, error) {
+fn python<'a>(output: &[&'a str]) -> RaisedError<'a> {
+    let last = output.iter().rposition(|line| python_frame(line).is_some())?;
+    let error = last + output[last..].iter().position(|line| !line.starts_with(' '))?;
+    if !is_recent(output, error) {
         return None;
     }
-    Some((python_frame(stderr[last])?, stderr[error]))
+    Some((python_frame(output[last])?, output[error]))
 }
 
 /// Returns the summary of a sanitizer's last report, which names the error and its place.
-fn sanitizer<'a>(stderr: &[&'a str]) -> Option<&'a str> {
-    let mut summaries = stderr.iter().rev().take(RECENT).filter_map(|line| line.strip_prefix("SUMMARY: "));
+fn sanitizer<'a>(output: &[&'a str]) -> Option<&'a str> {
+    let mut summaries = output.iter().rev().take(RECENT).filter_map(|line| line.strip_prefix("SUMMARY: "));
     summaries.find(|summary| summary.contains("Sanitizer: "))
 }
 
@@ -124,37 +130,40 @@ fn go_frame(trace: &[&str]) -> Option<String> {
     trace.windows(2).filter(|frame| frame[0].starts_with("main.")).find_map(|frame| place(frame[1]))
 }
 
-fn go<'a>(stderr: &[&'a str]) -> RaisedError<'a> {
+fn go<'a>(output: &[&'a str]) -> RaisedError<'a> {
     let start =
-        stderr.iter().rposition(|line| line.starts_with("panic: ") || line.starts_with("fatal error: "))?;
-    let trace = &stderr[start..];
+        output.iter().rposition(|line| line.starts_with("panic: ") || line.starts_with("fatal error: "))?;
+    let trace = &output[start..];
     let mut own = trace.iter().filter(|line| line.starts_with('\t') && !line.contains("/runtime/"));
     let frame = go_frame(trace).or_else(|| own.find_map(|line| place(line)))?;
-    Some((frame, stderr[start]))
+    Some((frame, output[start]))
 }
 
-fn rust<'a>(stderr: &[&'a str]) -> RaisedError<'a> {
-    let is_panic = |lines: &&[&str]| lines[0].starts_with("thread '") && lines[0].contains(" panicked at ");
-    let panic = stderr.windows(2).find(is_panic)?;
-    Some((place(panic[0].split_once(" panicked at ")?.1)?, panic[1]))
+fn rust<'a>(output: &[&'a str]) -> RaisedError<'a> {
+    // The indented lines of a backtrace do not make a panic old.
+    let start = (0..output.len()).rev().filter(|index| !output[*index].starts_with(' ')).nth(RECENT);
+    let mut recent = output[start.unwrap_or(0)..].array_windows();
+    let [head, error] =
+        recent.find(|[head, _]| head.starts_with("thread '") && head.contains(" panicked at "))?;
+    Some((place(head.split_once(" panicked at ")?.1)?, error))
 }
 
 /// Node.js prints frames in the same way.
-fn java<'a>(stderr: &[&'a str]) -> RaisedError<'a> {
+fn java<'a>(output: &[&'a str]) -> RaisedError<'a> {
     let is_frame = |line: &str| line.starts_with(char::is_whitespace) && line.trim_start().starts_with("at ");
-    let end = stderr.iter().rposition(|line| is_frame(line)).filter(|end| is_recent(stderr, *end))?;
-    let error = stderr[..end].iter().rposition(|line| !is_frame(line))?;
+    let end = output.iter().rposition(|line| is_frame(line)).filter(|end| is_recent(output, *end))?;
+    let error = output[..end].iter().rposition(|line| !is_frame(line))?;
     let mut own =
-        stderr[error + 1..=end].iter().filter(|line| !line.contains("java.base/") && !line.contains("node:"));
-    Some((own.find_map(|line| place(line))?, stderr[error]))
+        output[error + 1..=end].iter().filter(|line| !line.contains("java.base/") && !line.contains("node:"));
+    Some((own.find_map(|line| place(line))?, output[error]))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn origin(stderr: &[&str]) -> Origin {
-        Exit::new(1, stderr).origin
+    fn origin(output: &[&str]) -> Origin {
+        Exit::new(1, output).origin
     }
 
     #[test]
@@ -162,6 +171,17 @@ mod tests {
         let raises = |line: u32, error| origin(&[&format!("  File \"a.py\", line {line}, in f"), error]);
         assert_eq!(raises(7, "KeyError: 3"), raises(7, "ValueError: no leader"));
         assert_ne!(raises(7, "KeyError: 3"), raises(8, "KeyError: 3"));
+    }
+
+    #[test]
+    fn an_exit_is_not_blamed_on_an_old_panic_or_on_the_compiler() {
+        let panic = ["thread 'a' panicked at a.rs:7:1:", "lost"];
+        let after = |line| Exit::new(1, &[&panic[..], &[line; 99]].concat()).text;
+        assert_eq!(after("   1: frame"), "ended with status 1: a.rs:7: lost");
+        assert_eq!(after("serves"), "ended with status 1: serves");
+
+        let raised = Exit::new(1, &["  File \"a.py\", line 7, in parse", "SyntaxError: no"]);
+        assert_eq!(raised.text, "ended with status 1: a.py:7: SyntaxError: no");
     }
 
     #[test]

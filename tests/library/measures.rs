@@ -3,7 +3,7 @@
 use netsplit::client::{Arrivals, Client, ClientOptions, Same};
 use netsplit::distribution::exponential;
 use netsplit::fault::Fault;
-use netsplit::observe::metrics::{Measures, Metrics};
+use netsplit::observe::metrics::{Measures, Metrics, percentile};
 use netsplit::plot::{Measure, Sweep, Warning};
 use netsplit::prelude::*;
 use netsplit::service::*;
@@ -278,4 +278,12 @@ fn recovery_takes_as_long_as_the_crash_and_is_open_without_a_repair() {
     let [repaired, lasting] = [0, 1].map(|it| sweep.settings[it].value(&Measure::Recovery).expect("a fault"));
     assert_eq!(repaired.value(), 2.01);
     assert_eq!(lasting.band().expect("a band")[1], f64::INFINITY);
+}
+
+#[test]
+fn a_percentile_is_the_nearest_rank_although_its_fraction_is_rounded() {
+    let values = Vec::from_iter(1..=1_000);
+    for tenths in 1..=1_000 {
+        assert_eq!(percentile(&values, f64::from(tenths) / 10.0 / 100.0), Some(tenths));
+    }
 }

@@ -59,7 +59,7 @@ impl Consent {
 
     fn ask(&self, request: &str) -> Result<()> {
         if self.trust {
-            note(&request);
+            note(request);
             return Ok(());
         }
         ensure!(stdin().is_terminal() && stderr().is_terminal(), "{request}\nTo allow this, add --trust.");

@@ -1,5 +1,7 @@
 //! Value counts, which summarize any number of runs in little memory, and medians over seeds.
 
+use crate::observe::metrics::nearest_rank;
+
 /// A multiset of values, in billionths of a unit: of a second, of one, or of one per second. The order of additions
 /// does not matter.
 ///
@@ -145,7 +147,7 @@ impl Counts {
 
     /// Returns the percentile at `rank` (0 to 1), by the nearest-rank method, or `None` if there are no values.
     pub(crate) fn at_rank(&self, rank: f64) -> Option<u64> {
-        self.nth(((rank * self.total() as f64).ceil() as u64).max(1) - 1)
+        self.nth(nearest_rank(rank, self.total() as f64) - 1)
     }
 
     /// Returns the median and its confidence interval, if each value is that of one seed. `None` if there are none.

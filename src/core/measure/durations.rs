@@ -6,6 +6,7 @@
 use super::counts::{Counts, OverSeeds, merge_sorted};
 use super::ratio::{Ratio, unseen};
 use crate::base::number::parse_rows;
+use crate::observe::metrics::nearest_rank;
 use std::array;
 use std::collections::BTreeMap;
 
@@ -95,7 +96,7 @@ impl<const SUMS: usize> Durations<SUMS> {
 
     /// Returns the percentile at `rank` without the values of `part`, which must be among its own.
     pub(crate) fn percentile_without(&self, part: &Durations<WITHOUT_BANDS>, rank: f64) -> Option<u64> {
-        let wanted = (rank * (self.mean.whole() - part.mean.whole())).ceil().max(1.0) as u64;
+        let wanted = nearest_rank(rank, self.mean.whole() - part.mean.whole());
         let mut left_out = &part.steps.0[..];
         let mut below = 0;
         for (value, count) in self.counts() {
@@ -125,7 +126,7 @@ impl Durations {
     /// Returns the index of the percentile at `rank`, and the fraction of the values up to it.
     fn fraction_at(&self, rank: f64) -> Option<(usize, Fraction)> {
         let Ratio([_, _, count, _, _, squares]) = self.mean;
-        let wanted = ((rank * count as f64).ceil() as u128).max(1);
+        let wanted = u128::from(nearest_rank(rank, count as f64));
 
         // The search begins at the top, where most ranks of interest are, and where `c` is `n`.
         let mut fraction =

@@ -71,7 +71,7 @@ fn shorten_partition(bars: &mut [Bar]) {
 }
 
 /// Joins the labels of nodes that have the same fault at the same time, if their names differ only in their
-/// numbers: `crash replica-0 … replica-4`.
+/// numbers. Consecutive ones are a range: `crash replica-0 … replica-4`.
 fn joined(bars: &[Bar]) -> Vec<Bar> {
     let mut groups: Map<(&str, Span), Vec<(u64, &Bar)>> = Map::new();
     let mut joined = Vec::new();
@@ -90,10 +90,13 @@ fn joined(bars: &[Bar]) -> Vec<Bar> {
         group.cold_sort();
         group.dedup();
         let mut bar = group[0].1.clone();
-        if let [_, between @ .., (_, last)] = &group[..] {
-            let node = last.label.rsplit(' ').next().unwrap_or_default();
-            let dots = if between.is_empty() { "" } else { " …" };
-            bar.label = format!("{}{dots} {node}", bar.label);
+        let mut others = &group[1..];
+        if group.len() > 2 && group.array_windows().all(|[(one, _), (next, _)]| one + 1 == *next) {
+            bar.label += " …";
+            others = &group[group.len() - 1..];
+        }
+        for (_, other) in others {
+            bar.label.extend([" ", other.label.rsplit(' ').next().unwrap_or_default()]);
         }
         joined.push(bar);
     }
@@ -235,6 +238,12 @@ mod tests {
             labels(&bars),
             ["crash broker-0 broker-1", "pause client-0 … client-11", "crash broker-2"]
         );
+    }
+
+    #[test]
+    fn a_range_names_no_node_that_has_not_failed() {
+        let bars = [0, 2, 4].map(|index| bar(Crash, &format!("r-{index}"), (200, 600)));
+        assert_eq!(labels(&bars), ["crash r-0 r-2 r-4"]);
     }
 
     #[test]

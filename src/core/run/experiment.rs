@@ -7,7 +7,7 @@ use super::faults::FaultSchedule;
 use crate::base::time::{Duration, Time};
 use crate::faults::fault::{Edit, FaultPlan};
 use crate::faults::nemesis::{Drawn, table};
-use crate::properties::judge::{Breach, Checked, Judge, first_violated};
+use crate::properties::judge::{Breach, Checked, Judge, first_violated, is_name_of_panic};
 use crate::properties::promise::Promise;
 use crate::properties::property::{Phase, Property};
 use crate::simulation::Engine;
@@ -125,6 +125,11 @@ pub(super) const CASE_FITS: &str = "the case fits the scenario";
 
 /// The checks that have a verdict only in the runs that violate them, as the panic of a property does.
 pub(crate) const BUILT_IN: [&str; 4] = [NO_PANIC, SCRIPT_PASSES, BECOMES_READY, NO_SPIN];
+
+/// Returns whether a run that passes has no verdict on the check with this stored name.
+pub fn is_built_in(name: &str) -> bool {
+    BUILT_IN.contains(&name) || is_name_of_panic(name)
+}
 
 impl End {
     /// Returns whether a run has a phase in which all faults are repaired.

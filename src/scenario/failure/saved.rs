@@ -13,7 +13,7 @@ use crate::trust::{Boundary, Refusal, Resource};
 use anyhow::{Context, Result};
 use netsplit::ENGINE;
 use netsplit::check::shrink::{Case, Failure};
-use netsplit::internal::experiment::{Faults, Trial};
+use netsplit::internal::experiment::{Faults, Trial, is_built_in};
 use netsplit::internal::judge::{CheckKind, Checked, first_violated};
 use netsplit::internal::{convert_case, convert_plan};
 use netsplit::simulation::page::Run;
@@ -41,7 +41,7 @@ impl Saved {
     /// Parses the text of the file called `name`.
     fn parse(models: &Models, name: String, text: &str, consent: Consent<'_>) -> Result<Saved> {
         let mut file = FailureFile::parse(&name, text)?;
-        let inner = match file.programs.as_ref().and_then(Executables::other_architecture) {
+        let place = match file.programs.as_ref().and_then(Executables::other_architecture) {
             Some(origin) => format!("{name} {origin}"),
             None => format!("{name}, in its scenario"),
         };
@@ -56,13 +56,13 @@ impl Saved {
             reads.extend(file.sources(file.directory()));
             admit(&mut boundary, &reads, &stored, consent).context(name.clone())?;
 
-            restoration = Restoration::read(&file.secrets, file.directory()).context(inner.clone())?;
-            file.restore(&restoration).context(inner.clone())?;
+            restoration = Restoration::read(&file.secrets, file.directory()).context(place.clone())?;
+            file.restore(&restoration).context(place.clone())?;
         }
 
-        file.keep_values(models).context(inner.clone())?;
-        let mut scenario = file.scenario(&[]).context(inner.clone())?;
-        let reads = reads_of(models, &scenario).context(inner.clone())?;
+        file.keep_values(models).context(place.clone())?;
+        let mut scenario = file.scenario(&[]).context(place.clone())?;
+        let reads = reads_of(models, &scenario).context(place.clone())?;
         admit(&mut boundary, &reads, &stored, consent).context(name.clone())?;
 
         scenario.boundary = Some(boundary);
@@ -70,7 +70,7 @@ impl Saved {
         scenario.secrets.extend(restoration.values_anywhere(&stored.text));
         scenario.restored = restoration.values();
         scenario.stored_text = stored.text;
-        let runner = Runner::new(models, scenario).context(inner)?;
+        let runner = Runner::new(models, scenario).context(place)?;
 
         let case = shrunk_case(&file, &runner).with_context(|| format!("{name}, in its shrunk case"))?;
         file.plan = convert_plan(&file.plan, file.engine);
@@ -210,7 +210,7 @@ impl Saved {
             None => &self.file.violations,
         };
         let mut is_reproduced = true;
-        for SavedViolation { check, when, reason, at } in violations {
+        for saved @ SavedViolation { check, when, reason, at } in violations {
             // A shrunk case may fail at another time.
             let now = finished.violation_of(check).map(SavedViolation::of);
             if now.is_some_and(|now| self.file.shrunk.is_some() || now.at == *at) {
@@ -219,7 +219,7 @@ impl Saved {
             }
 
             is_reproduced = false;
-            match instead(finished, check, reason) {
+            match instead(finished, saved) {
                 Some(now) => say(&format!("  differs  {when}: {check} (was violated: {reason}); now {now}")),
                 None => say(&format!("  fixed    {when}: {check} (was violated: {reason})")),
             }
@@ -251,16 +251,21 @@ fn shrunk_case(file: &FailureFile, runner: &Runner) -> Result<Option<Case>> {
     Ok(Some(convert_case(&case, file.engine)))
 }
 
-/// Describes what a run has in place of the saved violation of `check`. Returns `None` if the bug is gone.
-fn instead(finished: &Finished, check: &str, saved_reason: &str) -> Option<String> {
-    if let Some(now) = finished.violation_of(check).map(SavedViolation::of) {
-        return Some(if now.reason == saved_reason { format!("at {}", now.at) } else { now.reason });
+/// Describes what a run has in place of a saved violation. Returns `None` if the bug is gone.
+fn instead(finished: &Finished, saved: &SavedViolation) -> Option<String> {
+    if let Some(now) = finished.violation_of(&saved.check).map(SavedViolation::of) {
+        return Some(if now.reason == saved.reason { format!("at {}", now.at) } else { now.reason });
     }
     if let Some(other) = finished.violated() {
         return Some(format!("{}: {}", other.name, reason(other)));
     }
 
-    let now = finished.checks.iter().find(|now| now.name == check)?;
+    if is_built_in(&saved.check) || saved.when == CheckKind::Faults.word() {
+        return None;
+    }
+    let Some(now) = finished.checks.iter().find(|now| now.name == saved.check) else {
+        return Some("the scenario has no such check".to_string());
+    };
     finished.inconclusive(now)?;
     Some(format!("inconclusive: {}", finished.reason(now)))
 }

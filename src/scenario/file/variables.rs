@@ -46,15 +46,15 @@ struct Definitions {
 }
 
 /// Applies `settings` to a document, and resolves its variables. Errors name `file`.
-pub(super) fn apply(text: &mut Document, file: &str, settings: &[Setting]) -> Result<()> {
-    let mut definitions = Definitions::read(text, file)?;
+pub(super) fn apply(document: &mut Document, file: &str, settings: &[Setting]) -> Result<()> {
+    let mut definitions = Definitions::read(document, file)?;
     let mut others = Vec::new();
     for setting in settings {
         let is_choice = definitions.choose(setting)?;
         if !is_choice {
             others.push(setting);
         } else if definitions.differs_from(setting) {
-            text.changes.push(setting.clone());
+            document.changes.push(setting.clone());
         }
     }
 
@@ -64,29 +64,29 @@ pub(super) fn apply(text: &mut Document, file: &str, settings: &[Setting]) -> Re
     // Flags take precedence over the default sets.
     let chosen = Vec::from_iter(definitions.choices.iter().flat_map(|choice| choice.settings().to_vec()));
     let ordered = Vec::from_iter(chosen.iter().chain(others));
-    definitions.apply_settings(text, &ordered)?;
+    definitions.apply_settings(document, &ordered)?;
 
-    if !definitions.quantities.is_empty() || text.find(&[SECTION]).is_some() {
-        return definitions.resolve(text, file, usual.as_ref());
+    if !definitions.quantities.is_empty() || document.find(&[SECTION]).is_some() {
+        return definitions.resolve(document, file, usual.as_ref());
     }
-    for (range, _) in texts(text).into_iter().filter(|(_, text)| is_formula(text)) {
-        text.annotate(range.start, "a formula needs a section [variables]".to_string());
+    for (range, _) in texts(document).into_iter().filter(|(_, written)| is_formula(written)) {
+        document.annotate(range.start, "a formula needs a section [variables]".to_string());
     }
     Ok(())
 }
 
 /// Returns the model after `settings`, if it is known, and removes the parameters of the one that it replaces.
-fn switch_model<'s>(text: &mut Document, settings: &[&'s Setting]) -> Option<&'s dyn Defaults> {
+fn switch_model<'s>(document: &mut Document, settings: &[&'s Setting]) -> Option<&'s dyn Defaults> {
     let models = settings.iter().find_map(|setting| setting.models.as_ref())?;
-    let model = models.defaults_of(&final_model(text, settings))?;
-    effective::leave_out_foreign(text, models.defaults_of(&final_model(text, &[])), model);
+    let model = models.defaults_of(&final_model(document, settings))?;
+    effective::leave_out_foreign(document, models.defaults_of(&final_model(document, &[])), model);
     Some(model)
 }
 
 /// Returns the name of the model that the scenario has after all `settings`.
-fn final_model(text: &Document, settings: &[&Setting]) -> String {
+fn final_model(document: &Document, settings: &[&Setting]) -> String {
     let set = settings.iter().rfind(|setting| setting.key() == "model").map(|setting| setting.value());
-    let own = text.get(&["model"]).and_then(Node::as_str);
+    let own = document.get(&["model"]).and_then(Node::as_str);
     set.or(own).unwrap_or_default().trim().trim_matches(['"', '\'']).to_string()
 }
 
@@ -102,19 +102,19 @@ fn formula_in(value: &str) -> String {
 }
 
 impl Definitions {
-    fn read(text: &Document, file: &str) -> Result<Definitions> {
+    fn read(document: &Document, file: &str) -> Result<Definitions> {
         let mut all = Definitions::default();
-        let Some(section) = text.get(&[SECTION]) else { return Ok(all) };
+        let Some(section) = document.get(&[SECTION]) else { return Ok(all) };
         let Some(entries) = section.as_table() else {
-            bail!("{}: expected a section [variables]", text.place(file, section.span.start));
+            bail!("{}: expected a section [variables]", document.place(file, section.span.start));
         };
 
         for entry in entries {
             let name = entry.name();
-            let place = text.place(file, entry.key.span.start);
+            let place = document.place(file, entry.key.span.start);
             check_name(name, &place)?;
             if let Some(sets) = entry.value.as_table() {
-                all.choices.push(Choice::read(name, sets, text, file, &place)?);
+                all.choices.push(Choice::read(name, sets, document, file, &place)?);
                 continue;
             }
 
@@ -133,8 +133,8 @@ impl Definitions {
     }
 
     /// Applies settings to the quantities or the document, and records the flags that change a value.
-    fn apply_settings(&mut self, text: &mut Document, settings: &[&Setting]) -> Result<()> {
-        let model = switch_model(text, settings);
+    fn apply_settings(&mut self, document: &mut Document, settings: &[&Setting]) -> Result<()> {
+        let model = switch_model(document, settings);
         let keys = Content::names();
         let mut stated = None;
         for &setting in settings {
@@ -142,19 +142,19 @@ impl Definitions {
 
             // The chosen sets come first, and are part of what the file states.
             if setting.is_flag() {
-                stated.get_or_insert_with(|| Stated::of(text));
+                stated.get_or_insert_with(|| Stated::of(document));
             }
             let changes_quantity = self.differs_from(setting);
             let is_quantity = self.define(setting)?;
             if !is_quantity {
                 // A set of settings has the meaning of a file.
-                text.set_for(setting.models.as_ref().and(model), setting, &keys)?;
+                document.set_for(setting.models.as_ref().and(model), setting, &keys)?;
             }
             if setting.is_flag()
                 && let Some(stated) = &mut stated
-                && (changes_quantity || stated.is_changed_by(setting, text))
+                && (changes_quantity || stated.is_changed_by(setting, document))
             {
-                text.changes.push(setting.clone());
+                document.changes.push(setting.clone());
             }
         }
         Ok(())
@@ -240,39 +240,41 @@ impl Definitions {
     }
 
     /// Replaces each formula by its value, and the section by the quantities. `usual` has their defaults.
-    fn resolve(&self, text: &mut Document, file: &str, usual: Option<&Values>) -> Result<()> {
+    fn resolve(&self, document: &mut Document, file: &str, usual: Option<&Values>) -> Result<()> {
         let values = self.values()?;
         if let Some(usual) = usual {
             self.check_units(&values, usual)?;
         }
 
         let mut formulas = Vec::new();
-        for (range, written) in texts(text) {
+        for (range, written) in texts(document) {
             if is_formula(&written) {
                 formulas.push((range, formula_in(&written)));
             } else if names_in(&written).any(|name| self.quantity(name).is_some()) {
-                text.annotate(range.start, format!("`{written}` is a text, since a formula begins with ="));
+                document
+                    .annotate(range.start, format!("`{written}` is a text, since a formula begins with ="));
             }
         }
-        text.unused_variables = self.unused(&formulas)?;
+        document.unused_variables = self.unused(&formulas)?;
 
         // From the last one on, since a remark goes before the others of its line.
         for (range, formula) in formulas.into_iter().rev() {
             let value = values.evaluate(&formula).map_err(|error| self.explain(&error)).and_then(literal);
             let value = value.map_err(|why| {
-                anyhow!("{}: the formula `{formula}`: {why}", text.place(file, range.start))
+                anyhow!("{}: the formula `{formula}`: {why}", document.place(file, range.start))
             })?;
-            text.annotate(range.start, format!("the formula `{formula}` is {value}"));
-            text.substitute(&range, value.parse()?, &value);
+            document.annotate(range.start, format!("the formula `{formula}` is {value}"));
+            document.substitute(&range, value.parse()?, &value);
         }
 
-        text.remove(SECTION);
-        text.append("[variables]", file)?;
+        document.remove(SECTION);
+        document.append("[variables]", file)?;
         for Quantity { name, formula, place, .. } in &self.quantities {
             let formula = toml::Value::from(formula.as_str());
-            text.append(&format!("[variables]\n\"{name}\" = {formula}"), place)?;
+            document.append(&format!("[variables]\n\"{name}\" = {formula}"), place)?;
         }
-        text.choices = self.choices.iter().map(|choice| (choice.name.clone(), choice.set_names())).collect();
+        document.choices =
+            self.choices.iter().map(|choice| (choice.name.clone(), choice.set_names())).collect();
         Ok(())
     }
 
@@ -335,19 +337,19 @@ impl Definitions {
 }
 
 impl Choice {
-    fn read(name: &str, sets: &[Entry], text: &Document, file: &str, place: &str) -> Result<Choice> {
+    fn read(name: &str, sets: &[Entry], document: &Document, file: &str, place: &str) -> Result<Choice> {
         ensure!(!sets.is_empty(), "{place}: {name}: expected at least one set of settings");
         let mut choice = Choice { name: name.to_string(), sets: Vec::new(), chosen: 0, is_given: false };
         for entry in sets {
             let set = entry.name();
             let Some(table) = entry.value.as_table() else {
-                let place = text.place(file, entry.key.span.start);
+                let place = document.place(file, entry.key.span.start);
                 bail!(
                     "{place}: {name}.{set}: expected settings in braces, such as \"no retries\" = {{ max_attempts = 1 }}"
                 );
             };
             let mut settings = Vec::new();
-            add_settings("", table, text, file, &mut settings)?;
+            add_settings("", table, document, file, &mut settings)?;
             choice.sets.push((set.to_string(), settings));
         }
         Ok(choice)
@@ -367,13 +369,13 @@ impl Choice {
 fn add_settings(
     prefix: &str,
     table: &[Entry],
-    text: &Document,
+    document: &Document,
     file: &str,
     settings: &mut Vec<Setting>,
 ) -> Result<()> {
     for entry @ Entry { key, value } in table {
         let name = entry.name();
-        let place = text.place(file, key.span.start);
+        let place = document.place(file, key.span.start);
         if let Some(header) = value.list_header() {
             bail!(
                 "{place}: in a set of settings, expected a list in place of {header}: {name} = [{{ … }}, {{ … }}]"
@@ -381,7 +383,7 @@ fn add_settings(
         }
         match value.as_table() {
             Some(inner) if !value.is_inline() => {
-                add_settings(&format!("{prefix}{name}."), inner, text, file, settings)?;
+                add_settings(&format!("{prefix}{name}."), inner, document, file, settings)?;
             }
             _ => settings.push(Setting::of_file(place, format!("{prefix}{name}={value}"))),
         }
@@ -403,13 +405,13 @@ fn check_name(name: &str, place: &str) -> Result<()> {
     Ok(())
 }
 
-fn is_formula(text: &str) -> bool {
-    text.starts_with('=') && text.len() > 1
+fn is_formula(written: &str) -> bool {
+    written.starts_with('=') && written.len() > 1
 }
 
 /// Returns the texts that can be formulas, in the order of the file.
-fn texts(text: &Document) -> Vec<(Range<usize>, String)> {
-    let top_level = text.root().as_table().unwrap_or_default();
+fn texts(document: &Document) -> Vec<(Range<usize>, String)> {
+    let top_level = document.root().as_table().unwrap_or_default();
     let entries = top_level.iter().filter(|entry| !PROSE.contains(&entry.name()));
     let scalars = entries.flat_map(|entry| entry.value.scalars());
     let mut texts =

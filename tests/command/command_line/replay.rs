@@ -62,6 +62,25 @@ fn with_a_failure_file_each_flag_works_or_is_refused() {
     }
 }
 
+#[test]
+fn a_failure_is_fixed_only_if_its_check_still_exists() {
+    let directory = empty_directory("replay-fixed");
+    let summary = netsplit_line(&directory, &format!("run {SEED} --json --no-shrink --out run")).json();
+    let saved = fs::read_to_string(directory.join(summary["failure_file"].as_str().expect("a path")));
+    let mut file: serde_json::Value = serde_json::from_str(&saved.expect("a file")).expect("JSON");
+    let replay = |file: &serde_json::Value| {
+        fs::write(directory.join("changed.json"), file.to_string()).expect("a file");
+        netsplit_line(&directory, "replay changed.json")
+    };
+
+    let text = file["text"].as_str().expect("a scenario");
+    file["text"] = text.replace("write_back = false", "write_back = true").into();
+    replay(&file).assert_contains("  fixed  ");
+
+    file["violations"][0]["check"] = "a check that is gone".into();
+    replay(&file).assert_contains("now the scenario has no such check");
+}
+
 /// Returns whether the replay of a file has its digest, and prints the violation, the trace and the case of `report`.
 fn replays_as_reported(directory: &Path, file: &str, report: &str) -> bool {
     let replayed = netsplit_line(directory, &format!("replay {file}"));

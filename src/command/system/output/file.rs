@@ -54,7 +54,7 @@ impl PartialFile {
         if path.is_dir() {
             return Err(io::Error::from(io::ErrorKind::IsADirectory)).with_context(cannot);
         }
-        // Follows symbolic links, because renaming would replace them.
+        // Follows a symbolic link that has a target, because renaming would replace the link.
         let path = match path.canonicalize() {
             Ok(target) if path.is_symlink() => target,
             _ => path.to_path_buf(),

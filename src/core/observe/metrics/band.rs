@@ -1,7 +1,10 @@
 //! The intervals that figures mark: faults, terms of leaders, and the warm-up.
 
-use crate::base::time::Time;
-use crate::faults::fault::FaultKind;
+use super::Metrics;
+use crate::base::node::NodeId;
+use crate::base::time::{Time, format_span};
+use crate::faults::fault::{Fault, FaultKind};
+use crate::network::links::Links;
 use std::fmt;
 
 /// The interval of a fault, from its beginning to its repair.
@@ -67,6 +70,88 @@ impl fmt::Display for BandKind {
             BandKind::WarmUp => f.write_str("warm-up"),
             BandKind::Fault(FaultKind::EarlyTimer) => f.write_str("fire"),
             BandKind::Fault(kind) => kind.fmt(f),
+        }
+    }
+}
+
+impl Metrics {
+    /// Describes a fault with the names of its nodes.
+    pub fn named(&self, fault: &Fault) -> String {
+        self.label(fault).unwrap_or_else(|| fault.to_string())
+    }
+
+    /// Returns the band that a fault begins, or `None` for a repair.
+    pub(super) fn band(&self, from: Time, fault: &Fault) -> Option<Band> {
+        let kind = BandKind::Fault(fault.kind()?);
+        let (kind, target) = match fault {
+            Fault::Partition(links) if self.isolated(links).is_some() => {
+                (BandKind::Isolate, BandTarget::Node)
+            }
+            Fault::Partition(links) if !links.one_way => (kind, BandTarget::Sides),
+            _ if fault.node().is_some() => (kind, BandTarget::Node),
+            _ => (kind, BandTarget::Links),
+        };
+        Some(Band { from, to: None, label: self.label(fault)?, kind, target })
+    }
+
+    /// Returns the description of a fault, or `None` for a repair.
+    fn label(&self, fault: &Fault) -> Option<String> {
+        let name = |node: &NodeId| &self.names[node];
+        Some(match fault {
+            Fault::Partition(links) => match self.isolated(links) {
+                Some(node) => format!("isolate {}", name(node)),
+                None => format!("partition {}", self.label_of_sides(links)),
+            },
+            Fault::Crash(node) => format!("crash {}", name(node)),
+            Fault::Kill(node) => format!("kill {}", name(node)),
+            Fault::Terminate { node, .. } => format!("terminate {}", name(node)),
+            Fault::Wipe(node) => format!("wipe {}", name(node)),
+            Fault::Request { node, request } => format!("request {} ({request})", name(node)),
+            Fault::FireEarly { node, timer } => format!("fire {} ({timer})", name(node)),
+            Fault::Link { links, fault } if links.from == links.to && links.to.len() == self.names.len() => {
+                fault.to_string()
+            }
+            Fault::Link { links, fault } => format!("{fault} on {}", self.label_of_sides(links)),
+            Fault::Threads { node, fault } => format!("threads of {} {fault}", name(node)),
+            Fault::Reset(node) => format!("reset {}", name(node)),
+            Fault::Silence(node) => format!("silence {}", name(node)),
+            Fault::Readdress(node) => format!("readdress {}", name(node)),
+            Fault::Dns { node, fault } => format!("dns {} {fault}", name(node)),
+            Fault::Throttle { links, bytes_per_second } => {
+                format!("throttle {} to {bytes_per_second}B/s", self.label_of_sides(links))
+            }
+            Fault::Disk { node, fault } => format!("disk {} {fault}", name(node)),
+            Fault::Pause(node) => format!("pause {}", name(node)),
+            Fault::JumpClock { node, by } => format!("clock {} {by}", name(node)),
+            Fault::DriftClock { node, parts_per_million } => {
+                format!("clock {} {parts_per_million:+}ppm", name(node))
+            }
+            Fault::SlowLinks { links, by } => {
+                format!("slow {} +{}", self.label_of_sides(links), format_span(*by))
+            }
+            _ => {
+                debug_assert!(fault.kind().is_none(), "{fault} has no label");
+                return None;
+            }
+        })
+    }
+
+    /// Returns the node that these links connect to all others, if there is one.
+    fn isolated<'a>(&self, Links { from, to, one_way }: &'a Links) -> Option<&'a NodeId> {
+        let everybody = from.len() + to.len() == self.names.len();
+        let side = if from.len() <= to.len() { from } else { to };
+        if everybody && !one_way && side.len() == 1 { side.first() } else { None }
+    }
+
+    /// Returns the names of both sides, the smaller side first. A side with all nodes is left out.
+    fn label_of_sides(&self, Links { from, to, one_way }: &Links) -> String {
+        let everybody = from.len() + to.len() == self.names.len() && from != to;
+        let (side, other) = if from.len() <= to.len() { (from, to) } else { (to, from) };
+        match one_way {
+            true => format!("{} > {}", self.names(from), self.names(to)),
+            false if other.len() == self.names.len() => self.names(side),
+            false if everybody => format!("{} | the rest", self.names(side)),
+            false => format!("{} | {}", self.names(side), self.names(other)),
         }
     }
 }

@@ -48,7 +48,7 @@ pub(crate) use {
 
 use crate::base::node::NodeId;
 use crate::base::sorted::Map;
-use crate::base::time::{Time, format_span, nanoseconds_of};
+use crate::base::time::{Time, nanoseconds_of};
 use crate::faults::fault::{Fault, InForce};
 use crate::network::links::Links;
 use crate::nodes::client::RequestId;
@@ -355,90 +355,16 @@ impl Metrics {
         operations: impl Iterator<Item = (Operation, Details)>,
     ) -> Outcomes {
         for (operation, details) in operations {
-            *match operation.responded.map(|(_, outcome)| outcome) {
+            let count = match operation.responded.map(|(_, outcome)| outcome) {
                 Some(Outcome::Failed) => &mut outcomes.failed,
                 Some(Outcome::Unknown) => &mut outcomes.unknown,
                 Some(Outcome::Ok) | None if self.is_late(&operation, &details) => &mut outcomes.late,
                 Some(Outcome::Ok) => &mut outcomes.ok,
                 None => &mut outcomes.open,
-            } += 1;
+            };
+            *count += 1;
         }
         outcomes
-    }
-
-    /// Describes a fault with the names of its nodes.
-    pub fn named(&self, fault: &Fault) -> String {
-        self.label(fault).unwrap_or_else(|| fault.to_string())
-    }
-
-    /// Returns the band that a fault begins, or `None` for a repair.
-    fn band(&self, from: Time, fault: &Fault) -> Option<Band> {
-        let kind = BandKind::Fault(fault.kind()?);
-        let (kind, target) = match fault {
-            Fault::Partition(links) if self.isolated(links).is_some() => {
-                (BandKind::Isolate, BandTarget::Node)
-            }
-            Fault::Partition(links) if !links.one_way => (kind, BandTarget::Sides),
-            _ if fault.node().is_some() => (kind, BandTarget::Node),
-            _ => (kind, BandTarget::Links),
-        };
-        Some(Band { from, to: None, label: self.label(fault)?, kind, target })
-    }
-
-    /// Returns the description of a fault, or `None` for a repair.
-    fn label(&self, fault: &Fault) -> Option<String> {
-        let name = |node: &NodeId| &self.names[node];
-        Some(match fault {
-            Fault::Partition(links) => match self.isolated(links) {
-                Some(node) => format!("isolate {}", name(node)),
-                None => format!("partition {}", self.groups(links)),
-            },
-            Fault::Crash(node) => format!("crash {}", name(node)),
-            Fault::Kill(node) => format!("kill {}", name(node)),
-            Fault::Terminate { node, .. } => format!("terminate {}", name(node)),
-            Fault::Wipe(node) => format!("wipe {}", name(node)),
-            Fault::Request { node, request } => format!("request {} ({request})", name(node)),
-            Fault::FireEarly { node, timer } => format!("fire {} ({timer})", name(node)),
-            Fault::Link { links, fault } if links.from == links.to && links.to.len() == self.names.len() => {
-                fault.to_string()
-            }
-            Fault::Link { links, fault } => format!("{fault} on {}", self.groups(links)),
-            Fault::Threads { node, fault } => format!("threads of {} {fault}", name(node)),
-            Fault::Reset(node) => format!("reset {}", name(node)),
-            Fault::Silence(node) => format!("silence {}", name(node)),
-            Fault::Readdress(node) => format!("readdress {}", name(node)),
-            Fault::Dns { node, fault } => format!("dns {} {fault}", name(node)),
-            Fault::Throttle { links, bytes_per_second } => {
-                format!("throttle {} to {bytes_per_second}B/s", self.groups(links))
-            }
-            Fault::Disk { node, fault } => format!("disk {} {fault}", name(node)),
-            Fault::Pause(node) => format!("pause {}", name(node)),
-            Fault::JumpClock { node, by } => format!("clock {} {by}", name(node)),
-            Fault::DriftClock { node, parts_per_million } => {
-                format!("clock {} {parts_per_million:+}ppm", name(node))
-            }
-            Fault::SlowLinks { links, by } => format!("slow {} +{}", self.groups(links), format_span(*by)),
-            _ => return None,
-        })
-    }
-
-    /// Returns the node that these links connect to all others, if there is one.
-    fn isolated<'a>(&self, Links { from, to, one_way }: &'a Links) -> Option<&'a NodeId> {
-        let everybody = from.len() + to.len() == self.names.len();
-        let side = if from.len() <= to.len() { from } else { to };
-        side.first().filter(|_| everybody && !one_way && side.len() == 1)
-    }
-
-    /// Returns the names of both sides, the smaller side first. A side with all nodes is left out.
-    fn groups(&self, Links { from, to, one_way }: &Links) -> String {
-        let everybody = from.len() + to.len() == self.names.len() && from != to;
-        let (side, other) = if from.len() <= to.len() { (from, to) } else { (to, from) };
-        match one_way {
-            true => format!("{} > {}", self.names(from), self.names(to)),
-            false if other.len() == self.names.len() => self.names(side),
-            false if everybody => format!("{} | the rest", self.names(side)),
-            false => format!("{} | {}", self.names(side), self.names(other)),
-        }
     }
 
     /// Observes a record without copying it: reading a whole record that was just written field by field stalls the CPU.
@@ -523,8 +449,14 @@ pub(crate) fn slot<T: Default>(list: &mut Vec<T>, index: usize) -> &mut T {
 
 /// Returns the value at `rank` (0 to 1) of sorted values by the nearest-rank method, or `None` if there are none.
 pub fn percentile<T: Copy>(sorted: &[T], rank: f64) -> Option<T> {
-    let nearest = (rank * sorted.len() as f64).ceil().max(1.0) as usize;
+    let nearest = nearest_rank(rank, sorted.len() as f64) as usize;
     sorted.get(nearest - 1).or(sorted.last()).copied()
+}
+
+/// Returns the place of the percentile at `rank` among `count` sorted values, from one.
+pub(crate) fn nearest_rank(rank: f64, count: f64) -> u64 {
+    // 99.9 / 100 is slightly above 0.999. Rounding that error up would skip a value.
+    (rank * count * (1.0 - 1e-15)).ceil().max(1.0) as u64
 }
 
 impl Observer for Metrics {

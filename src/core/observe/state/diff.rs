@@ -42,21 +42,22 @@ pub(super) fn is_blank(value: &Tree<'_>) -> bool {
 }
 
 /// Returns whether a value is no longer blank, or is a number that has grown.
-pub(super) fn is_gain<'t>(old: &Tree<'t>, new: &Tree<'t>) -> bool {
+pub(super) fn has_grown<'t>(old: &Tree<'t>, new: &Tree<'t>) -> bool {
     let (old, new) = unwrapped(old, new);
     is_blank(old) || matches!((old.integer(), new.integer()), (Some(old), Some(new)) if old < new)
 }
 
-/// Like [`is_gain`], but a collection also gains if it keeps its elements, or replaces one with a gain.
-pub(super) fn has_gained<'t>(old: &Tree<'t>, new: &Tree<'t>) -> bool {
+/// Like [`has_grown`], but a collection also gains if it keeps its elements, or replaces one with a greater one.
+/// A new value of a key does not count, since it may stand for a loss.
+pub(super) fn loses_nothing<'t>(old: &Tree<'t>, new: &Tree<'t>) -> bool {
     let (old, new) = unwrapped(old, new);
     let (Some(old), Some(new)) = (old.elements(), new.elements()) else {
-        return is_gain(old, new);
+        return has_grown(old, new);
     };
 
     match (&without(old, new)[..], &without(new, old)[..]) {
         ([], _) => true,
-        ([removed], [added]) if removed.key.is_none() => is_gain(removed, added),
+        ([removed], [added]) if removed.key.is_none() => has_grown(removed, added),
         ([removed], _) => is_blank(removed),
         _ => false,
     }

@@ -15,7 +15,7 @@ pub(crate) use layout::{cut, in_lines, labelled, list};
 use super::fields::{Field, Fields};
 use super::tree::Tree;
 use abridge::{LONG, abridged, excerpt, listed};
-use diff::{describe_change, has_gained, is_blank, is_gain, unwrapped, without};
+use diff::{describe_change, has_grown, is_blank, loses_nothing, unwrapped, without};
 use layout::LINE;
 
 pub(crate) const UNCHANGED: &str = "as at the start";
@@ -118,7 +118,7 @@ impl<'f, 't> Change<'f, 't> {
 
     /// Returns whether the field has lost nothing.
     pub(crate) fn is_gain(&self) -> bool {
-        has_gained(self.old, self.new)
+        loses_nothing(self.old, self.new)
     }
 }
 
@@ -156,7 +156,7 @@ fn describe_loss<'t>(Field { name, value }: &Field<'t>, after: &Fields<'t>) -> O
                 gone => Some(format!("{} from {name}", listed(gone))),
             };
         }
-        if is_gain(old, new) {
+        if has_grown(old, new) {
             return None;
         }
     }

@@ -182,6 +182,6 @@ fn a_value_gains_if_it_loses_nothing() {
         ("[1, 2]", "[1]", false),
         ("{1: 0}", "{2: 5}", false),
     ] {
-        assert_eq!(has_gained(&Tree::new(old), &Tree::new(new)), gains, "{old} -> {new}");
+        assert_eq!(loses_nothing(&Tree::new(old), &Tree::new(new)), gains, "{old} -> {new}");
     }
 }

@@ -3,10 +3,10 @@
 use super::stale;
 use crate::base::names::quoted;
 use crate::base::warning::warn;
-use crate::properties::judge::{Checked, first_violated, is_name_of_panic, violation_of};
+use crate::properties::judge::{Checked, first_violated, violation_of};
 use crate::properties::property::When;
 use crate::run::case::{Case, Failure};
-use crate::run::experiment::{BUILT_IN, Run, Stop, Trial};
+use crate::run::experiment::{Run, Stop, Trial, is_built_in};
 use crate::simulation::Engine;
 use crate::sweep::tally::{Allowed, Extent, Tally};
 use crate::testing::Sweep;
@@ -77,7 +77,7 @@ impl Sweep<'_> {
         }
 
         let name = check?;
-        if BUILT_IN.contains(&name) || is_name_of_panic(name) {
+        if is_built_in(name) {
             return None;
         }
 
