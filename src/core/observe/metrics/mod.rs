@@ -557,7 +557,7 @@ mod tests {
     #[test]
     fn an_operation_that_takes_place_after_its_deadline_is_late_and_so_is_one_that_is_open_for_longer() {
         let metrics = metrics(&OPERATIONS, 50).with_deadline(milliseconds(19));
-        let all = Outcomes { ok: 2, late: 1, failed: 1, unknown: 1, open: 1, ..Outcomes::default() };
+        let all = Outcomes { ok: 2, late: 1, failed: 1, unknown: 1, open: 1 };
         assert_eq!(metrics.overall(), all);
         assert_eq!(metrics.overall().availability(), Some(0.4));
         let shorter = metrics.with_deadline(milliseconds(18));
