@@ -10,7 +10,6 @@ pub(crate) trait ColdSort<T> {
     fn cold_sort_by(&mut self, compare: impl Fn(&T, &T) -> Ordering);
 
     /// Calls `number` once for each value, and compares without a call. For long histories.
-    #[cfg_attr(not(feature = "checker"), allow(dead_code))]
     fn sort_by_number(&mut self, number: impl Fn(&T) -> u64);
 
     fn cold_sort_by_key<K: Ord>(&mut self, key: impl Fn(&T) -> K) {

@@ -19,7 +19,6 @@ pub(super) type HasEnough<'a> = Arc<dyn Fn(&dyn Any, Time) -> bool + Send + Sync
 pub(super) type Decision = Result<Option<Breach>, Inconclusive>;
 
 /// The end of a run.
-#[cfg_attr(not(feature = "checker"), allow(dead_code, reason = "only histories are judged by times"))]
 pub(crate) struct Ended<'e> {
     pub(crate) world: &'e World,
     pub(crate) now: Time,

@@ -3,9 +3,6 @@
 //! [`Table::parse`] finds the header and the data. The caller chooses columns and reads their values, while a
 //! [`Reading`] collects what the user must be told.
 
-// Only scenarios and figures together need all of it.
-#![cfg_attr(not(all(feature = "data", feature = "plot")), allow(dead_code))]
-
 mod calendar;
 pub(crate) mod cells;
 pub(crate) mod csv;

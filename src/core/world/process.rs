@@ -237,7 +237,6 @@ impl<P: Process> AnyProcess for TypedProcess<P> {
 #[derive(Debug)]
 pub(super) enum CowProcess {
     Owned(Box<dyn AnyProcess>),
-    #[cfg_attr(not(feature = "explorer"), allow(dead_code, reason = "the explorer shares processes"))]
     Shared(Arc<dyn AnyProcess>),
 }
 

@@ -1,44 +1,20 @@
 //! The checks of programs that Rust tests and scenario files share.
 
 use super::Host;
-use super::recovery::no_crash_loop;
-use super::test_commands::test_commands_end;
 use crate::ending::Exit;
 use crate::harness::{Harness, Selection};
-use crate::restart::Restart;
 use netsplit::check::shrink::{Origin, ViolationKind};
 use netsplit::check::{Property, When};
 use netsplit::internal::assertions::{Assertions, CHECK, Seeds};
 use netsplit::simulation::time::seconds;
 use netsplit::simulation::{NodeId, World};
 
-/// Returns the checks that a sweep in Rust has without being asked.
-pub(super) fn defaults(world: &World) -> Vec<Property<'static>> {
-    let advice = " (if that is intended, call `may_fail` or `expect_exit_status` on its `Host`)";
-    let mut checks = vec![no_program_fails_with(advice)];
-    let may_loop = |host: &Host| !host.may_fail && host.supervisor.policy.is_some_and(|it| it != Restart::No);
-    if world.each::<Host>().any(may_loop) {
-        checks.push(no_crash_loop().allow_inconclusive());
-    }
-    if harness(world).is_some() {
-        checks.push(no_assertion_fails());
-    }
-    if world.each::<Host>().any(Host::has_test_commands) {
-        checks.extend([no_test_command_fails(), test_commands_end()]);
-    }
-
-    for (node, host) in hosts(world) {
-        checks.extend(host.expected_status.map(|status| ends_with_status(world.name(node), status)));
-    }
-    checks
-}
-
 /// Returns the check that no program ends with an unexpected status, unless its policy restarts it.
 pub fn no_program_fails() -> Property<'static> {
     no_program_fails_with("")
 }
 
-fn no_program_fails_with(advice: &'static str) -> Property<'static> {
+pub(super) fn no_program_fails_with(advice: &'static str) -> Property<'static> {
     Property::blaming(When::Always, "no program fails", (), move |(), world| {
         let failed = hosts(world).find(|(_, host)| host.has_failed() && host.supervisor.due.is_none());
         let Some((node, host)) = failed else { return Ok(()) };

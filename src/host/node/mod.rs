@@ -2,6 +2,7 @@
 
 mod account;
 pub mod checks;
+mod defaults;
 mod deployment;
 mod health;
 mod ip_faults;
@@ -339,7 +340,7 @@ impl Process for Host {
             report_contacts: true,
             nondeterminism: "a program must not read a mounted file that changes, use the CPU's random numbers, or compute for \
                 seconds without a system call; see `netsplit guide limits`",
-            checks: checks::defaults,
+            checks: defaults::checks,
             assertions: checks::assertions,
             not_checked: unchecked::at_end,
             is_finished_job: |world, node| world.get::<Host>(node).is_some_and(Host::is_finished_job),

@@ -1,6 +1,6 @@
 //! Recognises the protocol of a connection by the client's first bytes, and handles protocols that are not decoded.
 
-use super::dialogue::{Dialogue, Role, Side};
+use super::dialogue::{Dialogue, End, Role, Side};
 use super::http::{self, Http};
 use super::label::Label;
 use super::postgres::{self, Postgres};
@@ -25,13 +25,6 @@ pub(super) enum Decoder {
     /// Like `Other`, after the handshake.
     Tls,
     /// A WebSocket or a tunnel, which has no operations.
-    Upgraded,
-}
-
-/// The reason why a connection can no longer be decoded.
-pub(super) enum End {
-    Invalid,
-    Encrypted,
     Upgraded,
 }
 

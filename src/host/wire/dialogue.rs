@@ -24,6 +24,13 @@ impl Side {
     }
 }
 
+/// The reason why a connection can no longer be decoded.
+pub(super) enum End {
+    Invalid,
+    Encrypted,
+    Upgraded,
+}
+
 /// The purpose of a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Role {

@@ -1,7 +1,6 @@
 //! HTTP/1.0 and HTTP/1.1 (RFC 9112).
 
-use super::decoder::End;
-use super::dialogue::{Dialogue, Role, Side};
+use super::dialogue::{Dialogue, End, Role, Side};
 use super::label::Label;
 use super::text::{Head, KEPT, advance, first_line, number, plain, size};
 use netsplit::process::Mark;

@@ -1,7 +1,6 @@
 //! The protocol of PostgreSQL, in version 3. A request is all that a client sends for one `ReadyForQuery`.
 
-use super::decoder::End;
-use super::dialogue::{Dialogue, Role, Side};
+use super::dialogue::{Dialogue, End, Role, Side};
 use super::label::Label;
 use super::text::{Head, shortened, shown};
 use super::transaction::Open;

@@ -108,7 +108,7 @@ pub fn power_failures() -> Nemesis {
     Nemesis::of(Kind::PowerFailures)
 }
 
-/// Repeatedly kills the process of a random node and restarts it. See [`Fault::Kill`].
+/// Repeatedly kills the process of a random node and restarts it. See [`Fault::Kill`](crate::fault::Fault::Kill).
 pub fn kills() -> Nemesis {
     Nemesis::of(Kind::Kills)
 }
@@ -206,7 +206,7 @@ pub fn full_disks() -> Nemesis {
     Nemesis::of(Kind::FullDisks)
 }
 
-/// Repeatedly asks the process of a random node to exit, and restarts it, as a rolling deployment does. See [`Fault::Terminate`].
+/// Repeatedly asks the process of a random node to exit, and restarts it, as a rolling deployment does. See [`Fault::Terminate`](crate::fault::Fault::Terminate).
 pub fn terminations() -> Nemesis {
     Nemesis::of(Kind::Terminations)
 }
@@ -216,12 +216,12 @@ pub fn resets() -> Nemesis {
     Nemesis::of(Kind::Resets)
 }
 
-/// Repeatedly makes the connections of a random node go silent for good. See [`Fault::Silence`]. Affects only real programs.
+/// Repeatedly makes the connections of a random node go silent for good. See [`Fault::Silence`](crate::fault::Fault::Silence). Affects only real programs.
 pub fn silences() -> Nemesis {
     Nemesis::of(Kind::Silences)
 }
 
-/// Repeatedly restarts a random node with a new IP address. See [`Fault::Readdress`]. Affects only real programs.
+/// Repeatedly restarts a random node with a new IP address. See [`Fault::Readdress`](crate::fault::Fault::Readdress). Affects only real programs.
 pub fn new_addresses() -> Nemesis {
     Nemesis::of(Kind::NewAddresses)
 }

@@ -1,6 +1,5 @@
 //! Records the named durations that processes report.
 
-use super::visibility::TIME_UNTIL_VISIBLE;
 use super::{Answer, Details, Measures, Metrics, Probe, Windows};
 use crate::base::index::Index;
 use crate::base::node::NodeId;
@@ -138,8 +137,7 @@ impl Metrics {
     /// Returns the durations of each name that has any.
     pub(crate) fn lapses(&self) -> impl Iterator<Item = (&'static str, &Vec<Lapse>)> {
         let reported = self.durations.series.iter().map(|(name, series)| (*name, &series.lapses));
-        let visibility = (TIME_UNTIL_VISIBLE, &self.visibility.lapses);
-        reported.chain([visibility]).filter(|(_, lapses)| !lapses.is_empty())
+        reported.chain([self.visibility.lapses()]).filter(|(_, lapses)| !lapses.is_empty())
     }
 
     /// Returns the durations that have started by `end`, as operations that succeed, in time or late.

@@ -14,7 +14,6 @@ mod messages;
 mod operations;
 mod prediction;
 mod probe;
-#[cfg_attr(not(feature = "plot"), allow(dead_code))]
 pub(crate) mod scheduled;
 mod selection;
 #[cfg(feature = "plot")]
@@ -131,7 +130,6 @@ pub struct Metrics {
     planned: Option<Range<Time>>,
     has_server_calls: bool,
     latency_label: Option<&'static str>,
-    #[cfg_attr(not(feature = "plot"), allow(dead_code))]
     pub(crate) latency_includes_processing: bool,
     /// The time of the last record.
     last: Time,
@@ -154,7 +152,6 @@ pub struct Metrics {
     visibility: visibility::Visibility,
     types: kinds::Kinds,
     /// The types that [`of_types`](Self::of_types) has selected.
-    #[cfg_attr(not(feature = "plot"), allow(dead_code))]
     pub(crate) selected_types: Option<Vec<String>>,
     pub(crate) limits: Vec<Limit>,
     bands: Vec<Band>,
@@ -169,9 +166,7 @@ pub struct Metrics {
     syncs: u64,
     synced_writes: u64,
     pub(crate) gauges: gauge::Gauges,
-    #[cfg_attr(not(feature = "plot"), allow(dead_code))]
     pub(crate) anomaly_gauges: Vec<&'static str>,
-    #[cfg_attr(not(feature = "plot"), allow(dead_code))]
     pub(crate) shows_overload: bool,
     pub(crate) words: Words,
 }

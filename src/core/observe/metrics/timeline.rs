@@ -15,7 +15,6 @@ pub(crate) struct Timeline {
     /// Indexed by node.
     clients: Vec<Option<Client>>,
     /// Whether any client has a second operation.
-    #[cfg_attr(not(feature = "plot"), allow(dead_code))]
     pub has_repeats: bool,
 }
 

@@ -28,12 +28,16 @@ struct Replicated {
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Visibility {
-    pub(super) lapses: Vec<Lapse>,
+    lapses: Vec<Lapse>,
     /// By replica and key.
     copies: BTreeMap<(NodeId, u64), Replicated>,
 }
 
 impl Visibility {
+    pub(super) fn lapses(&self) -> (&'static str, &Vec<Lapse>) {
+        (TIME_UNTIL_VISIBLE, &self.lapses)
+    }
+
     /// Forgets the durations that are [settled](super::durations::settled_lapses).
     #[cfg(feature = "plot")]
     pub(super) fn forget(&mut self, now: Time) {
