@@ -102,6 +102,7 @@ pub mod testing {
 /// Lessons, tasks and sliders of the trace viewer.
 pub mod viewer {
     pub use crate::observe::account::{Entry, EntryKind};
+    pub use crate::observe::state::cut;
     #[cfg(feature = "plot")]
     pub use crate::plot::spacetime::screen::{add_sketch, is_short};
     pub use crate::run::case::describe_case;

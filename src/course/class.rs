@@ -8,6 +8,7 @@ use crate::test::{self, FailedCheck, Test};
 use crate::{solution, submission};
 use anyhow::{Context, Result, bail};
 use netsplit::internal::seeds::in_parallel;
+use netsplit::internal::viewer::cut;
 use netsplit_scenario::Models;
 use netsplit_scenario::internal::runner::or_aborted;
 use netsplit_scenario::internal::trust::Refusal;
@@ -129,9 +130,6 @@ impl Row {
         // The time of the run at which a program fails says nothing about it.
         let basic = basic.map(|failure| failure.how.clone());
         let text = basic.or(failures.next().filter(|_| self.sum() == 0).map(FailedCheck::describe));
-        self.error.clone().or(text.map(|text| match text.char_indices().nth(MAX_REASON) {
-            Some((end, _)) => format!("{}…", &text[..end]),
-            None => text,
-        }))
+        self.error.clone().or(text.map(|text| cut(&text, MAX_REASON)))
     }
 }

@@ -5,12 +5,13 @@
 //! {"process": 0, "type": "ok", "f": "write", "value": 3}
 //! ```
 
-use crate::message::shortened;
+use crate::message::LONGEST;
 use netsplit::check::Promise;
 use netsplit::checker::files::{CannotCheck, CheckedFile, Consistency, Fail};
 use netsplit::checker::history::{ClientId, Datum, History, Kind, Moment, Recorded, RecordedHistory};
 use netsplit::checker::{Budget, Verdict};
 use netsplit::internal::programs::promise_of_printed;
+use netsplit::internal::viewer::cut;
 use netsplit::process::Outcome;
 use std::fmt::{self, Debug};
 use std::hash::{Hash, Hasher};
@@ -52,7 +53,7 @@ impl Debug for ClientEvent {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.value.as_str() {
             "null" => f.write_str(&self.f),
-            value => write!(f, "{} {}", self.f, shortened(value)),
+            value => write!(f, "{} {}", self.f, cut(value, LONGEST)),
         }
     }
 }
@@ -138,7 +139,7 @@ pub fn consistent(specification: &str) -> Promise<'static> {
         if let Some(line) = events.find_map(|event| event.malformed.as_ref()) {
             let expected =
                 r#"expected valid JSON with an "f", and a "type" of "invoke", "ok", "fail" or "info""#;
-            return Err(format!("the event `{}` is unreadable: {expected}", shortened(line)));
+            return Err(format!("the event `{}` is unreadable: {expected}", cut(line, LONGEST)));
         }
 
         judge(history, &specification, None, false).map_err(|error| match error {

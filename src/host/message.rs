@@ -1,5 +1,6 @@
 //! Messages that programs print: JSON objects with `src`, `dest` and `body`, one on each line. And texts for people.
 
+use netsplit::internal::viewer::cut;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 use serde_json::{Map, Value, json};
@@ -46,7 +47,7 @@ pub(crate) fn receiver(line: &str) -> Result<String, String> {
 }
 
 /// The longest value of a field that is printed.
-const LONGEST: usize = 60;
+pub(crate) const LONGEST: usize = 60;
 
 /// Prints the type of a message and its fields: `broadcast message=7`.
 pub(crate) fn print(line: &str, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -54,17 +55,9 @@ pub(crate) fn print(line: &str, f: &mut fmt::Formatter<'_>) -> fmt::Result {
     f.write_str(body.get("type").and_then(Value::as_str).unwrap_or("Message"))?;
     let ids = ["type", "msg_id", "in_reply_to"];
     for (name, value) in body.iter().filter(|(name, _)| !ids.contains(&name.as_str())) {
-        write!(f, " {name}={}", shortened(&value.to_string()))?;
+        write!(f, " {name}={}", cut(&value.to_string(), LONGEST))?;
     }
     Ok(())
-}
-
-/// Returns the beginning of a long text.
-pub(crate) fn shortened(text: &str) -> String {
-    match text.char_indices().nth(LONGEST) {
-        Some((end, _)) => format!("{}…", &text[..end]),
-        None => text.to_string(),
-    }
 }
 
 /// Returns the beginning of `data` as text on one line.

@@ -1,10 +1,11 @@
 //! The operations of a node: those of the history that it prints, or else those derived from its traffic.
 
 use crate::history::ClientEvent;
-use crate::message::shortened;
+use crate::message::LONGEST;
 use crate::wire::{Derived, Id, Label};
 use netsplit::client::RequestId;
 use netsplit::internal::programs::{Contact, Reach};
+use netsplit::internal::viewer::cut;
 use netsplit::process::sorted::{LargeMap, Map, Set};
 use netsplit::process::{Caveat, Context, Mark, Outcome, Process};
 use netsplit::simulation::time::Time;
@@ -98,7 +99,7 @@ impl Operations {
     pub(crate) fn report_isolation(&self, stderr: Option<&str>, ctx: &mut Context<impl Process>) {
         if self.reach == Reach::Isolated {
             let printed =
-                stderr.map(|line| format!(", and prints `{}`", shortened(line))).unwrap_or_default();
+                stderr.map(|line| format!(", and prints `{}`", cut(line, LONGEST))).unwrap_or_default();
             ctx.report_fact(Contact::new(Reach::Isolated, format!("it contacts no other node{printed}")));
         }
     }

@@ -409,11 +409,8 @@ impl Searched {
 
     fn print(&self, scenario: &Scenario) {
         let Explored { distinct, generated, depth, verdict, budgets, unreached, bytes, .. } = &self.explored;
-        say_fitted(&format!(
-            "{}  ({}, exhaustive search; {budgets})\n",
-            scenario.name,
-            scenario.content.model.get_ref()
-        ));
+        let model_name = scenario.content.model.get_ref();
+        say_fitted(&format!("{}  ({model_name}, exhaustive search; {budgets})\n", scenario.name));
         say_under("distinct", [format!("{distinct} states, {} bytes each", bytes / (*distinct).max(1))]);
         say_under("generated", [generated.to_string()]);
         say_under("depth", [depth.to_string()]);

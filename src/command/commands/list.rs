@@ -59,11 +59,8 @@ pub(crate) fn list(models: &Models, options: &Options) -> Result<Exit> {
             models.iter().try_for_each(say_model)?;
             say("\nScenarios");
         } else if options.scenarios.is_some() {
-            say(&format!(
-                "Scenarios in {}{}",
-                directory.display(),
-                if all.is_empty() { ": none" } else { "" }
-            ));
+            let none = if all.is_empty() { ": none" } else { "" };
+            say(&format!("Scenarios in {}{none}", directory.display()));
         } else {
             say_overview(models, &all);
             return Ok(Exit::Success);
@@ -134,11 +131,8 @@ fn say_overview(models: &Models, all: &[Listed]) {
         let lesson = Lesson::all(models)
             .find(|it| it.subject().is_some() && scenarios.iter().any(|name| it.uses(name)));
         let lesson = lesson.map(|lesson| format!(" (start with `netsplit lab {}`)", lesson.name()));
-        say(&format!(
-            "{}{}",
-            models.topic_of(names[0]).map_or("Models", |(_, topic)| topic),
-            lesson.unwrap_or_default()
-        ));
+        let topic = models.topic_of(names[0]).map_or("Models", |(_, topic)| topic);
+        say(&format!("{topic}{}", lesson.unwrap_or_default()));
         say_wrapped("  models     ", ",", names);
         say_wrapped("  scenarios  ", ",", &scenarios);
     }

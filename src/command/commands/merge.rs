@@ -141,10 +141,10 @@ fn redraw(models: &Models, directory: &Path, mut finished: Header, options: &Opt
 
     let page = target.join("index.html");
     if page.exists() {
+        let command = if plan.only_measures { "plot" } else { "sweep" };
         note(&format!(
-            "{} keeps its figures; to change them, give --plot to `netsplit {}`",
-            page.display(),
-            if plan.only_measures { "plot" } else { "sweep" }
+            "{} keeps its figures; to change them, give --plot to `netsplit {command}`",
+            page.display()
         ));
     }
     Ok(Exit::Success)

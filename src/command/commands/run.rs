@@ -576,12 +576,8 @@ fn print_verdicts(runner: &Runner, finished: &Finished) {
     for check in finished.checks.iter().filter(|check| !runner.is_moot(&check.name, &finished.tally)) {
         let reason = Some(finished.reason(check)).filter(|reason| !reason.is_empty());
         let reason = reason.map(|reason| format!(" ({reason})")).unwrap_or_default();
-        say_fitted(&format!(
-            "  {:<9} {}: {}{reason}",
-            finished.verdict(check).word(),
-            check.when,
-            check.name
-        ));
+        let verdict = finished.verdict(check).word();
+        say_fitted(&format!("  {verdict:<9} {}: {}{reason}", check.when, check.name));
     }
     crate::results::assertions::print(&finished.tally.assertions, 1, "");
 }

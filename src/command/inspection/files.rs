@@ -106,12 +106,8 @@ fn seal_of(directory: &Path) -> io::Result<String> {
         if metadata.is_dir() {
             fs::read_dir(&path)?.try_for_each(|entry| entry.map(|entry| pending.push(entry.path())))?;
         } else if path != directory.join(SEAL) {
-            files.push(format!(
-                "{:?} {} {:?}",
-                path.strip_prefix(directory),
-                metadata.len(),
-                metadata.modified()?
-            ));
+            let name = path.strip_prefix(directory);
+            files.push(format!("{name:?} {} {:?}", metadata.len(), metadata.modified()?));
         }
     }
     files.sort();

@@ -18,11 +18,8 @@ pub(crate) fn print(assertions: &Assertions, runs: u64, setting: &str) {
             (failed, _) => format!(" (fails in {failed} of {runs} seeds)"),
         };
         let count = if seeds.verdict() == "holds" && seeds.passed == 0 { " (never reached)" } else { &count };
-        say_fitted(&format!(
-            "  {:<9} {kind}: {}{count}",
-            seeds.verdict(),
-            message.replace(char::is_control, " ")
-        ));
+        let message = message.replace(char::is_control, " ");
+        say_fitted(&format!("  {:<9} {kind}: {message}{count}", seeds.verdict()));
     }
     say_fitted("  An assertion that no run reaches is listed only if the SDK has a catalog of them.");
     if assertions.iter().filter(|(.., seeds)| seeds.failed > 0).count() > 1 {

@@ -35,12 +35,8 @@ impl Undrawn {
         settings: &[&Runs],
         counts: &BTreeSet<&String>,
     ) -> Option<Undrawn> {
-        let mut text = format!(
-            "{} is not written: {}; it needs {}",
-            figure.name,
-            figure.why_empty?,
-            figures::needs(figure)?
-        );
+        let needs = figures::needs(figure)?;
+        let mut text = format!("{} is not written: {}; it needs {needs}", figure.name, figure.why_empty?);
         if runner.model.runs_programs() && settings.iter().all(|runs| runs.value(&Measure::Mean).is_none()) {
             text += ". Programs must have `client = true` and send requests over TCP, or print a history";
         }

@@ -46,9 +46,11 @@ pub struct Runs {
     /// The number of operations of all runs.
     pub(super) operations: u64,
     latencies: Counts,
+    /// This and the following fields have a value per run.
     percentiles: [Counts; 3],
     pub(super) load: Counts,
     pub(super) throughput: Counts,
+    /// See [`ok_in_time_share`](Self::ok_in_time_share).
     pub(crate) availability: Counts,
     /// Availability during the first partition, for the clients of its smaller and of its larger side.
     sides: [Counts; 2],
@@ -62,7 +64,7 @@ pub struct Runs {
     pub(crate) shown: Presentation,
 }
 
-/// What figures need besides the statistics. It is neither merged nor serialized.
+/// The input of figures besides the statistics. It is neither merged nor serialized.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Presentation {
     pub victims: Vec<(Time, String)>,
@@ -248,7 +250,8 @@ impl Runs {
     }
 
     fn add_bands(&mut self, others: &[Band]) {
-        let mut bands = self.bands.as_ref().map_or_else(|| others.to_vec(), |bands| shared(bands, others));
+        let mut bands =
+            self.bands.as_ref().map_or_else(|| others.to_vec(), |bands| Band::shared(bands, others));
         bands.cold_sort();
         bands.dedup();
         self.bands = Some(bands);
@@ -464,23 +467,4 @@ pub(super) fn gauge_window(window: Option<Duration>, duration: Duration) -> Dura
 /// Adds the values of each window of time.
 pub(super) fn merge_windows(windows: &mut Map<u64, Counts>, others: &Map<u64, Counts>) {
     others.iter().for_each(|(index, counts)| windows.entry(*index).or_default().merge(counts));
-}
-
-/// Returns the faults that began at the same time in two sorted lists, up to the first repair. If they hit
-/// different nodes, only their kind is left.
-pub(crate) fn shared(bands: &[Band], others: &[Band]) -> Vec<Band> {
-    bands.iter().filter_map(|band| shared_part(band, others)).collect()
-}
-
-fn shared_part(band: &Band, others: &[Band]) -> Option<Band> {
-    let first = others.partition_point(|other| other.from < band.from);
-    let at_once = others[first..].iter().take_while(|other| other.from == band.from);
-    let mut alike = at_once.filter(|other| other.kind == band.kind);
-
-    let (other, shared) = match alike.clone().find(|other| other.label == band.label) {
-        Some(same) => (same, band.clone()),
-        None => (alike.next()?, Band::of_kind(band.kind, band.from, band.to)),
-    };
-    let to = band.to.into_iter().chain(other.to).min();
-    Some(Band { to, ..shared })
 }

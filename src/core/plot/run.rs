@@ -60,6 +60,9 @@ pub fn draw_with(
     if !plot.shows_a_run() {
         return Err(PlotError::Unfit(format!("the figure `{name}` needs a sweep, or x=time")));
     }
+
+    // Latencies over time are a point for each operation, or for each duration that `of` names. Other figures
+    // of groups need the sums of a sweep, so they are drawn as a sweep of one run.
     let has_points = *y == [Measure::Latency] && *kind != Kind::Cdf;
     let durations = match &figure.plot.of {
         Some(of) if has_points => metrics.of_duration(of).map(|durations| (of, durations)),
@@ -73,8 +76,8 @@ pub fn draw_with(
 
     let last = metrics.operations().last().map_or(Time::ZERO, |operation| operation.invoked);
     let end = last.max(Time::ZERO + duration);
-    let windows = if is_divided && !window.is_zero() { Some(window) } else { None };
-    let mut runs = Runs::new(&[], end - Time::ZERO, windows).with_variables(variables.clone());
+    let group_window = if is_divided && !window.is_zero() { Some(window) } else { None };
+    let mut runs = Runs::new(&[], end - Time::ZERO, group_window).with_variables(variables.clone());
     runs.add(metrics, None);
     runs.set_words(&metrics.words);
     let sweep_of_one = SweepData { title, keys: &[], settings: vec![&runs] };
@@ -225,40 +228,62 @@ fn each_operation(metrics: &Metrics, end: Time) -> Chart {
     Chart::new(Quantity::time("time", end.as_seconds()), y, series, csv)
 }
 
+/// The values of one line, by the start of their window.
+struct WindowLine {
+    name: String,
+    csv_name: String,
+    values: Vec<(Time, f64)>,
+}
+
+/// Returns the CSV of some lines. If there are several, the column `key` names them.
+fn window_csv(key: &str, lines: &[WindowLine], y: &[Measure]) -> String {
+    let first_cell = |text: &str| if lines.len() > 1 { csv_cell(text) + "," } else { String::new() };
+    let (column, unit) = time_column(y);
+    let mut csv = format!("{}window_start_s,{column}\n", first_cell(key));
+    for line in lines {
+        let name = first_cell(&line.csv_name);
+        for &(start, value) in &line.values {
+            // `unit` is in billionths. Latencies are rounded to nanoseconds, so that their conversion adds no digits.
+            let value = if unit == 1e9 { value } else { (value * 1e9).round() / unit };
+            let _ = writeln!(csv, "{name}{},{value}", start.as_seconds());
+        }
+    }
+    csv
+}
+
 /// Returns a line for each measure. Availability alone has one for each side of a partition.
 fn by_window(metrics: &Metrics, y: &[Measure], end: Time, window: Duration, basis: Basis) -> Chart {
     let wider = widened(window, end - Time::ZERO);
     let window = wider.unwrap_or(window);
 
     let sides = if y == [Measure::Availability] { sides(metrics) } else { Vec::new() };
-    let named =
-        |measure: &Measure| if y.len() > 1 { measure.label_in(&metrics.words) } else { String::new() };
-    let (first, lines): (_, Vec<_>) = match sides.is_empty() {
-        true => ("measure,", y.iter().map(|measure| (named(measure), metrics, measure)).collect()),
-        false => ("clients,", sides.iter().map(|(name, side)| (name.clone(), side, &y[0])).collect()),
-    };
-    let (column, unit) = time_column(y);
-    // `unit` is in billionths. Latencies are rounded to nanoseconds, so that their conversion adds no digits.
-    let needs_conversion = unit != 1e9;
-    let window_count = end.as_nanoseconds().div_ceil(nanoseconds_of(window));
-    let mut csv = format!("{}window_start_s,{column}\n", if lines.len() > 1 { first } else { "" });
-    let mut series = Vec::new();
-    let mut has_gap = false;
-    for (index, (name, metrics, measure)) in lines.iter().enumerate() {
-        let windows = measure.by_window(metrics, end, window);
-        let csv_name = if sides.is_empty() { measure.short_label() } else { name.clone() };
-        let cell = if lines.len() > 1 { csv_cell(&csv_name) + "," } else { String::new() };
-        for (start, value) in &windows {
-            let value = if needs_conversion { (value * 1e9).round() / unit } else { *value };
-            let _ = writeln!(csv, "{cell}{},{value}", start.as_seconds());
+    let mut lines = Vec::new();
+    for (name, metrics) in &sides {
+        lines.push(WindowLine {
+            name: name.clone(),
+            csv_name: name.clone(),
+            values: y[0].by_window(metrics, end, window),
+        });
+    }
+    if sides.is_empty() {
+        for measure in y {
+            let name = if y.len() > 1 { measure.label_in(&metrics.words) } else { String::new() };
+            let values = measure.by_window(metrics, end, window);
+            lines.push(WindowLine { name, csv_name: measure.short_label(), values });
         }
-        // Windows without a value are left out. A line without any is empty, and has no gap.
-        has_gap |= !windows.is_empty() && (windows.len() as u64) < window_count;
+    }
+    let csv = window_csv(if sides.is_empty() { "measure" } else { "clients" }, &lines, y);
+
+    let mut series = Vec::new();
+    for (index, WindowLine { name, values, .. }) in lines.iter().enumerate() {
         let points =
-            steps(windows.iter().map(|&(start, value)| (start, (start + window).min(end), value.into())));
+            steps(values.iter().map(|&(start, value)| (start, (start + window).min(end), value.into())));
         series.push(Series::new(name, Mark::Line(0), line_colour(index, lines.len()), points));
     }
-    if has_gap {
+
+    // Windows without a value are left out. A line without any is empty, and has no gap.
+    let window_count = end.as_nanoseconds().div_ceil(nanoseconds_of(window));
+    if lines.iter().any(|line| !line.values.is_empty() && (line.values.len() as u64) < window_count) {
         series.push(Series::note(gap(&y[0])));
     }
 

@@ -86,8 +86,11 @@ pub(crate) fn unit_of_name(name: &str) -> Option<Unit> {
         return Some(Unit::Unknown(inside.to_string()));
     }
 
-    // In `RTT (min, ms)`, the last word is the unit.
-    let bracketed = candidates(inside);
+    // Beside a shorter unit, as in `rtt_ms (min)` or `RTT (ms, min)`, `min` is the minimum.
+    let mut bracketed = candidates(inside);
+    if words(name).iter().filter_map(|word| time_unit(word)).any(|unit| Some(unit) < time_unit("min")) {
+        bracketed.retain(|word| word != "min");
+    }
     let in_brackets = bracketed.iter().rev().find_map(|word| unit_of_word(word));
     match in_brackets.or_else(|| unit_without_brackets(outside)) {
         Some(Unit::Time(nanoseconds)) if is_rate(name) => return Some(Unit::Rate(nanoseconds)),
@@ -117,12 +120,13 @@ fn is_multiple(text: &str) -> bool {
     is_number && time_unit(unit.trim_end_matches([')', ']'])).is_some()
 }
 
-/// Returns whether a text states a part of `unit`, as in `tenths of a second` or `RTT (in 1/10 ms)`.
-/// Stored tables read it as the whole unit, so [`unit_of_name`] does, too, and new tables are refused.
+/// Returns whether a text scales `unit`, as in `tenths of a second`, `RTT (in 1/10 ms)` or `RTT (x10 ms)`.
+/// [`unit_of_name`] returns the whole unit, as stored tables need, and new tables are refused.
 pub(super) fn has_factor(text: &str, unit: u64) -> bool {
     let (_, inside) = split_at_bracket(text);
     let tokens = Vec::from_iter(inside.split([' ', ')', ']']));
     let has_number = tokens.array_windows().any(|[factor, word]| {
+        let factor = factor.trim_matches(['x', '*', '×']);
         factor.split('/').all(|number| number.parse::<f64>().is_ok()) && time_unit(word) == Some(unit)
     });
     let is_part = |word: &String| ["tenth", "tenths", "hundredth", "hundredths"].contains(&word.as_str());

@@ -1,8 +1,9 @@
 //! The records of Antithesis' SDKs: one JSON object on each line.
 
 use super::json::objects;
-use crate::message::shortened;
+use crate::message::LONGEST;
 use netsplit::check::shrink::{Origin, Site, ViolationKind};
+use netsplit::internal::viewer::cut;
 use netsplit::simulation::NodeId;
 use serde::Deserialize;
 use serde_json::{Map, Value};
@@ -103,7 +104,7 @@ impl Record {
             _ if object.contains_key("antithesis_sdk") || object.contains_key("antithesis_guidance") => {
                 Record::Ignored
             }
-            _ => Record::Event(shortened(line).to_string()),
+            _ => Record::Event(cut(line, LONGEST)),
         })
     }
 }

@@ -6,9 +6,10 @@ use super::state::{Harness, Order, State, TICK};
 use super::{FinalCheck, Load};
 use crate::colors::without_colors;
 use crate::ending::constant_words;
-use crate::message::shortened;
+use crate::message::LONGEST;
 use crate::notes::Note;
 use netsplit::check::shrink::{Origin, Site, ViolationKind};
+use netsplit::internal::viewer::cut;
 use netsplit::prelude::*;
 use netsplit::process::Caveat;
 use netsplit::process::sorted::Map;
@@ -256,5 +257,5 @@ fn count<P: Process>(state: &mut State, process: Option<u64>, assertion: &Assert
 }
 
 fn unreadable<P: Process>(line: &str, cause: &str, ctx: &mut Context<P>) {
-    ctx.caveat(Caveat::Unreadable, format_args!("the SDK's record `{}`: {cause}", shortened(line)));
+    ctx.caveat(Caveat::Unreadable, format_args!("the SDK's record `{}`: {cause}", cut(line, LONGEST)));
 }

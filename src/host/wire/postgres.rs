@@ -2,8 +2,9 @@
 
 use super::dialogue::{Dialogue, End, Role, Side};
 use super::label::Label;
-use super::text::{Head, shortened, shown};
+use super::text::{Head, LONGEST, shown};
 use super::transaction::Open;
+use netsplit::internal::viewer::cut;
 use std::collections::BTreeMap;
 
 /// The max number of prepared statements whose text is kept.
@@ -207,5 +208,5 @@ fn row(body: &[u8]) -> String {
         (value, rest) = after.split_at(length.unwrap_or(0).min(after.len()));
         columns.push(length.map_or("NULL".to_string(), |_| shown(value)));
     }
-    shortened(&columns.join(", "))
+    cut(&columns.join(", "), LONGEST)
 }

@@ -2,8 +2,9 @@
 
 use super::dialogue::{Dialogue, Role, Side};
 use super::label::Label;
-use super::text::{Head, KEPT, LONGEST, number, plain, shortened, shown, size};
+use super::text::{Head, KEPT, LONGEST, number, plain, shown, size};
 use super::transaction::Open;
+use netsplit::internal::viewer::cut;
 use std::collections::VecDeque;
 
 /// The ports of Redis and of its sentinel.
@@ -146,7 +147,7 @@ impl Resp {
         if confirms && is_array {
             self.is_subscribed = value.words.last().is_some_and(|count| count != "0");
         }
-        let text = shortened(&value.words.join(" "));
+        let text = cut(&value.words.join(" "), LONGEST);
         let is_unasked = is_push || confirms || may_push && first.ends_with("message");
         if is_unasked && !(confirms && is_awaited) || self.waiting.pop_front().is_none() {
             let kind = if self.is_replica && value.kind == b'$' { "Snapshot" } else { "Push" };
@@ -182,7 +183,7 @@ impl Value {
     /// Returns the text of a command, with its name in capitals.
     fn command(mut self) -> String {
         self.words.iter_mut().take(1).for_each(|name| name.make_ascii_uppercase());
-        shortened(&self.words.join(" "))
+        cut(&self.words.join(" "), LONGEST)
     }
 }
 

@@ -1,5 +1,7 @@
 //! Bytes as short text for people, and the bounded buffer in which decoders collect them.
 
+use netsplit::internal::viewer::cut;
+
 /// The max number of characters of a text.
 pub(super) const LONGEST: usize = 100;
 /// The max number of bytes that are kept of a line or a message.
@@ -24,19 +26,12 @@ pub(super) fn plain(bytes: &[u8]) -> Option<String> {
         Err(_) => return None,
     };
     let is_text = text.chars().all(|c| !c.is_control() || c.is_ascii_whitespace());
-    is_text.then(|| shortened(&text.split_whitespace().collect::<Vec<_>>().join(" ")))
+    is_text.then(|| cut(&text.split_whitespace().collect::<Vec<_>>().join(" "), LONGEST))
 }
 
 /// Returns the beginning of `bytes` on one line, or else their number.
 pub(super) fn shown(bytes: &[u8]) -> String {
     plain(bytes).unwrap_or_else(|| format!("({})", size(bytes.len() as u64)))
-}
-
-pub(super) fn shortened(text: &str) -> String {
-    match text.char_indices().nth(LONGEST) {
-        Some((end, _)) => format!("{}…", &text[..end]),
-        None => text.to_string(),
-    }
 }
 
 /// Returns the first line of text in quotes, or `None` for binary data.

@@ -100,7 +100,7 @@ impl SavedViolation {
     }
 }
 
-/// What a directory has under a name that a failure could take.
+/// The file that already has a name that a failure could take.
 #[derive(Debug)]
 pub enum Occupant {
     /// The name is free.

@@ -88,11 +88,11 @@ impl Scenario {
         let fault = entry.get_ref();
         let (at, until) = self.times(entry)?;
         let kind = fault.kind();
+        let action = self.only_action(entry)?;
         if let Some(problem) = misplaced_key(fault) {
             return Err(self.error(entry.span(), problem));
         }
 
-        let action = self.only_action(entry)?;
         let (mut make, is_aimed) = self.make_faults(entry, action, world, targets)?;
         if fault.repair {
             use Action::{Clock, Edit, Heal, Nodes, Terminate, Threads};

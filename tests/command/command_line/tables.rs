@@ -122,6 +122,7 @@ fn all_kinds_refuse_the_same_variants() {
             (table.replace("(ms)", "(0.1 ms)").as_bytes(), "t.csv:1: unknown unit"),
             (table.replace("(ms)", "(10^-3 s)").as_bytes(), "t.csv:1: unknown unit"),
             (table.replace("(ms)", "(tenths of ms)").as_bytes(), "t.csv:1: unknown unit"),
+            (table.replace("(ms)", "(x10 ms)").as_bytes(), "t.csv:1: unknown unit"),
             (table.replace("(ms)", "(tenths of a second)").as_bytes(), "t.csv:1: unknown unit"),
             (table.replace("(ms)", "(1/10 ms)").as_bytes(), "t.csv:1: unknown unit"),
             (table.replace("(ms)", "(in 0.1 ms)").as_bytes(), "t.csv:1: unknown unit"),
@@ -152,6 +153,9 @@ fn a_table_with_a_doubtful_unit_keeps_its_meaning_in_stored_files() {
         ("from,to,rtt (1/10 s)\nA,B,5\n", true, "from 5 s"),
         ("Latency (tenths of ms)\nr,A\nA,5\n", true, "from 5 ms"),
         ("Distance in KM\nr,A\nA,5\n", true, "from 5 ms"),
+        ("from,to,rtt_ms (min)\nA,B,5\n", false, "from 5 ms"),
+        ("from,to,\"RTT (ms, min)\"\nA,B,5\n", false, "from 5 ms"),
+        ("from,to,RTT (min)\nA,B,5\n", false, "from 5 min"),
         ("Slow links (Mbps) measured in seconds\nr,A\nA,5\n", false, "from 5 s"),
     ] {
         assert_eq!(read(&directory, TOPOLOGY, table).is_err(), is_refused, "{table}");

@@ -45,11 +45,8 @@ pub(super) fn explain(test: &Test, shown: usize, options: &Options) -> Result<()
         let search =
             Search { runs: shrink_runs(test, &finished, check, options), threads: options.jobs.threads() };
         if search.runs == 0 {
-            say(&format!(
-                "  hint {}: The failure is not shrunk. {}",
-                last - 1,
-                last_faults(test, &finished, check)
-            ));
+            let faults = last_faults(test, &finished, check);
+            say(&format!("  hint {}: The failure is not shrunk. {faults}", last - 1));
         } else if shown < last {
             // The picture comes with the size of the shrunk failure.
             let mut found = Counterexample::of_seed(&test.runner, seed, &finished, check);

@@ -288,10 +288,10 @@ fn specification_of(file: &RecordedHistory, path: &Path) -> Result<&'static str>
                 let (path, line, f) = (path.display(), event.line, &event.f);
                 bail!("{path}:{line}: unknown operation :{f}; did you mean :{meant}?");
             }
+            let known = SPECIFICATIONS.join(", ");
             bail!(
-                "{}: no data type has the operations {names}: expected --spec NAME, one of {}",
-                path.display(),
-                SPECIFICATIONS.join(", ")
+                "{}: no data type has the operations {names}: expected --spec NAME, one of {known}",
+                path.display()
             )
         }
         ref several => {

@@ -18,7 +18,7 @@ pub(super) struct Checkpoint {
     content: Content,
 }
 
-/// What the file has.
+/// The runs that the file contains.
 #[derive(PartialEq)]
 enum Content {
     Nothing,
@@ -58,11 +58,8 @@ impl Checkpoint {
             Some(Header { finished, .. }) => {
                 let old = old_paths(&path).find(|old| !old.exists()).expect("some number is free");
                 let advice = "Continue them with --resume; otherwise this command moves them to";
-                say_aside(&format!(
-                    "{}: {finished} runs are saved here. {advice} {}",
-                    path.display(),
-                    old.display()
-                ));
+                let path = path.display();
+                say_aside(&format!("{path}: {finished} runs are saved here. {advice} {}", old.display()));
                 Content::Earlier(Some(old))
             }
         };

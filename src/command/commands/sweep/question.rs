@@ -114,11 +114,8 @@ pub(crate) fn results_in(path: &Path) -> Result<PathBuf> {
     questions.retain(|directory| entries(directory).iter().any(|name| name.starts_with(MARK)));
     if questions.len() > 1 {
         let names = Vec::from_iter(questions.iter().map(|directory| directory.display().to_string()));
-        bail!(
-            "{} has the results of several commands; name one of them: {}",
-            path.display(),
-            names.join(", ")
-        );
+        let names = names.join(", ");
+        bail!("{} has the results of several commands; name one of them: {names}", path.display());
     }
     Ok(questions.pop().unwrap_or(path.to_path_buf()))
 }

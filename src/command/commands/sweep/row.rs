@@ -50,7 +50,7 @@ pub(crate) struct Row {
     pub(super) absent_types: Vec<String>,
     /// The lowest failing seed of each check, and the finding of the search, in the order of the checks.
     pub(super) failures: Vec<FailedRun>,
-    /// The violations of seeds that do not count yet, and may never end, by seed.
+    /// The violations that unfinished seeds have reported, by seed. A run may never end after one.
     pub(super) pending: BTreeMap<u64, Vec<Checked>>,
     /// The failing runs to show on the page of `--out`.
     pub(super) shown: Vec<page::Run>,
@@ -87,7 +87,7 @@ impl Row {
                 self.pending.entry(seed).or_default().extend(run.first_violated);
             }
             Event::Found(Found { case, violated, way }) => {
-                self.tally.add_searched(&violated);
+                self.tally.add_uncounted(&violated);
                 self.update(FailedRun::new(self.runner, way, case, violated));
             }
             Event::Walked(coverage) => self.tally.add_walked(&coverage),
@@ -120,18 +120,19 @@ impl Row {
         }
     }
 
-    /// Returns whether no finished seed violates a check.
+    /// Returns whether no finished seed violates `check`.
     pub(super) fn lacks_seed_for(&self, check: &str) -> bool {
         self.tally.checks.iter().any(|it| it.name == check && it.violated == 0)
     }
 
-    /// Reports the pending violations without their runs, unless a check has a failure.
+    /// Turns the pending violations into failures, for the checks that have none. Their seeds stay uncounted.
     pub(super) fn keep_pending(&mut self) {
         for (seed, violations) in std::mem::take(&mut self.pending) {
             for violated in violations {
                 if self.failure_of(&violated.name).is_none() {
+                    self.tally.add_uncounted(&violated);
                     let case = Case { seed, ..Case::default() };
-                    self.add(Event::Found(Found { case, violated, way: Way::Seed }));
+                    self.update(FailedRun::new(self.runner, Way::Seed, case, violated));
                 }
             }
         }
@@ -146,11 +147,7 @@ impl Row {
 
         for check in &tally.checks {
             let Some(seed) = check.lowest_failing else { continue };
-            let how =
-                "a part has this violation; if another engine ran it, replay the failure file beside that part".to_string();
-            let breach = Breach::new(Origin::default(), how, Time::ZERO);
-            let violated = Checked::violated(&check.name, When::Always, breach);
-            self.add_failure(Case { seed, ..Case::default() }, violated);
+            self.add_failure(Case { seed, ..Case::default() }, known_only_by_seed(&check.name));
         }
     }
 
@@ -163,6 +160,12 @@ impl Row {
     pub(super) fn settings(&self) -> String {
         Vec::from_iter(self.values.iter().map(|(key, value)| format!("{key}={value}"))).join(" ")
     }
+}
+
+/// Returns a placeholder for the violation of a saved part. It is shown only if its seed does not fail again.
+fn known_only_by_seed(check: &str) -> Checked {
+    let how = "a part has this violation; if another engine ran it, replay the failure file beside that part";
+    Checked::violated(check, When::Always, Breach::new(Origin::default(), how.to_string(), Time::ZERO))
 }
 
 /// Returns the distinct models of the rows.

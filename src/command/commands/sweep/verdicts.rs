@@ -115,7 +115,7 @@ pub(super) fn detail(row: &Row, check: &CheckTally) -> Option<String> {
             let searched = row
                 .failures
                 .iter()
-                .rfind(|it| check.is_violated_in_search && it.found.finding.check() == check.name);
+                .rfind(|it| check.has_uncounted_violation && it.found.finding.check() == check.name);
             let searched = searched.map(|failure| format!("found {}", failure.found.finding.origin()));
             Some(Vec::from_iter(of_seeds.into_iter().chain(searched)).join("; also "))
         }

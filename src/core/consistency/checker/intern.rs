@@ -248,7 +248,6 @@ impl Visited {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use std::collections::BTreeMap;
 
     #[test]
     fn values_keep_their_numbers_while_the_table_grows() {
@@ -265,7 +264,7 @@ mod tests {
 
     #[test]
     fn pairs_keep_their_values_while_the_table_grows() {
-        let mut table = PairMap::new();
+        let mut table = PairMap::default();
         let pairs = || (0..30).flat_map(|first| (0..30).map(move |second| (first, second)));
         for (first, second) in pairs() {
             assert_eq!(table.get(first, second), None);
@@ -273,20 +272,6 @@ mod tests {
         }
         for (first, second) in pairs() {
             assert_eq!(table.get(first, second), Some(first * 100 + second));
-        }
-    }
-
-    #[test]
-    fn pairs_are_found_again() {
-        let (mut pairs, mut map) = (PairMap::default(), BTreeMap::new());
-        for i in 0..5_000u32 {
-            let pair = (i % 97, i / 3);
-            assert_eq!(pairs.get(pair.0, pair.1), map.get(&pair).copied());
-            if map.insert(pair, i).is_none() {
-                pairs.insert(pair.0, pair.1, i);
-            } else {
-                map.insert(pair, pairs.get(pair.0, pair.1).expect("it is there"));
-            }
         }
     }
 

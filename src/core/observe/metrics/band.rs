@@ -60,6 +60,31 @@ impl Band {
     pub(crate) fn of_kind(kind: BandKind, from: Time, to: Option<Time>) -> Band {
         Band { from, to, label: kind.to_string(), kind, target: BandTarget::Unspecified }
     }
+
+    /// Returns the faults that began at the same time in two sorted lists, up to the first repair. If they hit
+    /// different nodes, only their kind is left. Each band pairs with at most one, so the order of the lists
+    /// does not matter.
+    pub(crate) fn shared(bands: &[Band], others: &[Band]) -> Vec<Band> {
+        let mut shared = Vec::new();
+        for at_once in bands.chunk_by(|one, next| one.from == next.from) {
+            let later = &others[others.partition_point(|other| other.from < at_once[0].from)..];
+            let mut left = Vec::from_iter(later.iter().take_while(|other| other.from == at_once[0].from));
+            let mut take = |band: &Band, needs_label: bool| {
+                let fits =
+                    |other: &&Band| other.kind == band.kind && (!needs_label || other.label == band.label);
+                left.iter().position(fits).map(|index| left.remove(index))
+            };
+
+            let same = Vec::from_iter(at_once.iter().map(|band| take(band, true)));
+            for (band, same) in at_once.iter().zip(same) {
+                let Some(other) = same.or_else(|| take(band, false)) else { continue };
+                let to = band.to.into_iter().chain(other.to).min();
+                let named = Band { to, ..band.clone() };
+                shared.push(if same.is_some() { named } else { Band::of_kind(band.kind, band.from, to) });
+            }
+        }
+        shared
+    }
 }
 
 impl fmt::Display for BandKind {
@@ -152,6 +177,21 @@ impl Metrics {
             false if other.len() == self.names.len() => self.names(side),
             false if everybody => format!("{} | the rest", self.names(side)),
             false => format!("{} | {}", self.names(side), self.names(other)),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn shared_faults_do_not_depend_on_the_order_of_runs() {
+        let any = Band::of_kind(BandKind::Fault(FaultKind::Crash), Time::ZERO, None);
+        let [a, b, c] = ["a", "b", "c"].map(|label| Band { label: label.to_string(), ..any.clone() });
+        let both = [a, b.clone()];
+        for (other, expected) in [([b.clone()], [b]), ([c], [any])] {
+            assert_eq!([Band::shared(&both, &other), Band::shared(&other, &both)], [&expected; 2]);
         }
     }
 }

@@ -48,7 +48,7 @@ pub(crate) fn in_lines(items: &[String], room: usize) -> Vec<String> {
 }
 
 /// Returns at most `max` characters of a text, with dots if there are more.
-pub(crate) fn cut(text: &str, max: usize) -> String {
+pub fn cut(text: &str, max: usize) -> String {
     match text.char_indices().nth(max) {
         Some((end, _)) => format!("{}...", &text[..end]),
         None => text.to_string(),

@@ -10,7 +10,8 @@ mod layout;
 mod tests;
 
 pub(crate) use diff::Trend;
-pub(crate) use layout::{cut, in_lines, labelled, list};
+pub use layout::cut;
+pub(crate) use layout::{in_lines, labelled, list};
 
 use super::fields::{Field, Fields};
 use super::tree::Tree;

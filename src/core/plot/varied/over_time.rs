@@ -4,7 +4,7 @@ use super::data::SweepData;
 use crate::base::time::Time;
 use crate::measure::counts::estimate_cells;
 use crate::measure::quantity::Measure;
-use crate::measure::runs::{Runs, Step, shared};
+use crate::measure::runs::{Runs, Step};
 use crate::observe::metrics::{Band, BandKind, BandTarget};
 use crate::plot::chart::{Chart, Mark, Panel, Quantity, Series, steps};
 use crate::plot::colour::{BLACK, GREY, line_colour};
@@ -148,7 +148,7 @@ fn warm_up(sweep: &SweepData) -> Option<Band> {
 fn faults(sweep: &SweepData) -> (Vec<Band>, Vec<Band>) {
     let settings = Vec::from_iter(sweep.settings.iter().filter(|runs| runs.count() > 0));
     let first = settings.first().map_or(Vec::new(), |runs| runs.bands().to_vec());
-    let common = settings.iter().fold(first, |bands, runs| shared(&bands, runs.bands()));
+    let common = settings.iter().fold(first, |bands, runs| Band::shared(&bands, runs.bands()));
     let is_in = |band: &Band, runs: &Runs| {
         runs.bands().iter().any(|it| (it.from, it.to, it.kind) == (band.from, band.to, band.kind))
     };

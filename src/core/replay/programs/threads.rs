@@ -20,14 +20,14 @@ type ShrinkRest<'s> = &'s dyn Fn(Subject<'_>, &Case, &Shrinking<'_>) -> Option<S
 struct Search<'s> {
     subject: Subject<'s>,
     shrinking: &'s Shrinking<'s>,
-    /// The smallest case so far, without and with only its faults of threads.
+    /// The smallest case so far is `rest` with the faults in `threads`.
     rest: Case,
     threads: Vec<FaultInterval>,
     failure: Failure,
     runs: u64,
 }
 
-/// Shrinks the faults of threads, and calls `shrink_rest` with the other faults. Its subject adds the former.
+/// Shrinks the faults of threads. `shrink_rest` shrinks the other faults, while those of threads stay fixed.
 pub(in crate::replay) fn shrink(
     subject: Subject<'_>,
     case: &Case,
@@ -43,7 +43,7 @@ pub(in crate::replay) fn shrink(
     let explicit = with_listed_stalls(&search.threads, &ran.heard.threads);
     let thread_faults_before = explicit.len();
     search.find_deciding_stall(explicit);
-    let mut is_minimal = search.remove_earlier();
+    let mut is_minimal = search.remove_superfluous();
 
     let run = |case: &Case, mode| (subject.run)(&joined(case, &search.threads), mode);
     let options = Options { runs: shrinking.options.runs - search.runs, ..shrinking.options };
@@ -60,7 +60,7 @@ pub(in crate::replay) fn shrink(
     // Stalls that the larger case needed may be superfluous now.
     let has_removed_restart = search.remove_restart();
     if has_removed_restart || has_fewer {
-        is_minimal = search.remove_earlier();
+        is_minimal = search.remove_superfluous();
     }
 
     let case = joined(&search.rest, &search.threads);
@@ -191,16 +191,22 @@ impl Search<'_> {
             }
             length = if length > 1 || self.threads.len() < before { length.div_ceil(2) } else { 0 };
         }
+        true
+    }
 
-        while let Some((_, earlier)) = self.threads.split_last() {
+    /// Removes the faults that the failure does not need. Returns whether it has shown that it needs all others.
+    fn remove_superfluous(&mut self) -> bool {
+        // Without the last fault, earlier ones may be superfluous, too.
+        while self.remove_earlier() {
+            let Some((_, earlier)) = self.threads.split_last() else { return true };
             if self.is_stopped() {
                 return false;
             }
             if !self.try_threads(earlier.to_vec()) {
-                break;
+                return true;
             }
         }
-        true
+        false
     }
 
     /// Tries the schedule of the culprit's last start in its first start, without other faults. A restart may

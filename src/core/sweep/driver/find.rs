@@ -64,7 +64,7 @@ impl Outcome {
                 run.found.into_iter().for_each(|found| self.add(Event::Found(found)))
             }
             Event::Found(found) => {
-                self.tally.add_searched(&found.violated);
+                self.tally.add_uncounted(&found.violated);
                 self.found.get_or_insert(found);
             }
             Event::Walked(coverage) => self.tally.add_walked(&coverage),

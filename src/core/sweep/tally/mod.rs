@@ -85,9 +85,9 @@ pub struct CheckTally {
     pub lowest_failing: Option<u64>,
     #[cfg_attr(feature = "data", serde(default, skip_serializing_if = "Option::is_none"))]
     pub unjudged: Option<Unjudged>,
-    /// Whether a search strategy has violated it. A resumed or merged sweep searches again.
+    /// Whether a search strategy or an unfinished seed has violated it. A resumed or merged sweep searches again.
     #[cfg_attr(feature = "data", serde(skip))]
-    pub is_violated_in_search: bool,
+    pub has_uncounted_violation: bool,
     /// Why no timed run confirms a violation that exhaustive search has found.
     #[cfg_attr(feature = "data", serde(skip))]
     unconfirmed: Option<String>,
@@ -183,9 +183,9 @@ impl Tally {
         self.check(check, When::Always.into(), 0).unconfirmed = Some(why.to_string());
     }
 
-    /// Adds a violation that a search strategy has found.
-    pub fn add_searched(&mut self, violated: &Checked) {
-        self.check(&violated.name, violated.when, 0).is_violated_in_search = true;
+    /// Adds the violation of a search strategy or of an unfinished seed.
+    pub fn add_uncounted(&mut self, violated: &Checked) {
+        self.check(&violated.name, violated.when, 0).has_uncounted_violation = true;
     }
 
     /// Returns whether further seeds may show an effect of a fault or a key that has had none.
@@ -233,7 +233,7 @@ impl CheckTally {
         self.violated += other.violated;
         self.reached += other.reached;
         self.lowest_failing = self.lowest_failing.into_iter().chain(other.lowest_failing).min();
-        self.is_violated_in_search |= other.is_violated_in_search;
+        self.has_uncounted_violation |= other.has_uncounted_violation;
 
         let both = || self.unjudged.iter().chain(&other.unjudged);
         let example = both().min_by_key(|unjudged| (!unjudged.lack.may_hide_violation(), unjudged.lowest));

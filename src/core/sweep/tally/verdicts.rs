@@ -192,7 +192,7 @@ impl CheckTally {
     pub fn verdict(&self) -> Verdict<'_> {
         let is_exercised = self.exercised > 0 || self.is_reached_in_search;
         match &self.unjudged {
-            _ if self.violated > 0 || self.is_violated_in_search => Verdict::Violated,
+            _ if self.violated > 0 || self.has_uncounted_violation => Verdict::Violated,
             _ if let Some(why) = &self.unconfirmed => Verdict::Unconfirmed(why),
             Some(unjudged) if !is_exercised || unjudged.lack.may_hide_violation() => {
                 Verdict::Inconclusive(unjudged)

@@ -1,7 +1,7 @@
 //! The faults of an account, each with its damage.
 
 use super::events::{LONGEST, Line, Message, closes};
-use super::{Account, clock, shortened};
+use super::{Account, clock, cut};
 use crate::packet::Purpose;
 use crate::wire::Topic;
 use netsplit::fault::{DnsFault, Fault};
@@ -152,7 +152,7 @@ impl Account<'_> {
         }
 
         let describe = |(first, count): (&Line, usize)| {
-            let (name, text) = (self.world.name(first.node), shortened(&first.text, 2 * LONGEST));
+            let (name, text) = (self.world.name(first.node), cut(&first.text, 2 * LONGEST));
             format!("at {}, {name} {text}{}", clock(first.at), and_more(count - 1))
         };
         nodes.into_values().map(describe).collect()
@@ -165,7 +165,7 @@ impl Account<'_> {
         let unanswered: Vec<_> = closed
             .iter()
             .filter_map(|it| match &it.topic {
-                Topic::Unanswered(request) => Some((it.to, shortened(request, LONGEST))),
+                Topic::Unanswered(request) => Some((it.to, cut(request, LONGEST))),
                 Topic::Message | Topic::Body => None,
             })
             .collect();

@@ -88,7 +88,7 @@ impl Message {
             from,
             to,
             kind: kind_of(message),
-            text: super::shortened(&format!("{message:?}"), LONGEST),
+            text: super::cut(&format!("{message:?}"), LONGEST),
             has_data: is_new && !is_minor(message) && !closes(purpose),
             purpose,
             is_refusal: segment.is_some_and(Segment::is_refusal),
@@ -143,7 +143,7 @@ impl Observer for Events {
             self.sent.extend(Message::unsent(at, node, unsent));
         }
         if let Some(FailedRequest { reason }) = fact.downcast_ref() {
-            self.failures.push(line(super::shortened(reason, LONGEST)));
+            self.failures.push(line(super::cut(reason, LONGEST)));
         }
         match fact.downcast_ref() {
             Some(Note::Suffers(fault, how)) => self.suffered.push((fault.clone(), line(how.clone()))),

@@ -4,7 +4,7 @@
 
 use super::events::LONGEST;
 use super::exchanges::Exchange;
-use super::{Account, clock, shortened};
+use super::{Account, clock, cut};
 use netsplit::fault::Fault;
 use netsplit::internal::viewer::Entry;
 use netsplit::simulation::time::Time;
@@ -118,10 +118,10 @@ impl Account<'_> {
 
     fn exchange(&self, exchange: &Exchange) -> String {
         let outcome = match exchange.end.as_ref().filter(|end| end.at <= self.end) {
-            Some(end) if end.is_ok => shortened(&end.text, LONGEST),
-            Some(end) => format!("FAILS at {}: {}", clock(end.at), shortened(&end.text, LONGEST)),
+            Some(end) if end.is_ok => cut(&end.text, LONGEST),
+            Some(end) => format!("FAILS at {}: {}", clock(end.at), cut(&end.text, LONGEST)),
             None => "NO RESPONSE".to_string(),
         };
-        format!("{} -> {outcome}", shortened(&exchange.request, LONGEST))
+        format!("{} -> {outcome}", cut(&exchange.request, LONGEST))
     }
 }

@@ -15,7 +15,7 @@ use netsplit::check::When;
 use netsplit::fault::Fault;
 use netsplit::internal::experiment::BECOMES_READY;
 use netsplit::internal::programs::Violated;
-use netsplit::internal::viewer::{Entry, EntryKind};
+use netsplit::internal::viewer::{Entry, EntryKind, cut};
 use netsplit::observe::record::Observer;
 use netsplit::process::sorted::Map;
 use netsplit::simulation::time::Time;
@@ -102,7 +102,7 @@ fn unready(world: &World) -> Option<NodeId> {
 pub fn last_lines(world: &World) -> Vec<String> {
     let describe = |node: NodeId| {
         let (name, lines) = (world.name(node), world.get::<Host>(node)?.lines());
-        let last = shortened(&output::quote(&lines.last()?.text), 70);
+        let last = cut(&output::quote(&lines.last()?.text), 70);
         Some(format!("{name}: {last} (line {})", lines.len()))
     };
     world.ids().filter_map(describe).collect()
@@ -206,8 +206,4 @@ impl Account<'_> {
 /// Formats a time to the millisecond.
 fn clock(time: Time) -> String {
     format!("{:.3}s", time.as_seconds())
-}
-
-fn shortened(text: &str, longest: usize) -> String {
-    text.char_indices().nth(longest).map_or(text.to_string(), |(end, _)| format!("{}...", &text[..end]))
 }

@@ -1,6 +1,6 @@
 //! The rows of stalls, with what other threads did meanwhile, and of threads that spin.
 
-use super::{Account, shortened};
+use super::{Account, cut};
 use crate::node::checks::hosts;
 use crate::node::threads::describe;
 use netsplit::internal::viewer::{Entry, EntryKind};
@@ -67,7 +67,7 @@ impl Account<'_> {
         let mut entry = Entry::new(at, EntryKind::Fault, self.world.name(node), text);
 
         let relation = if stall.after.is_some() { "its last syscall was" } else { "it is about to call" };
-        entry.details.extend(call.iter().map(|call| format!("{relation} {}", shortened(call, LONGEST_CALL))));
+        entry.details.extend(call.iter().map(|call| format!("{relation} {}", cut(call, LONGEST_CALL))));
 
         let others = self.meanwhile(index, node, stall.thread);
         entry.details.extend(others.iter().take(MAX_THREADS).flat_map(|calls| summary(calls)));
@@ -104,7 +104,7 @@ impl Account<'_> {
 }
 
 fn place(position: &Position) -> String {
-    shortened(&describe(position), LONGEST_POSITION)
+    cut(&describe(position), LONGEST_POSITION)
 }
 
 /// Describes one thread, and lists its syscalls unless they are minor. Of many, the rarest say most.
@@ -122,7 +122,7 @@ fn summary(calls: &[Call<'_>]) -> Vec<String> {
         let times = if calls.len() == 1 { "once" } else { "repeatedly" };
         return vec![format!("meanwhile, {} runs {times}", place(calls[0].position))];
     };
-    let mut texts = Vec::from_iter(major.iter().map(|(_, call)| shortened(call.text, LONGEST_CALL)));
+    let mut texts = Vec::from_iter(major.iter().map(|(_, call)| cut(call.text, LONGEST_CALL)));
     texts.extend((count > major.len()).then(|| format!("and {} more", count - major.len())));
     vec![format!("meanwhile, {}", place(first.position)), format!("  calls {}", texts.join(", "))]
 }
