@@ -166,8 +166,18 @@ fn distribution(metrics: &Metrics) -> Chart {
 
 /// Returns the names and the metrics of the clients on each side of the first partition, if it separates any.
 fn sides(metrics: &Metrics) -> Vec<(String, Metrics)> {
-    let sides = metrics.sides().into_iter().take(1).flat_map(|(_, sides)| sides);
-    sides.map(|side| (metrics.names(&side.clients), metrics.of_clients(&side.clients))).collect()
+    let Some((_, sides)) = metrics.sides().into_iter().next() else { return Vec::new() };
+    let mut groups = Vec::from(sides.map(|side| side.clients));
+
+    // A partial partition can leave clients on neither side.
+    let mut others = Vec::from_iter(metrics.operations().iter().map(|operation| operation.client));
+    others.retain(|client| groups.iter().all(|group| !group.contains(client)));
+    others.sort_unstable();
+    others.dedup();
+    if !others.is_empty() {
+        groups.push(others);
+    }
+    groups.iter().map(|clients| (metrics.names(clients), metrics.of_clients(clients))).collect()
 }
 
 /// How the operations with one outcome are drawn.
@@ -207,7 +217,7 @@ fn each_operation(metrics: &Metrics, end: Time) -> Chart {
         let _ = writeln!(csv, "{},{waited},{name}", operation.invoked.as_seconds());
     }
 
-    let sides = Vec::from_iter(sides(metrics).into_iter().zip([BLUE, VERMILLION]));
+    let sides = Vec::from_iter(sides(metrics).into_iter().zip([BLUE, VERMILLION, GREY]));
     let entries = sides.iter().map(|((name, _), colour)| Series::new(name, Mark::Bar, *colour, Vec::new()));
     let mut series = Vec::from_iter(entries);
     for style in &OUTCOMES {

@@ -91,6 +91,10 @@ pub(crate) fn unit_of_name(name: &str) -> Option<Unit> {
     if words(name).iter().filter_map(|word| time_unit(word)).any(|unit| Some(unit) < time_unit("min")) {
         bracketed.retain(|word| word != "min");
     }
+    // In `rtt_ms (us-east-1)`, `us` begins the name of a region.
+    if inside.starts_with("us-") && unit_without_brackets(outside).is_some() {
+        bracketed.retain(|word| word != "us");
+    }
     let in_brackets = bracketed.iter().rev().find_map(|word| unit_of_word(word));
     match in_brackets.or_else(|| unit_without_brackets(outside)) {
         Some(Unit::Time(nanoseconds)) if is_rate(name) => return Some(Unit::Rate(nanoseconds)),

@@ -66,7 +66,10 @@ impl Scenario {
 
         let percent = part.strip_suffix('%').and_then(|percent| percent.parse::<usize>().ok());
         let problem = match (percent, part.parse()) {
-            (Some(percent @ 1..=100), _) if count * percent >= 100 => return Ok(count * percent / 100),
+            // Half a node or more is one, so that `--vary` can include small groups.
+            (Some(percent @ 1..=100), _) if count * percent >= 50 => {
+                return Ok((count * percent / 100).max(1));
+            }
             (_, Ok(number)) if (1..=count).contains(&number) => return Ok(number),
             (Some(1..=100), _) => {
                 format!("{part} of {count} rounds down to no node; add nodes, or write {role}:1")

@@ -29,7 +29,7 @@ fn replicas_that_reach_nobody_elect_no_leader() {
 #[test]
 fn a_link_within_the_role_has_the_fault_once() {
     let directory = empty_directory("once");
-    let run = ["run", "abd", "--duration", "2s", "--set", "clients=1", "--json"];
+    let run = ["run", "abd", "--duration", "2s", "--set", "clients=1", "--set", "times_follow={}", "--json"];
     let latency =
         |flags: &[&str]| netsplit(&directory, &[&run, flags].concat()).json()["metrics"]["latency"].clone();
 

@@ -155,6 +155,7 @@ fn a_table_with_a_doubtful_unit_keeps_its_meaning_in_stored_files() {
         ("Distance in KM\nr,A\nA,5\n", true, "from 5 ms"),
         ("from,to,rtt_ms (min)\nA,B,5\n", false, "from 5 ms"),
         ("from,to,\"RTT (ms, min)\"\nA,B,5\n", false, "from 5 ms"),
+        ("from,to,rtt_ms (us-east-1)\nA,B,5\n", false, "from 5 ms"),
         ("from,to,RTT (min)\nA,B,5\n", false, "from 5 min"),
         ("Slow links (Mbps) measured in seconds\nr,A\nA,5\n", false, "from 5 s"),
     ] {

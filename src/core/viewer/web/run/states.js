@@ -95,7 +95,16 @@ export function valueAt({ texts, text, first }, { rows }, step) {
 export function changesAt({ recording, states }, step) {
   const fields = states.fields[recording.node[recording.first[step]]] ?? [];
   const values = fields.map((field) => ({ name: field.name, ...valueAt(recording, field, step) }));
-  return values.filter(({ was, now }) => was && was !== now);
+  return values.filter(({ was, now }) => was && was !== now && !isCutFrom(was, now) && !isCutFrom(now, was));
+}
+
+/**
+ * A long state is only known in part. Where it is cut can move, although the field has not changed.
+ * @param {string} part
+ * @param {string} whole
+ */
+function isCutFrom(part, whole) {
+  return part.endsWith("…") && whole.startsWith(part.slice(0, -1));
 }
 
 /** The number of changes that are looked at to choose what is shown of a state. */
