@@ -14,8 +14,8 @@
 //! `batch_size`, several commands share a round of phase 2. The leader resends only proposals that take longer than others do.
 //!
 //! Assumed: messages may be lost, delayed, duplicated and reordered, not forged; nodes crash and restart with their
-//! promise and their votes, which are durable before they are sent. The chosen commands are not stored: a replica
-//! that was down, or has missed an announcement, learns them from the leader. Two replicas may both believe that
+//! promise and their votes, which are durable before they are sent. Chosen commands are stored in batches of 100. A
+//! replica that was down, or has missed an announcement, learns the rest from the leader. Two replicas may both believe that
 //! they lead; because of the ballots, they still choose the same command for each slot. Clients ask one replica
 //! after another until the leader answers. A request that was sent twice may be chosen for two slots, and is applied
 //! at the first of them.
@@ -29,6 +29,7 @@ mod acceptor;
 mod checks;
 mod labels;
 mod learner;
+mod log;
 pub mod parameters;
 mod replica;
 

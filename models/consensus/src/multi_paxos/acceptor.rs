@@ -3,6 +3,7 @@
 //! Both are on stable storage: the promise as a record, the votes as a log in which a later vote for a slot replaces
 //! an earlier one. The replica syncs before it sends a promise or a vote.
 
+use super::log::Entry;
 use super::{Command, Replica, Slot};
 use crate::paxos::Ballot;
 use netsplit::process::Context;
@@ -32,7 +33,12 @@ impl Acceptor {
     /// Reads the acceptor from storage after a crash. A torn log entry is a vote that was never sent, so it is skipped.
     pub(super) fn recovered(ctx: &Context<Replica>) -> Self {
         let promised = ctx.read(PROMISED).expect("the promise was written as a ballot");
-        let votes = ctx.log::<(Slot, Vote)>().flatten().collect();
+        let mut votes = Map::new();
+        for entry in ctx.log().flatten() {
+            if let Entry::Vote(slot, vote) = entry {
+                votes.insert(slot, vote);
+            }
+        }
         Acceptor { promised, votes }
     }
 
@@ -59,7 +65,7 @@ impl Acceptor {
         self.promise(vote.ballot, ctx);
         if self.votes.get(&slot) != Some(&vote) {
             self.votes.insert(slot, vote);
-            ctx.append(&(slot, vote));
+            ctx.append(&Entry::Vote(slot, vote));
         }
     }
 

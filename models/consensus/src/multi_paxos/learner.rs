@@ -3,11 +3,13 @@
 //! A request can be chosen for two slots, if its client retried and a new leader did not know the first one. It is
 //! applied at the first of them only.
 
-use super::{Command, Slot};
+use super::log::Entry;
+use super::{Command, Replica, Slot};
 use netsplit::client::{KeyValueOperation, KeyValueResponse, RequestId};
+use netsplit::process::Context;
 use netsplit::process::sorted::{LargeMap, Map};
 
-/// The largest number of commands in one answer to a replica that catches up.
+/// The largest number of commands in one answer to a replica that catches up, and in one entry of the log.
 const BATCH: usize = 100;
 
 /// The known part of the log, and the state that results from it.
@@ -16,6 +18,8 @@ pub(super) struct Learner {
     chosen: Map<Slot, Command>,
     /// The first slot whose command is unknown. All commands below it are applied.
     next: Slot,
+    /// The commands below this slot are in the log.
+    saved: Slot,
     applied: Vec<RequestId>,
     store: Map<u64, RequestId>,
     /// The response to each applied request.
@@ -27,6 +31,26 @@ impl Learner {
     /// Creates a learner with an empty log.
     pub(super) fn new(applies_retries: bool) -> Self {
         Learner { applies_retries, ..Learner::default() }
+    }
+
+    /// Reads the chosen commands from storage after a crash.
+    pub(super) fn recover(&mut self, ctx: &Context<Replica>) {
+        for entry in ctx.log().flatten() {
+            let Entry::Chosen(first, commands) = entry else { continue };
+            for (slot, command) in (first..).zip(commands) {
+                self.learn(slot, command);
+            }
+        }
+        self.saved = self.next;
+    }
+
+    /// Appends each full batch of chosen commands to the log. Without them, a replica that restarts would learn the
+    /// whole log again, and propose it again as a leader. Call it before a sync, so that it needs none of its own.
+    pub(super) fn save(&mut self, ctx: &mut Context<Replica>) {
+        while self.next >= self.saved + BATCH as Slot {
+            ctx.append(&Entry::Chosen(self.saved, self.batch(self.saved)));
+            self.saved += BATCH as Slot;
+        }
     }
 
     /// Returns the value that is stored under `key`.

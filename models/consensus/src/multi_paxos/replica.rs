@@ -211,6 +211,7 @@ impl Replica {
             leadership.ages.on_proposed(slot);
             leadership.next = leadership.next.max(slot + 1);
         }
+        self.learner.save(ctx);
         ctx.sync();
         for &(slot, _) in proposals {
             self.choose_if_accepted(slot, ctx);
@@ -221,6 +222,7 @@ impl Replica {
     fn on_accept(&mut self, from: NodeId, slot: Slot, vote: Vote, ctx: &mut Context<Self>) {
         self.follow(vote.ballot, ctx);
         self.acceptor.accept(slot, vote, ctx);
+        self.learner.save(ctx);
         ctx.sync();
         ctx.send(from, Message::Accepted { ballot: vote.ballot, slot });
     }
@@ -367,9 +369,10 @@ impl Process for Replica {
         }
     }
 
-    /// Reads its promise and its votes. It learns the chosen commands again from the leader.
+    /// Reads its promise, its votes and the chosen commands that it has saved. It learns later ones from the leader.
     fn on_restart(&mut self, ctx: &mut Context<Self>) {
         self.acceptor = Acceptor::recovered(ctx);
+        self.learner.recover(ctx);
         self.round = self.promised().map_or(0, |ballot| ballot.round);
         self.await_leader(ctx);
     }

@@ -369,7 +369,7 @@ fn the_default_run_of_seed_1_is_pinned_and_another_seed_differs() {
         sim.run_for(seconds(5));
         sim.observer(digest).to_string()
     };
-    assert_eq!(digest(1), "79cecf26c7d1865912b5d4eda5f5a66c");
+    assert_eq!(digest(1), "82e58c59601fbfdd8ad3023458ff6aa4");
     assert_ne!(digest(1), digest(2));
 }
 

@@ -78,6 +78,7 @@ impl Replica {
         for (slot, &command) in (first..).zip(commands) {
             self.acceptor.accept(slot, Vote { ballot, command }, ctx);
         }
+        self.learner.save(ctx);
         ctx.sync();
     }
 
