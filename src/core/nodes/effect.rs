@@ -90,6 +90,13 @@ pub(crate) struct AttemptLimit {
     pub timeout: Duration,
 }
 
+/// The fact that the next invocation of a client is another attempt of an earlier operation.
+#[derive(Clone, Copy, Debug, Hash)]
+pub(crate) struct Retry {
+    pub earlier: u64,
+    pub operation: u64,
+}
+
 /// The kind of a limit on what a run says about a real system. See [`Context::caveat`](crate::process::Context::caveat).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
@@ -316,6 +323,13 @@ impl Core<'_> {
     pub(crate) fn report_attempt_limit(&mut self, limit: AttemptLimit) {
         if self.environment.observed() {
             self.request(Other::Fact(Arc::new(limit)));
+        }
+    }
+
+    #[cold]
+    pub(crate) fn report_retry(&mut self, retry: Retry) {
+        if self.environment.observed() {
+            self.request(Other::Fact(Arc::new(retry)));
         }
     }
 

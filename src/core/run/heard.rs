@@ -7,6 +7,7 @@ use crate::base::time::Time;
 use crate::faults::fault::{Change, Edit, Fault, LinkFault, ThreadFault};
 use crate::network::links::Links;
 use crate::network::{Address, Fate};
+use crate::nodes::effect::Retry;
 use crate::nodes::value::AnyValue;
 use crate::observe::record::{DropReason, Observer, Record, What, is_minor, kind_of};
 use crate::simulation::Engine;
@@ -27,8 +28,10 @@ pub struct Listener {
     /// The messages on slow or severed links.
     of_faults: LargeSet<Address>,
     operations: Map<NodeId, Vec<(u64, Time)>>,
-    /// The number of operations that a script has asked of each client. Workloads do not count them.
-    scripted: Map<NodeId, u64>,
+    /// The number of each client's operations that its workload does not count: those of a script, and retries.
+    unscheduled: Map<NodeId, u64>,
+    /// Whether the next invocation is a retry.
+    is_retry: bool,
     numbers: Map<NodeId, Vec<Time>>,
     clients: Vec<NodeId>,
     nodes: Vec<NodeId>,
@@ -95,8 +98,12 @@ impl Observer for Listener {
             What::Drew { node, count } => {
                 self.numbers.entry(node).or_default().resize(count as usize, record.time);
             }
+            What::Invoked { client, .. } if self.is_retry => {
+                self.is_retry = false;
+                *self.unscheduled.entry(client).or_default() += 1;
+            }
             What::Invoked { client, operation, value } if !is_minor(value) => {
-                let operation = operation.saturating_sub(self.scripted.get(&client).copied().unwrap_or(0));
+                let operation = operation.saturating_sub(self.unscheduled.get(&client).copied().unwrap_or(0));
                 self.operations.entry(client).or_default().push((operation, record.time));
             }
             _ => {}
@@ -105,13 +112,14 @@ impl Observer for Listener {
 
     fn observe_fact(&mut self, _: Time, node: NodeId, fact: &dyn AnyValue) {
         self.threads.extend(fact.downcast_ref::<ThreadFault>().map(|fault| (node, *fault)));
+        self.is_retry |= fact.downcast_ref::<Retry>().is_some();
 
         // A case begins where a script ends.
         if let Some(ScriptEnded { starting }) = fact.downcast_ref() {
             self.messages.clear();
             let operations = std::mem::take(&mut self.operations);
             let count = |node: &NodeId| Some((*node, operations.get(node)?.len() as u64));
-            self.scripted = starting.iter().filter_map(count).collect();
+            self.unscheduled = starting.iter().filter_map(count).collect();
         }
     }
 }

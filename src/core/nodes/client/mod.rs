@@ -2,7 +2,8 @@
 //!
 //! A [`Protocol`] defines a model's requests and replies, and a [`Workload`] generates operations. The
 //! [`Client`] invokes them, retries, and determines their outcomes. An operation has one invocation and at most
-//! one outcome; retries do not appear in the history.
+//! one outcome. A retry does not appear in the history, unless servers cannot
+//! [recognize](Protocol::RECOGNIZES_RETRIES) it.
 //!
 //! **Servers.** A client asks one server at a time, beginning with the first of its list. It moves on to the
 //! next one when an attempt times out, and to another one when a server redirects it.
@@ -27,7 +28,7 @@ mod activity;
 mod options;
 mod workload;
 
-use super::effect::AttemptLimit;
+use super::effect::{AttemptLimit, Retry};
 use crate::base::sorted::{LargeMap, LargeSet};
 pub use crate::nodes::request::{Backoff, NoReply, Reply, RequestId};
 pub use activity::Activity;
@@ -57,7 +58,14 @@ pub trait Protocol: Value {
     /// Whether operations have a default deadline.
     const HAS_DEADLINE: bool = true;
 
-    /// Returns the request for `operation`. Every attempt sends the same one.
+    /// Whether servers execute an operation once, however many of its attempts arrive, and at whichever servers.
+    ///
+    /// If not, a retry is a new operation of the history, with its own number and [value](Workload::renewed), and
+    /// the outcome of the earlier attempt is unknown. Measures count all attempts as one operation, which the
+    /// first answer ends. A manual request is then not retried.
+    const RECOGNIZES_RETRIES: bool = true;
+
+    /// Returns the request for `operation`. If servers recognize retries, every attempt sends the same one.
     fn request(&self, id: RequestId, operation: &Self::Operation) -> Self::Message;
 
     /// Returns the meaning of a server's message and the operation it answers, or `None` if it is not a reply.
@@ -93,8 +101,8 @@ pub struct Client<P: Protocol, W = Same<<P as Protocol>::Operation>> {
     server: usize,
     /// The number of the latest operation.
     operation: u64,
-    /// How many of the operations were manual requests.
-    manual: u64,
+    /// How many of the operations were manual requests or retries, which the workload does not count.
+    unscheduled: u64,
     /// Whether [`NextOperation`] allows no more operations.
     is_over: bool,
     /// The latest operation that took effect, with its number and its response.
@@ -115,6 +123,8 @@ struct Open<T> {
     server: usize,
     /// How often this attempt was redirected.
     redirects: usize,
+    /// The numbers of its earlier attempts, if they have their own.
+    earlier: Vec<u64>,
     is_manual: bool,
 }
 
@@ -164,7 +174,7 @@ impl<P: Protocol, W: Workload<Operation = P::Operation>> Client<P, W> {
             options,
             server: 0,
             operation: 0,
-            manual: 0,
+            unscheduled: 0,
             is_over: false,
             latest: None,
             open: LargeMap::new(),
@@ -196,7 +206,7 @@ impl<P: Protocol, W: Workload<Operation = P::Operation>> Client<P, W> {
 
     /// Returns the place of the latest operation of the workload, which manual requests do not change.
     fn scheduled(&self) -> u64 {
-        self.operation - self.manual
+        self.operation - self.unscheduled
     }
 
     fn is_last(&self) -> bool {
@@ -226,7 +236,7 @@ impl<P: Protocol, W: Workload<Operation = P::Operation>> Client<P, W> {
                 return;
             }
             NextOperation::Invoke(operation, after) => {
-                self.operation = self.manual + operation - 1;
+                self.operation = self.unscheduled + operation - 1;
                 self.is_over = self.is_last();
                 after
             }
@@ -253,7 +263,8 @@ impl<P: Protocol, W: Workload<Operation = P::Operation>> Client<P, W> {
             let ClientOptions { attempts, timeout, .. } = self.options;
             ctx.core.report_attempt_limit(AttemptLimit { operation: 1, attempts, timeout });
         }
-        let open = Open { operation, attempt: 1, server: self.server, redirects: 0, is_manual };
+        let open =
+            Open { operation, attempt: 1, server: self.server, redirects: 0, earlier: Vec::new(), is_manual };
         self.open.insert(self.operation, open);
         self.ask(self.operation, ctx);
         if !self.options.arrivals.is_closed(ctx) {
@@ -281,7 +292,7 @@ impl<P: Protocol, W: Workload<Operation = P::Operation>> Client<P, W> {
         if open.server == self.server {
             self.server = (self.server + 1) % self.servers.len();
         }
-        if open.attempt == self.options.attempts {
+        if open.attempt == self.options.attempts || open.is_manual && !P::RECOGNIZES_RETRIES {
             self.unknown.insert(number);
             self.finish(number, Outcome::Unknown, NoReply, ctx);
             return;
@@ -290,9 +301,29 @@ impl<P: Protocol, W: Workload<Operation = P::Operation>> Client<P, W> {
         open.redirects = 0;
         let draws = &mut Draws::new(&mut *ctx.core.environment, number, open.attempt, 0);
         match self.options.backoff.before(open.attempt, |span| draws.sample(span)) {
-            Duration::ZERO => self.ask(number, ctx),
+            Duration::ZERO => self.retry(number, ctx),
             wait => ctx.set_timer(ClientTimer::Retry(number), wait),
         }
+    }
+
+    fn retry(&mut self, number: u64, ctx: &mut Context<Self>) {
+        if P::RECOGNIZES_RETRIES {
+            return self.ask(number, ctx);
+        }
+
+        let Some(mut open) = self.open.remove(&number) else { return };
+        self.operation += 1;
+        self.unscheduled += 1;
+        ctx.core.report_retry(Retry { earlier: number, operation: self.operation });
+        self.unknown.insert(number);
+        open.earlier.push(number);
+        ctx.respond(number, Outcome::Unknown, NoReply);
+
+        let id = RequestId { client: ctx.id(), operation: self.operation };
+        open.operation = self.workload.renewed(&open.operation, id);
+        ctx.invoke(self.operation, open.operation.clone());
+        self.open.insert(self.operation, open);
+        self.ask(self.operation, ctx);
     }
 
     /// Asks another server at once. An attempt is redirected at most as often as there are servers; if they keep
@@ -308,6 +339,19 @@ impl<P: Protocol, W: Workload<Operation = P::Operation>> Client<P, W> {
         }
     }
 
+    /// Stops waiting for the retry of an attempt that has been answered after all.
+    fn abandon_retry_of(&mut self, answered: u64, ctx: &mut Context<Self>) {
+        if P::RECOGNIZES_RETRIES {
+            return;
+        }
+        let Some((&retry, _)) = self.open.iter().find(|(_, open)| open.earlier.contains(&answered)) else {
+            return;
+        };
+        self.unknown.insert(retry);
+        self.finish(retry, Outcome::Unknown, NoReply, ctx);
+        self.ending = Ending::Late;
+    }
+
     /// Records a response. Returns the operation if it was open.
     fn finish<R: Value>(
         &mut self,
@@ -320,6 +364,7 @@ impl<P: Protocol, W: Workload<Operation = P::Operation>> Client<P, W> {
             if self.unknown.remove(&number) {
                 self.ending = Ending::Late;
                 ctx.respond(number, outcome, response);
+                self.abandon_retry_of(number, ctx);
             }
             return None;
         };
@@ -376,7 +421,7 @@ impl<P: Protocol, W: Workload<Operation = P::Operation>> Process for Client<P, W
         match timer {
             ClientTimer::Next => self.invoke(ctx),
             ClientTimer::Timeout(number) => self.time_out(number, ctx),
-            ClientTimer::Retry(number) => self.ask(number, ctx),
+            ClientTimer::Retry(number) => self.retry(number, ctx),
         }
     }
 
@@ -395,7 +440,7 @@ impl<P: Protocol, W: Workload<Operation = P::Operation>> Process for Client<P, W
             panic!("the workload offers the request {request:?}, but `manual_operation` returns None")
         };
         self.operation += 1;
-        self.manual += 1;
+        self.unscheduled += 1;
         self.begin(id, operation, true, ctx);
     }
 

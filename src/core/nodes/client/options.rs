@@ -77,7 +77,8 @@ pub struct ClientOptions {
     #[cfg_attr(feature = "data", serde(with = "crate::base::time::span"))]
     pub timeout: Duration,
     /// How many times an operation is tried before its outcome is unknown. Once by default. A server may execute a
-    /// retried operation twice, unless it recognises the [`RequestId`](super::RequestId).
+    /// retried operation twice, unless it recognises the [`RequestId`](super::RequestId). See
+    /// [`RECOGNIZES_RETRIES`](super::Protocol::RECOGNIZES_RETRIES).
     pub attempts: u32,
     /// The pause between two attempts. None by default.
     pub backoff: Backoff,

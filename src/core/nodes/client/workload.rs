@@ -20,6 +20,13 @@ pub trait Workload: Value {
     /// the outcome of earlier ones.
     fn next(&mut self, id: RequestId, draws: &mut Draws<'_>) -> Self::Operation;
 
+    /// Returns operation `id`, which retries `earlier` at servers that cannot
+    /// [recognize](super::Protocol::RECOGNIZES_RETRIES) a retry. By default it is a copy.
+    #[allow(unused_variables)]
+    fn renewed(&self, earlier: &Self::Operation, id: RequestId) -> Self::Operation {
+        earlier.clone()
+    }
+
     /// Returns the number of operations, or `None` if there is no end. The client's options may end it earlier.
     fn length(&self) -> Option<u64> {
         None
@@ -118,6 +125,11 @@ impl<'a> Draws<'a> {
         Draws { environment, address: operation << 24 | u64::from(attempt) << 8 | slot }
     }
 
+    /// Returns the place of the operation in its workload, from one.
+    fn operation(&self) -> u64 {
+        self.address >> 24
+    }
+
     #[inline]
     fn number(&mut self) -> Option<u64> {
         self.address += 1;
@@ -202,8 +214,9 @@ pub struct Script<T>(pub Vec<T>);
 impl<T: Value> Workload for Script<T> {
     type Operation = T;
 
-    fn next(&mut self, id: RequestId, _: &mut Draws<'_>) -> T {
-        self.0[id.operation as usize - 1].clone()
+    fn next(&mut self, _: RequestId, draws: &mut Draws<'_>) -> T {
+        // Unlike the id, this number leaves out retries.
+        self.0[draws.operation() as usize - 1].clone()
     }
 
     fn length(&self) -> Option<u64> {
@@ -361,6 +374,13 @@ impl Workload for KeyValueWorkload {
         match reads {
             true => KeyValueOperation::Read { key },
             false => KeyValueOperation::Write { key, value: id },
+        }
+    }
+
+    fn renewed(&self, earlier: &KeyValueOperation, id: RequestId) -> KeyValueOperation {
+        match *earlier {
+            KeyValueOperation::Read { .. } => *earlier,
+            KeyValueOperation::Write { key, .. } => KeyValueOperation::Write { key, value: id },
         }
     }
 

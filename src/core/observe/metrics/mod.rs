@@ -145,6 +145,8 @@ pub struct Metrics {
     /// One for each operation.
     details: Vec<Details>,
     indices: indices::Indices,
+    /// The invocation that comes next, if it only continues a recorded operation.
+    retry: Option<RequestId>,
     /// The number of calls of servers that are left out.
     pub(crate) ignored_calls: u64,
     pub(crate) staleness: Staleness,
@@ -472,6 +474,8 @@ impl Observer for Metrics {
             self.add_timeout(node, timeout);
         } else if let Some(limit) = fact.downcast_ref() {
             self.add_attempt_limit(node, limit);
+        } else if let Some(retry) = fact.downcast_ref() {
+            self.add_retry(node, retry);
         } else if let Some(report) = fact.downcast_ref() {
             let invoked = |write| Some(self.operations[self.indices.for_change(write)?].invoked);
             for write in self.visibility.report(time, node, report, invoked) {

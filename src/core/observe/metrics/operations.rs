@@ -4,6 +4,7 @@ use super::{Metrics, Operation};
 use crate::base::node::NodeId;
 use crate::base::time::{Duration, Time, seconds};
 use crate::nodes::client::RequestId;
+use crate::nodes::effect::Retry;
 use crate::nodes::process::{AnyValue, Mark, Outcome};
 use crate::observe::record::Record;
 
@@ -15,7 +16,7 @@ const MAX_PATIENCE: Duration = seconds(600);
 /// The facts about an operation that only measures need.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Details {
-    /// Its number at its client.
+    /// Its number at its client. If retries have their own numbers, it is that of the latest one.
     pub(super) number: u64,
     /// The number of its type.
     pub kind: u32,
@@ -56,6 +57,10 @@ impl Metrics {
     pub(super) fn invoke(&mut self, id: RequestId, value: &dyn AnyValue, record: &Record<'_>) {
         // A measured read can return any write.
         self.staleness.add(record);
+        if self.retry.take() == Some(id) {
+            return;
+        }
+
         let is_counted = self.has_server_calls
             || self.clients.is_empty()
             || self.clients.binary_search(&id.client).is_ok();
@@ -80,12 +85,27 @@ impl Metrics {
         // Only the first response counts.
         let is_open = |index: &usize| self.operations[*index].responded.is_none();
         let Some(index) = self.indices.get(id).filter(is_open) else { return };
+
+        // The timeout of an attempt that has been retried does not end the operation.
+        if outcome == Outcome::Unknown && self.details[index].number != id.operation {
+            return;
+        }
         self.operations[index].responded = Some((record.time, outcome));
         self.last_outcome = record.time;
 
         let earlier = self.staleness.reads().len();
         self.staleness.add(record);
         self.details[index].is_stale = self.staleness.reads().get(earlier).map(|read| read.stale.is_some());
+    }
+
+    /// Lets an operation continue under the number of its retry.
+    #[cold]
+    pub(super) fn add_retry(&mut self, client: NodeId, retry: &Retry) {
+        let Some(index) = self.indices.get(RequestId { client, operation: retry.earlier }) else { return };
+        let id = RequestId { client, operation: retry.operation };
+        self.details[index].number = retry.operation;
+        self.indices.insert(id, index);
+        self.retry = Some(id);
     }
 
     #[inline]
