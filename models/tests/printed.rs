@@ -119,6 +119,7 @@ numbers = "clock"
 [parameters.client]
 arrivals = { closed = "50ms" }
 timeout = "500ms"
+attempts = 1
 
 [parameters.workload]
 keys = { uniform = 1 }
@@ -170,6 +171,9 @@ participants = 3
 refusal_percent = 0
 clients = 1
 mistake = "aborts_alone"
+think_time = "50ms"
+client_timeout = "500ms"
+attempts = 2
 
 [network]
 delay = { uniform = ["1ms", "20ms"] }
@@ -217,6 +221,9 @@ messages = 40
 consumers = 2
 guarantee = "at_least_once"
 mistake = "acknowledges_first"
+publish_timeout = "500ms"
+retries = 3
+prefetch = 1
 
 [network]
 delay = { uniform = ["1ms", "20ms"] }

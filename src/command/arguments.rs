@@ -42,6 +42,9 @@ pub(crate) struct ScenarioArguments {
     /// The scenario that a saved sweep contains, which takes the place of the named one.
     #[arg(skip)]
     pub(crate) stored: Option<Arc<StoredScenario>>,
+    /// The further settings with which a new command gives the runs of a sweep that was saved under other rules.
+    #[arg(skip)]
+    pub(crate) repeating: Vec<String>,
 }
 
 impl ScenarioArguments {
@@ -117,7 +120,8 @@ impl ScenarioArguments {
 
     /// Returns the flags for its settings and the values of `--vary`, each after a space.
     pub(crate) fn flags(&self) -> String {
-        self.set.0.iter().cloned().chain(self.varied()).map(|setting| flag(&setting)).collect()
+        let settings = self.set.0.iter().chain(&self.repeating).cloned();
+        settings.chain(self.varied()).map(|setting| flag(&setting)).collect()
     }
 
     fn varied(&self) -> impl Iterator<Item = String> {

@@ -4,16 +4,19 @@ use anyhow::Result;
 use netsplit_scenario::Models;
 use netsplit_scenario::internal::file::Scenario;
 use netsplit_scenario::internal::file::overrides::Setting;
-use netsplit_scenario::internal::following::with_following_times;
-use netsplit_scenario::internal::short_forms::{with_short_keys, with_short_keys_as_written};
+use netsplit_scenario::internal::following::{with_default_client, with_following_times};
+use netsplit_scenario::internal::short_forms::with_short_keys_as_written;
+use netsplit_scenario::internal::stored::with_times_in_steps;
 
 /// The setting under which no time follows another.
 pub(crate) const FIXED_TIMES: &str = "times_follow={}";
 
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum Rules {
-    /// Timers are fixed, and a key of a table resets its other keys, as in a file.
+    /// Timers are fixed, there is no default client, and a key of a table resets its other keys.
     AsWritten,
+    /// Timers grow in steps, there is no default client, and compared rows share their default times.
+    TimersInSteps,
     FixedTimers,
     FollowingTimers,
 }
@@ -28,7 +31,8 @@ impl Rules {
     ) -> Result<Scenario> {
         match self {
             Rules::AsWritten => with_short_keys_as_written(models, settings, read),
-            Rules::FixedTimers => with_short_keys(models, settings, read),
+            Rules::TimersInSteps => with_times_in_steps(models, settings, read),
+            Rules::FixedTimers => with_default_client(models, settings, read),
             Rules::FollowingTimers => with_following_times(models, settings, read),
         }
     }

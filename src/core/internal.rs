@@ -94,6 +94,7 @@ pub mod tables {
 /// Runs scenarios as a [`Sweep`](crate::check::Sweep).
 pub mod testing {
     pub use crate::run::script::read_faults_with;
+    pub use crate::testing::execution::kept::oldest_kept_engine;
     pub use crate::testing::execution::script::play;
     pub use crate::testing::execution::{run_without_seeds, tally};
     pub use crate::testing::of_experiment;

@@ -1,15 +1,18 @@
-//! Default timers that follow the settings, and the duration and the warm-up that follow them.
+//! Default timers that follow the settings, and the load, the duration and the warm-up that follow them.
 //!
 //! Only the model knows its timers. So a scenario is read, and then read again with further settings for the times that change.
 
-use crate::file::document::TimeScale;
+use crate::client::{DefaultClient, INTERVAL, TIMEOUT};
+use crate::default_client::with_default_client;
+use crate::file::document::{Factor, TimeScale};
 use crate::file::overrides::{Setting, path_of};
 use crate::file::pace::Pace;
-use crate::file::time_scale::{KEY, LONGEST, fixed_times, span_of, value_at};
+use crate::file::time_scale::{LONGEST, span_of, value_at};
 use crate::file::{Content, Scenario, format_long};
 use crate::model::Timer;
 use crate::models::{AnyModel, Models, Registry};
 use crate::short_forms::with_short_keys;
+use crate::warm_up::{default_warm_up, has_scheduled_faults, start_of};
 use anyhow::Result;
 use netsplit::internal::metrics::default_deadline;
 use std::collections::BTreeMap;
@@ -19,41 +22,71 @@ const DEADLINE: &str = "deadline";
 /// The timeout of the common client. A model with another one declares it as the leader of the deadline.
 const CLIENT_TIMEOUT: &str = "client.timeout";
 
-/// Reads a scenario with settings that can have short keys, and lets the times that nobody has set follow them.
+/// Reads a scenario with settings that can have short keys. It has the default client, and the times that nobody
+/// has set follow the settings.
 pub fn with_following_times(
     models: &Models,
     settings: &[Setting],
     read: &dyn Fn(&[Setting]) -> Result<Scenario>,
 ) -> Result<Scenario> {
-    let read = |settings: &[Setting]| with_short_keys(models, settings, read);
+    follow(models, settings, true, &|settings| with_default_client(models, settings, read))
+}
+
+/// Like [`with_following_times`], but without the default client, whose retries would change the steps of a script.
+pub(crate) fn with_times_for_script(
+    models: &Models,
+    settings: &[Setting],
+    read: &dyn Fn(&[Setting]) -> Result<Scenario>,
+) -> Result<Scenario> {
+    follow(models, settings, false, &|settings| with_short_keys(models, settings, read))
+}
+
+fn follow(
+    models: &Models,
+    settings: &[Setting],
+    has_default_client: bool,
+    read: &dyn Fn(&[Setting]) -> Result<Scenario>,
+) -> Result<Scenario> {
     let mut scenario = read(settings)?;
-    let mut scale = scenario.text.time_scale.clone();
+    let scale = scenario.text.time_scale.clone();
     if scale.is_off {
         return Ok(scenario);
     }
     // The runner reports an unknown model.
     let Some(model) = models.find(scenario.content.model.get_ref()) else { return Ok(scenario) };
 
-    let timers = Timers::of(&**model, &scenario, settings)?;
-    let short = timers.too_short()?;
-    let ratios = short.iter().filter(|it| timers.follows(it.key)).map(Short::ratio);
-    let factor = ratios.max().map_or(1, round_above);
+    let mut timers = Timers::of(&**model, &scenario, settings)?;
+    let client = if has_default_client { model.default_client(&scenario)? } else { None };
+    if let Some(client) = &client {
+        timers.add_client(client);
+    }
+
+    // A slow protocol must not get a lighter load, or a later deadline.
+    let needs = timers.needs()?;
+    let factor = Need::factor_for(needs.iter());
+    let client_factor = Need::factor_for(needs.iter().filter(|need| need.is_of_client));
+
+    let has_lighter_load = client_factor > Factor::ONE && timers.has_default_arrivals();
     let mut times = Vec::new();
-    if factor > 1 {
-        times = timers.scaled(factor);
+    if factor > Factor::ONE {
+        // A scheduled fault keeps its length, so it would weigh less in a longer run.
+        let scales_duration = scale.has_default_duration && !has_scheduled_faults(&scenario.content);
+        times = timers.scaled(factor, scales_duration);
+        times.extend(timers.scaled_client(client_factor));
         scenario = read(&[settings, &times].concat())?;
     }
 
-    if scale.has_default_warm_up {
-        let start = model.warm_up(&scenario)?;
-        scale.has_limited_load = start.is_none();
-        let warm_up = default_warm_up(&scenario.content, start.unwrap_or_default(), factor);
+    // A file that says which times follow has chosen its warm-up, even if that is zero.
+    let is_silent = !scale.is_stated && !scenario.text.states(&["warm_up"]);
+    if scale.has_default_warm_up || is_silent {
+        let start = start_of(&**model, &scenario, client.as_ref(), client_factor)?;
+        let warm_up = default_warm_up(&scenario.content, start, factor);
         if warm_up != scenario.content.warm_up {
             times.push(setting("warm_up", warm_up));
             scenario = read(&[settings, &times].concat())?;
         }
     }
-    scenario.text.time_scale = TimeScale { factor: (factor > 1).then_some(factor), settings: times, ..scale };
+    scenario.text.time_scale = TimeScale { factor, has_lighter_load, settings: times, ..scale };
     Ok(scenario)
 }
 
@@ -64,35 +97,74 @@ pub(crate) fn deadline(model: &dyn AnyModel, scenario: &Scenario) -> Option<Dura
 }
 
 /// The timers of a model in a scenario.
-struct Timers<'s> {
+pub(crate) struct Timers<'s> {
     model: &'s dyn AnyModel,
     scenario: &'s Scenario,
     settings: &'s [Setting],
     declared: Vec<Timer>,
     /// The effective values of all parameters.
     values: toml::Value,
+    /// The default client, if it decides the arrivals or the timeout.
+    client: Option<&'s DefaultClient>,
+    /// The key of the timeout, if the default client decides it.
+    client_timeout: Option<&'static str>,
 }
 
-/// A timer that ends before the steps that it waits for.
-struct Short {
-    key: &'static str,
-    value: Duration,
-    need: Duration,
+/// The value of a timer that follows the settings, and the time of the steps that it waits for.
+pub(crate) struct Need {
+    pub(crate) value: Duration,
+    pub(crate) need: Duration,
+    is_of_client: bool,
 }
 
-impl Short {
-    /// Returns the largest whole factor that does not suffice. A timer that ends together with its steps fires first.
-    fn ratio(&self) -> u128 {
-        self.need.as_nanos() / self.value.as_nanos()
+impl Need {
+    fn factor_for<'n>(needs: impl Iterator<Item = &'n Need>) -> Factor {
+        needs.map(Need::factor).fold(Factor::ONE, Factor::max)
+    }
+
+    /// Returns the factor with which the timer outlasts its steps. If they end together, the timer fires first.
+    ///
+    /// The margin grows from nothing to a quarter, so that the factor rises from 1 without a step.
+    fn factor(&self) -> Factor {
+        let margin = self.need.saturating_sub(self.value) / 4;
+        Factor::above(self.need.saturating_add(margin), self.value)
     }
 }
 
 impl<'s> Timers<'s> {
-    fn of(model: &'s dyn AnyModel, scenario: &'s Scenario, settings: &'s [Setting]) -> Result<Timers<'s>> {
+    pub(crate) fn of(
+        model: &'s dyn AnyModel,
+        scenario: &'s Scenario,
+        settings: &'s [Setting],
+    ) -> Result<Timers<'s>> {
         let declared = model.timers(scenario)?;
         // The runner reports invalid parameters.
         let values = toml::Table::from_iter(model.values(Some(scenario)).unwrap_or_default()).into();
-        Ok(Timers { model, scenario, settings, declared, values })
+        Ok(Timers { model, scenario, settings, declared, values, client: None, client_timeout: None })
+    }
+
+    fn add_client(&mut self, client: &'s DefaultClient) {
+        self.client_timeout = client.free_timeout(self.scenario);
+        if self.client_timeout.is_some() || client.arrivals(INTERVAL, self.scenario).is_some() {
+            self.client = Some(client);
+        }
+    }
+
+    fn has_default_arrivals(&self) -> bool {
+        self.client.is_some_and(|client| client.arrivals(INTERVAL, self.scenario).is_some())
+    }
+
+    /// Returns whether the default client decides a time.
+    fn is_of_client(&self, key: &str) -> bool {
+        let Some(client) = self.client else { return false };
+        if key != DEADLINE {
+            return self.client_timeout == Some(key);
+        }
+
+        // A timeout that the file lists in `times_follow` takes the deadline with it.
+        let [_, timeout, _] = client.parameters();
+        let is_listed = self.client_timeout.is_none() && self.follows(timeout);
+        self.scenario.content.deadline.is_none() && !is_listed
     }
 
     fn value_of(&self, key: &str) -> Option<Duration> {
@@ -146,13 +218,19 @@ impl<'s> Timers<'s> {
         Ok(Pace::of(self.scenario, setup, fan_in))
     }
 
-    fn too_short(&self) -> Result<Vec<Short>> {
-        let mut short = Vec::new();
-        if self.declared.is_empty() {
-            return Ok(short);
+    /// Returns the needs of all timers that follow the settings.
+    pub(crate) fn needs(&self) -> Result<Vec<Need>> {
+        let mut needs = Vec::new();
+        if self.declared.is_empty() && self.client.is_none() {
+            return Ok(needs);
         }
 
         let pace = self.pace()?;
+        if let Some(client) = self.client {
+            let need = pace.need_of_client(client.syncs, client.work);
+            needs.push(Need { value: TIMEOUT, need, is_of_client: true });
+        }
+
         let has_own_deadline = self.scenario.text.time_scale.listed.iter().any(|key| key == DEADLINE);
         for timer in &self.declared {
             // Zero turns a timer off, or the model refuses it.
@@ -160,19 +238,21 @@ impl<'s> Timers<'s> {
             let mut need = pace.need_of(timer);
             if let Some(deadline) = self.scenario.content.deadline
                 && has_own_deadline
-                && need >= deadline
+                && self.follows(DEADLINE)
             {
-                short.push(Short { key: DEADLINE, value: deadline, need });
+                needs.push(Need { value: deadline, need, is_of_client: false });
             }
 
             if let Some(inner) = self.longest_set_within(timer.key) {
                 need = need.max(inner + pace.need_of(&Timer::new(timer.key).messages(1)));
             }
-            if need >= value {
-                short.push(Short { key: timer.key, value, need });
+            // A model's own estimate is for clients that all wait at once, which the default arrivals avoid.
+            let is_of_client = self.client_timeout == Some(timer.key);
+            if self.follows(timer.key) && !(is_of_client && self.has_default_arrivals()) {
+                needs.push(Need { value, need, is_of_client });
             }
         }
-        Ok(short)
+        Ok(needs)
     }
 
     /// Returns the longest timer that is set, and must stay shorter than this one.
@@ -185,11 +265,11 @@ impl<'s> Timers<'s> {
         inner.filter_map(length).max()
     }
 
-    /// Returns the settings that multiply all times that follow, except for the warm-up.
-    fn scaled(&self, factor: u32) -> Vec<Setting> {
+    /// Returns the settings that multiply all times that follow, except for the warm-up and those of the default client.
+    pub(crate) fn scaled(&self, factor: Factor, scales_duration: bool) -> Vec<Setting> {
         let Scenario { content, text, .. } = self.scenario;
         let mut times = BTreeMap::new();
-        for timer in self.declared.iter().filter(|timer| self.follows(timer.key)) {
+        for timer in self.declared.iter().filter(|it| self.follows(it.key) && !self.is_of_client(it.key)) {
             times.extend(self.value_of(timer.key).map(|value| (timer.key, value)));
         }
 
@@ -201,35 +281,28 @@ impl<'s> Timers<'s> {
             }
         }
 
-        if text.time_scale.has_default_duration {
+        if scales_duration {
             times.insert("duration", content.duration);
         }
-        times.into_iter().map(|(key, time)| setting(key, time.saturating_mul(factor))).collect()
+        times.into_iter().map(|(key, time)| setting(key, factor.times(time))).collect()
+    }
+
+    /// Returns the settings that multiply the times of the default client.
+    fn scaled_client(&self, factor: Factor) -> Vec<Setting> {
+        let Some(client) = self.client else { return Vec::new() };
+        let interval = factor.times(INTERVAL).min(LONGEST);
+        let mut settings =
+            Vec::from_iter(client.arrivals(interval, self.scenario).map(Setting::of_following));
+
+        settings.extend(self.client_timeout.map(|key| setting(key, factor.times(TIMEOUT))));
+        if self.is_of_client(DEADLINE) {
+            let shortest = self.value_of(DEADLINE).unwrap_or_default();
+            settings.push(setting(DEADLINE, factor.times(default_deadline(TIMEOUT)).max(shortest)));
+        }
+        settings
     }
 }
 
-/// Returns a warm-up that outlasts the `start` of the model, ends before the first fault, and leaves half of the run to measure.
-fn default_warm_up(content: &Content, start: Duration, factor: u32) -> Duration {
-    let start = start.as_millis();
-    let start = if start == 0 { 0 } else { round_above(start - 1) };
-
-    let mut warm_up = Duration::from_millis(start.into()).max(content.warm_up.saturating_mul(factor));
-    if warm_up != content.warm_up {
-        warm_up = warm_up.min(content.duration / 2);
-    }
-    // Random faults and recorded requests begin at once, which only a warm-up of the file may leave out.
-    if content.warm_up.is_zero() || content.nemesis.is_none() && content.requests.is_none() {
-        warm_up = fixed_times(content).iter().map(|interval| interval.start).fold(warm_up, Duration::min);
-    }
-    warm_up
-}
-
-/// Returns the first of 1, 2, 5, 10, 20 and so on that exceeds a number, and at most two billion.
-fn round_above(number: u128) -> u32 {
-    let mut round = (0..9).flat_map(|power| [1, 2, 5].map(|digit| digit * 10u32.pow(power)));
-    round.find(|round| u128::from(*round) > number).unwrap_or(2_000_000_000)
-}
-
-fn setting(key: &str, time: Duration) -> Setting {
-    Setting::of_file(KEY.to_string(), format!("{key}={}", format_long(time.min(LONGEST))))
+pub(crate) fn setting(key: &str, time: Duration) -> Setting {
+    Setting::of_following(format!("{key}={}", format_long(time.min(LONGEST))))
 }

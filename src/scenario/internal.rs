@@ -25,6 +25,7 @@ pub mod file {
 }
 
 pub mod following {
+    pub use crate::default_client::{default_parameters, following_parameters, with_default_client};
     pub use crate::following::with_following_times;
 }
 
@@ -54,7 +55,7 @@ pub mod short_forms {
 
 #[cfg(feature = "plot")]
 pub mod stored {
-    pub use crate::stored::{StoredScenario, Values};
+    pub use crate::stored::{StoredScenario, Values, with_times_in_steps};
 }
 
 pub mod trust {

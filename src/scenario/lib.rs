@@ -14,6 +14,8 @@ pub mod parameters;
 pub mod prelude;
 pub mod test;
 
+mod client;
+mod default_client;
 mod did_you_mean;
 mod effects;
 mod ended;
@@ -37,13 +39,13 @@ mod page;
 mod runner;
 mod setup;
 mod short_forms;
-#[cfg(feature = "plot")]
 mod stored;
 mod timer;
 #[allow(missing_docs, reason = "internal")]
 mod trust;
 #[cfg(not(feature = "plot"))]
 mod unfolded;
+mod warm_up;
 
 pub use function::{Definition, Protocol, protocol};
 pub use models::{KnownBug, Models};

@@ -2,6 +2,7 @@
 //!
 #![cfg_attr(doctest, doc = include_str!("../../docs/model.md"))]
 
+pub use crate::client::DefaultClient;
 pub use crate::ended::Ended;
 pub use crate::setup::Setup;
 pub use crate::timer::Timer;
@@ -78,17 +79,22 @@ pub trait Model: Clone + Send + Sync + 'static {
     }
 
     /// Returns the parameters that are timers. If one is too short for the delays, syncs and work of a
-    /// scenario, all those that nobody has set are multiplied by one round factor.
+    /// scenario, all those that nobody has set are multiplied by one factor.
     #[allow(unused_variables)]
     fn timers(&self, parameters: &Self::Parameters) -> Vec<Timer> {
         Vec::new()
     }
 
-    /// Returns a time that outlasts the start of a run, such as a first election. It is the warm-up of the
-    /// model without a scenario.
+    /// Returns the parameters of its clients, if scenarios are to give them the [`DefaultClient`]. Its servers
+    /// must recognize a retry, or its [`Protocol`](netsplit::client::Protocol) must say that they do not.
+    #[allow(unused_variables)]
+    fn default_client(&self, parameters: &Self::Parameters) -> Option<DefaultClient> {
+        None
+    }
+
+    /// Returns a time that outlasts the start of a run, such as a first election. It is the default warm-up.
     ///
-    /// Returns `None` if the number of operations is limited. All of them might begin in the warm-up of a
-    /// model that is compared.
+    /// Returns `None` if the number of operations is limited. All of them might begin in a warm-up.
     #[allow(unused_variables)]
     fn warm_up(&self, parameters: &Self::Parameters) -> Option<Duration> {
         Some(Duration::ZERO)

@@ -4,7 +4,7 @@ use crate::did_you_mean::{is_same, unknown};
 use crate::executables::{Ending, Executables};
 use crate::file::Scenario;
 use crate::file::overrides::{Defaults, KnownModels, Setting};
-use crate::model::{Count, DEFAULT_LATENCY, Ended, GivenKeys, Model, Setup, Timer, Tolerance};
+use crate::model::{Count, DEFAULT_LATENCY, DefaultClient, Ended, GivenKeys, Model, Setup, Timer, Tolerance};
 use crate::parameters::reading::values_of;
 use crate::parameters::{Field, Parameters, Zero};
 use crate::trust::Resource;
@@ -143,6 +143,10 @@ pub trait AnyModel: Send + Sync {
     /// See [`Model::timers`].
     fn timers(&self, _: &Scenario) -> Result<Vec<Timer>> {
         Ok(Vec::new())
+    }
+    /// See [`Model::default_client`].
+    fn default_client(&self, _: &Scenario) -> Result<Option<DefaultClient>> {
+        Ok(None)
     }
     /// See [`Model::warm_up`].
     fn warm_up(&self, _: &Scenario) -> Result<Option<Duration>> {
@@ -426,6 +430,9 @@ impl<M: Model> AnyModel for M {
     }
     fn timers(&self, scenario: &Scenario) -> Result<Vec<Timer>> {
         Ok(Model::timers(self, &read(self, Some(scenario))?))
+    }
+    fn default_client(&self, scenario: &Scenario) -> Result<Option<DefaultClient>> {
+        Ok(Model::default_client(self, &read(self, Some(scenario))?))
     }
     fn warm_up(&self, scenario: &Scenario) -> Result<Option<Duration>> {
         Ok(Model::warm_up(self, &read(self, Some(scenario))?))

@@ -22,12 +22,14 @@ const browser = await start();
 const SPLIT = `model = "dynamo"
 description = "</script><b>split"
 duration = "4s"
-parameters = { replicas = 3, clients = 3, client = { arrivals = { open = { exponential = "100ms" } }, timeout = "200ms" } }
+parameters = { replicas = 3, clients = 3, client = { arrivals = { open = { exponential = "100ms" } }, timeout = "200ms", attempts = 1 } }
 network.delay = { uniform = ["5ms", "15ms"] }
 faults = [{ at = "1s", for = "2s", partition = [["replica-0", "client-0"], "rest"] }]
 `;
 writeFileSync(join(directory, "a split.toml"), SPLIT);
 const SMALL = "'a split.toml' --seeds 5..8 --search-states 0";
+/** With this client, a request fails at its first timeout. */
+const ONCE = "--set client.arrivals.closed=10ms --set client.attempts=1";
 
 function shell(line, status = 0) {
   const env = { ...process.env, PATH: dirname(netsplit) + delimiter + process.env.PATH };
@@ -245,7 +247,7 @@ const tests = {
   },
 
   async "a point without a reason says so, and one without a moment opens no run"() {
-    shell(`${netsplit} sweep raft --seeds 1 --duration 2s --set warm_up=0s --search-states 0 --plot availability --out start`);
+    shell(`${netsplit} sweep raft --seeds 1 --duration 2s --set warm_up=0s ${ONCE} --search-states 0 --plot availability --out start`);
     const { figures, points } = dataOf("start");
     const first = points[figures[0].spots[0].point];
     assert.match(first.text, /no answer after \S+ No reason for that was found\.$/);
@@ -264,7 +266,7 @@ const tests = {
 
   async "the role of a server is no reason if it has crashed, or took the role after the request"() {
     const crash = "--fault 'crash @leader at 3s for 3s' --set availability_window=250ms";
-    shell(`${netsplit} sweep raft --seeds 6 --search-states 0 ${crash} --plot availability --out role`);
+    shell(`${netsplit} sweep raft --seeds 6 --search-states 0 ${ONCE} ${crash} --plot availability --out role`);
     const failures = dataOf("role").points.filter(({ text }) => text.includes("no answer"));
     assert.ok(failures.some(({ text }) => /goes down before it answers \(at 3s, replica-\d crashes\)/.test(text)));
     for (const { text } of failures) assert.doesNotMatch(text, /Why: .* leads/);

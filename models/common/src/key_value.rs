@@ -135,10 +135,11 @@ pub fn validate(clients: usize, options: &ClientOptions, workload: &KeyValueOpti
 }
 
 /// Implements the protocol between clients and a key-value store: for a request, the message that carries it, and for each answer its
-/// message.
+/// message. A leading `#[recognizes_retries = false]` sets that constant of the protocol.
 #[macro_export]
 macro_rules! key_value_requests {
     (
+        $(#[recognizes_retries = $recognizes:literal])?
         $requests:ident, $message:ident, |$id:ident, $operation:ident, $response:ident|
         $request:expr, $done:pat $(, |$leader:ident| $redirect:pat)? $(,)?
     ) => {
@@ -146,6 +147,7 @@ macro_rules! key_value_requests {
             type Message = $message;
             type Operation = netsplit::client::KeyValueOperation;
             type Response = netsplit::client::KeyValueResponse;
+            $(const RECOGNIZES_RETRIES: bool = $recognizes;)?
 
             fn request(
                 &self,

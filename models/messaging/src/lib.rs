@@ -79,3 +79,9 @@ const SCENARIOS: &[(&str, &str)] = netsplit_scenario::scenarios![
     "streams_restart.toml",
     "zeromq_nemesis.toml",
 ];
+
+/// Returns the warm-up of a product, in which its clients connect. It is the same for all, so that they can be
+/// compared. `messages` limits those of each client, unless it is zero.
+fn warm_up(messages: u64) -> Option<std::time::Duration> {
+    if messages > 0 { None } else { Some(std::time::Duration::from_secs(1)) }
+}

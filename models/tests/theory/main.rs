@@ -117,7 +117,7 @@ fn a_write_becomes_visible_counted_from_its_invocation() {
     let keys = "model = 'abd'
         duration = '2s'
         network.delay_of = { Request = '10ms', Get = '10ms', Got = '10ms', Put = '10ms' }
-        parameters = { clients = 1, client.operations = 20 }";
+        parameters = { clients = 1, client = { arrivals.closed = '10ms', operations = 20 } }";
     let mean = measured("visible", keys, "time_until_visible_mean_ms");
     assert!((mean - 110.0 / 3.0).abs() < 0.01, "{mean}");
 }

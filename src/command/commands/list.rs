@@ -11,6 +11,7 @@ use netsplit_scenario::Models;
 use netsplit_scenario::internal::did_you_mean::unknown;
 use netsplit_scenario::internal::failure::file::{FailureFile, SavedViolation, is_failure};
 use netsplit_scenario::internal::file::{Scenario, shipped};
+use netsplit_scenario::internal::following::default_parameters;
 use netsplit_scenario::internal::models::{AnyModel, Registry};
 use netsplit_scenario::internal::runner::{names, optional_promises};
 use std::io;
@@ -145,7 +146,7 @@ fn say_overview(models: &Models, all: &[Listed]) {
 
 fn say_model(model: &dyn AnyModel) -> Result<()> {
     say(&format!("\n  {}  {}", model.name(), model.about()));
-    for Parameter { name, value, help, choices } in model.parameters(None)? {
+    for Parameter { name, value, help, choices } in default_parameters(model)? {
         match value.len() {
             ..=12 => say(&format!("      {name:<22} {value:<12} {help}")),
             _ => say(&format!("      {name:<22} {value}\n      {:<35} {help}", "")),

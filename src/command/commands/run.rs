@@ -378,7 +378,7 @@ pub(super) fn summary_json(
             "gauges": gauges,
         },
     });
-    if let Some(factor) = scenario.text.time_scale.factor {
+    if let Some(factor) = scenario.text.time_scale.factor.above_one() {
         json["timer_factor"] = json!(factor);
     }
     if !finished.outcome.is_empty() {

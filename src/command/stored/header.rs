@@ -77,7 +77,10 @@ pub(crate) struct Varied {
 enum StoredRules {
     #[serde(rename = "released")]
     AsWritten,
+    #[serde(rename = "following_timers")]
+    TimersInSteps,
     FixedTimers,
+    #[serde(rename = "proportional_timers")]
     FollowingTimers,
 }
 

@@ -1,7 +1,7 @@
 //! Decides whether two headers belong to the same sweep. The names of its files do not matter.
 
 use super::header::{Header, Identity};
-use anyhow::{Result, ensure};
+use anyhow::{Result, bail, ensure};
 use netsplit_scenario::internal::file::Scenario;
 use netsplit_scenario::internal::stored::Values;
 use serde_json::json;
@@ -10,13 +10,34 @@ use std::path::Path;
 impl Header {
     /// Checks that this file at `path` is a part of the same sweep as `other`, which errors call `of`.
     pub(crate) fn check_same(&self, path: &Path, other: &Header, of: &str) -> Result<()> {
-        self.sweep.check_same(path, &other.sweep, of)?;
+        self.check_same_scenarios(path, other, of)?;
         ensure!(
             !self.has_other_values(other),
             "{}: a part of another sweep: its defaults differ from those of {of}",
             path.display()
         );
         Ok(())
+    }
+
+    /// Like [`check_same`](Self::check_same), but defaults may differ.
+    pub(crate) fn check_same_scenarios(&self, path: &Path, other: &Header, of: &str) -> Result<()> {
+        self.sweep.check_same_runs(path, &other.sweep, of)?;
+        if self.has_scenarios_of(other) || self.has_built_in_scenarios_of(other) {
+            return Ok(());
+        }
+
+        let has_same_rules = self.sweep.command.rules == other.sweep.command.rules;
+        let cause =
+            if has_same_rules { "its scenario or a --set" } else { "its scenario, a --set or a default" };
+        bail!("{}: a part of another sweep: {cause} differs from {of}", path.display())
+    }
+
+    /// Since format 0, built-in scenarios have come to state defaults that they had. That changes their
+    /// fingerprints, but not their runs.
+    fn has_built_in_scenarios_of(&self, other: &Header) -> bool {
+        let is_built_in = |it: &Header| !it.scenarios.is_empty() && it.scenarios.iter().all(|it| it.built_in);
+        let has_format_0 = self.format == 0 || other.format == 0;
+        has_format_0 && self.sweep.command == other.sweep.command && (is_built_in(self) || is_built_in(other))
     }
 
     fn has_other_values(&self, other: &Header) -> bool {
@@ -71,8 +92,8 @@ impl Header {
 }
 
 impl Identity {
-    /// Like [`Header::check_same`], but defaults may differ.
-    pub(crate) fn check_same(&self, path: &Path, other: &Identity, of: &str) -> Result<()> {
+    /// Checks that both have the same seeds and rows.
+    fn check_same_runs(&self, path: &Path, other: &Identity, of: &str) -> Result<()> {
         let path = path.display();
         let [own, others] = [self, other].map(|identity| json!(identity));
         for key in ["parts", "seeds", "vary", "together"] {
@@ -87,10 +108,6 @@ impl Identity {
         ensure!(
             self.command.only_measures == other.command.only_measures,
             "{path}: the runs of `netsplit plot` are not checked, so they cannot be mixed with those of `netsplit sweep`"
-        );
-        ensure!(
-            self.fingerprints.matches(&other.fingerprints),
-            "{path}: a part of another sweep: its scenario or a --set differs from {of}"
         );
         Ok(())
     }

@@ -6,6 +6,7 @@ pub(crate) mod fingerprints;
 pub(crate) mod header;
 mod identity;
 pub(crate) mod rows;
+pub(crate) mod shared_times;
 
 use std::fs;
 use std::path::Path;
@@ -13,7 +14,7 @@ use std::path::Path;
 /// The name that version 0.1.0 gave to the files of all parts.
 pub(crate) const ANY_PART: &str = "part.jsonl";
 
-/// A result of each command of version 0.1.0, and a part of its text.
+/// For each command of version 0.1.0, the name of a file that it wrote, and a part of its text.
 const RESULTS: [(&str, &str); 4] = [
     ("index.html", "<h2>Runs to watch and to change</h2>"),
     ("index.html", "<title>netsplit</title>"),

@@ -90,7 +90,7 @@ section! {
         /// Slower operations count as unavailable, unless it is `"none"`. Default: `"1s"`, or the client's timeout for one attempt if that is longer.
         #[serde(default, deserialize_with = "span_or_none")]
         pub deadline: Option<Duration>,
-        /// The first part of `duration`, which measures leave out. Default: `"0s"`.
+        /// The first part of `duration`, which measures leave out. Default: the start of the model, such as its first election, unless the file has `times_follow`.
         #[serde(default, with = "span")]
         pub warm_up: Duration,
         /// The keys of this file that follow slower settings, as the model's default timers do: `["duration", "client.timeout"]`. Or a parameter and its default, `{ service_time = "10ms" }`: if a flag changes its mean, `duration`, `warm_up` and `availability_window` change in proportion. With `{}`, no time follows.

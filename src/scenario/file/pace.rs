@@ -38,6 +38,18 @@ impl Pace {
         Pace { delays, processing, fan_in, sync: setup.sync_latency }
     }
 
+    /// Returns the time that the default client allows for a request with these `syncs` and this `work`.
+    ///
+    /// Processing counts more often than any request needs it, so that servers stay below saturation.
+    pub(crate) fn need_of_client(&self, syncs: usize, work: Duration) -> Duration {
+        let sync = [(Duration::ZERO, self.sync.clone())];
+        let mut steps = vec![(8, &self.delays[..]), (syncs, &sync[..])];
+        if !self.processing.is_empty() {
+            steps.push((40, &self.processing));
+        }
+        time_of_chain(&steps).max(work.saturating_mul(4))
+    }
+
     /// Returns the time within which 99.8 % of the chains of steps that a timer waits for end.
     pub(crate) fn need_of(&self, timer: &Timer) -> Duration {
         let sync = [(Duration::ZERO, self.sync.clone())];

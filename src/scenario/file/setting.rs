@@ -34,6 +34,8 @@ enum SetBy {
     File(String),
     /// It takes the place of a default, so it yields to the file and to other settings.
     Default,
+    /// It gives a time that follows the other settings.
+    Following,
 }
 
 impl Setting {
@@ -45,13 +47,21 @@ impl Setting {
         Setting { set_by: SetBy::File(place), text, models: None }
     }
 
-    #[cfg(feature = "plot")]
+    pub(crate) fn of_following(text: String) -> Setting {
+        Setting { set_by: SetBy::Following, text, models: None }
+    }
+
     pub(crate) fn of_default(text: &str) -> Setting {
         Setting { set_by: SetBy::Default, text: text.to_string(), models: None }
     }
 
     pub(crate) fn is_default(&self) -> bool {
         self.set_by == SetBy::Default
+    }
+
+    /// Returns whether it follows from the scenario, so that it does not make it another one.
+    pub(in crate::file) fn is_derived(&self) -> bool {
+        matches!(self.set_by, SetBy::Default | SetBy::Following)
     }
 
     /// Returns the setting for a scenario of one of `models`.
@@ -74,6 +84,7 @@ impl Setting {
         match &self.set_by {
             SetBy::Flag(flag) => format!("{flag} {}", self.text),
             SetBy::File(place) => place.clone(),
+            SetBy::Following => "times_follow".to_string(),
             SetBy::Default => format!("the default {}", self.text),
         }
     }

@@ -74,7 +74,7 @@ fn parse(file: &str, text: &str) -> Result<Document> {
 
 /// Applies the settings, the variables and `times_follow`.
 fn resolve(mut document: Document, file: &str, settings: &[Setting]) -> Result<Document> {
-    document.is_changed = !settings.is_empty();
+    document.is_changed = !settings.iter().all(Setting::is_derived);
     variables::apply(&mut document, file, settings)?;
     time_scale::apply(&mut document, file)?;
     Ok(document)

@@ -24,6 +24,7 @@ pub(super) fn apply(text: &mut Document, file: &str) -> Result<()> {
     let place = text.place(file, span.start);
     let content: Content = text.deserialize(file)?;
     text.remove(KEY);
+    text.time_scale.is_stated = true;
 
     let value = content.times_follow.clone().expect("the text has the key");
     if let Ok(keys) = value.clone().try_into::<Vec<String>>() {
@@ -154,10 +155,13 @@ pub(crate) fn span_of(value: &toml::Value) -> Option<Duration> {
 
 /// States the factors of the default timers in these scenarios, unless all are 1.
 pub fn describe_factors<'s>(scenarios: impl IntoIterator<Item = &'s Scenario>) -> Option<String> {
-    let factors = BTreeSet::from_iter(scenarios.into_iter().map(|it| it.text.time_scale.factor));
-    let largest = (*factors.last()?)?;
+    let scales = Vec::from_iter(scenarios.into_iter().map(|it| &it.text.time_scale));
+    let factors = BTreeSet::from_iter(scales.iter().map(|scale| scale.factor));
+    let largest = factors.last()?.above_one()?;
+
     let bound = if factors.len() > 1 { "up to " } else { "" };
-    Some(format!("Default timers are {bound}{largest} times as long, to suit the settings"))
+    let load = if scales.iter().any(|scale| scale.has_lighter_load) { ", and requests rarer" } else { "" };
+    Some(format!("Default timers are {bound}{largest} times as long{load}, to suit the settings"))
 }
 
 /// Returns a figure that states the factors of these scenarios, unless it has a note of its own.

@@ -11,9 +11,11 @@ pub use subject::Subject;
 
 use crate::file::overrides::{ADD_FAULT, Setting};
 use crate::file::time_scale::describe_factors;
+use crate::following::with_times_for_script;
 use crate::model::Model;
 use crate::models::Registry;
 use crate::runner::Runner;
+use crate::stored::{has_times_in_steps, with_times_in_steps};
 use anyhow::Result;
 use netsplit::check::{Answer, Played, Property, Script, Sweep};
 use netsplit::internal::{MustRun, testing};
@@ -152,6 +154,7 @@ impl Scenario {
     /// Panics if the scenario is invalid, and like [`Sweep::script`].
     #[track_caller]
     pub fn script(mut self, steps: impl Fn(&mut Script<'_>) + Send + Sync + 'static) -> Played<'static> {
+        self.subject.with_defaults = with_times_for_script;
         let mut runner = self.take_runner();
         let goes_on = runner.scenario.has_faults() || self.settings.iter().any(|it| it.key() == "duration");
         let steps = move |run: &mut Script<'_>| {
@@ -169,6 +172,11 @@ impl Scenario {
 
     #[track_caller]
     fn take_runner(&mut self) -> Runner {
+        // The seeds share these defaults, so that every case that the test prints also replays in it.
+        if testing::oldest_kept_engine().is_some_and(has_times_in_steps) {
+            eprintln!("netsplit: this test keeps the clients and timers of its oldest kept failure");
+            self.subject.with_defaults = with_times_in_steps;
+        }
         or_panic(self.try_runner())
     }
 

@@ -20,6 +20,9 @@ pub trait Subject {
     fn into_test(self, built_in: impl FnOnce() -> Models) -> super::Scenario;
 }
 
+/// Reads a scenario with settings, and adds the defaults that follow from them.
+type WithDefaults = fn(&Models, &[Setting], &dyn Fn(&[Setting]) -> Result<Scenario>) -> Result<Scenario>;
+
 /// A name, with the models among which it is looked up.
 #[derive(Debug)]
 pub(super) struct Named {
@@ -29,6 +32,7 @@ pub(super) struct Named {
     may_be_file: bool,
     /// The text of the scenario, if the test has it.
     pub(super) text: Option<String>,
+    pub(super) with_defaults: WithDefaults,
 }
 
 impl<M: Model> Subject for M {
@@ -50,6 +54,7 @@ impl Subject for &str {
             models: built_in(),
             may_be_file: true,
             text: None,
+            with_defaults: with_following_times,
         })
     }
 }
@@ -61,18 +66,19 @@ impl Named {
             models: Models::default().with_any(model),
             may_be_file: false,
             text: None,
+            with_defaults: with_following_times,
         }
     }
 
     /// Reads the scenario. A text that comes with a case was printed from a failure, and keeps its timers.
     pub(super) fn read(&self, settings: &[Setting], has_case: bool) -> Result<Scenario> {
-        let Named { name, models, may_be_file, text } = self;
+        let Named { name, models, may_be_file, text, with_defaults } = self;
         if let Some(text) = text {
             let read = |settings: &[Setting]| {
                 let no_file = |named: &str| bail!("the text of a scenario cannot use the file {named}");
                 Scenario::parse("scenario".to_string(), name.clone(), text.clone(), settings, no_file)
             };
-            let with_settings = if has_case { with_short_keys } else { with_following_times };
+            let with_settings = if has_case { with_short_keys } else { *with_defaults };
             return with_settings(models, settings, &read);
         }
 
@@ -86,10 +92,10 @@ impl Named {
             && let Ok(file) = file
             && !file.is_dir()
         {
-            return with_following_times(models, settings, &|settings| Scenario::read(&file, settings));
+            return with_defaults(models, settings, &|settings| Scenario::read(&file, settings));
         }
         if let Some(model) = models.find(name) {
-            return with_following_times(models, settings, &|settings| of_model(model.name(), settings));
+            return with_defaults(models, settings, &|settings| of_model(model.name(), settings));
         }
 
         let mut known = Vec::from_iter(models.iter().map(AnyModel::name));

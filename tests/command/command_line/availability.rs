@@ -208,11 +208,12 @@ fn a_scenario_equals_itself_in_a_longer_unit_of_time() {
     }
 }
 
-/// Pauses the servers of a model with its defaults, in Rust and by the command. Neither sets a deadline.
-fn assert_rust_equals_the_command<M: Model>(model: M, server: &str) {
+/// Pauses the servers of a model, in Rust and by the command. Neither sets a deadline. `parameters` state the
+/// client that the model has in Rust.
+fn assert_rust_equals_the_command<M: Model>(model: M, server: &str, parameters: &str) {
     let directory = empty_directory(M::NAME);
-    let scenario =
-        format!("model = '{}'\nduration = '12s'\n{}", M::NAME, outage(&format!("pause = '{server}'")));
+    let keys = format!("duration = '12s'\nwarm_up = '0s'\nparameters = {{ {parameters} }}");
+    let scenario = format!("model = '{}'\n{keys}\n{}", M::NAME, outage(&format!("pause = '{server}'")));
     for seed in 1..4 {
         let mut sim = model.simulation(&Default::default(), &Setup::default(), seed).expect("the defaults");
         let metrics = sim.observe(Metrics::default());
@@ -245,10 +246,13 @@ fn assert_rust_equals_the_command<M: Model>(model: M, server: &str) {
 #[test]
 #[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_run_in_rust_equals_that_of_the_command() {
-    assert_rust_equals_the_command(queue::Queue, "broker");
-    assert_rust_equals_the_command(two_phase_commit::TwoPhaseCommit, "coordinator");
-    assert_rust_equals_the_command(multi_paxos::MultiPaxos, "replica");
-    assert_rust_equals_the_command(store::abd::Abd, "replica");
+    let producer = "arrivals.exponential = '50ms', publish_timeout = '500ms', retries = 3, prefetch = 1";
+    let patient = "think_time = '50ms', client_timeout = '500ms', attempts = 2";
+    let closed = "client = { arrivals.closed = '10ms', attempts = 1 }";
+    assert_rust_equals_the_command(queue::Queue, "broker", producer);
+    assert_rust_equals_the_command(two_phase_commit::TwoPhaseCommit, "coordinator", patient);
+    assert_rust_equals_the_command(multi_paxos::MultiPaxos, "replica", closed);
+    assert_rust_equals_the_command(store::abd::Abd, "replica", closed);
 }
 
 #[test]

@@ -444,7 +444,7 @@ fn a_stale_read_violates_a_store_that_promises_to_be_linearizable() {
 fn an_operation_that_hangs_until_the_end_is_late() {
     let folder = empty_directory("hangs");
     let scenario = "model = \"abd\"\nduration = \"30s\"\ndeadline = \"1s\"\n[parameters.client]\n\
-                    timeout = \"1h\"\n[[faults]]\nat = \"5s\"\ncrash = \"replica\"\n";
+                    arrivals.closed = \"10ms\"\ntimeout = \"1h\"\n[[faults]]\nat = \"5s\"\ncrash = \"replica\"\n";
     fs::write(folder.join("hangs.toml"), scenario).expect("a file");
     let json = netsplit(root(), &["run", &folder.join("hangs.toml").to_string_lossy(), "--json"]).json();
     assert_eq!(json["metrics"]["availability"]["late"], 3, "{}", json["metrics"]);

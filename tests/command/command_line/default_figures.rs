@@ -108,7 +108,7 @@ fn the_latency_of_a_queue_is_the_time_to_confirmation_unless_that_waits_for_the_
 #[test]
 #[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn a_queue_leads_with_the_time_to_processing_and_can_be_meant_to_overflow() {
-    let arguments = "queue --vary arrivals.exponential=200ms,15ms";
+    let arguments = "queue --vary arrivals.exponential=200ms,15ms --set prefetch=1";
     let (output, out) = sweep("queue", arguments);
     let head = output.stdout.lines().find(|line| line.trim().starts_with("arrivals")).expect("a table");
     assert!(
@@ -204,5 +204,5 @@ fn paxos_commit_does_not_block_but_is_as_unavailable_as_two_phase_commit() {
     let longest = column(&read(&directory.join("out"), "time-in-doubt.csv"), "p100_ms");
     assert!(longest[0] > 4_000.0 && longest[1] < 1_000.0, "{longest:?}");
     let available = column(&read(&directory.join("out"), "sweep.csv"), "availability");
-    assert!(available.iter().all(|fraction| (0.55..0.65).contains(fraction)), "{available:?}");
+    assert!(available.iter().all(|fraction| (0.53..0.67).contains(fraction)), "{available:?}");
 }

@@ -45,5 +45,6 @@ fn only_five_replicas_survive_two_crashes() {
     let summary = run_example(&help(), "sweep raft", "--json").assert_code(0).json();
     let outage =
         |row: usize| summary["rows"][row]["metrics"]["measures"]["longest_outage_ms"]["value"].as_f64();
-    assert_eq!([0, 1, 2].map(|row| outage(row) > Some(3_000.0)), [true, true, false]);
+    // The crash lasts for 3 s, but the requests of its last second can be answered in time.
+    assert_eq!([0, 1, 2].map(|row| outage(row) > Some(2_000.0)), [true, true, false]);
 }

@@ -85,8 +85,8 @@ fn with_scenario(name: &str, scenario: &str, arguments: &str) -> Output {
 
 #[test]
 fn two_of_three_replicas_are_as_available_as_theory_says() {
-    let sweep =
-        "sweep s.toml --seeds 0..40 --search-states 0 --json --vary failures.0.down_probability=0,0.2,0.5,1";
+    let sweep = "sweep s.toml --seeds 0..40 --search-states 0 --json --set client.attempts=1 \
+ --vary failures.0.down_probability=0,0.2,0.5,1";
     let output = with_scenario("quorum", &format!("{QUORUM}{CRASHES}"), sweep);
     output.assert_code(0);
     let json = output.json();

@@ -168,7 +168,7 @@ fn flags_without_an_effect_are_reported() {
     for (line, expected) in [
         ("run paxos --nemesis crashes --set no_faults=true", "also disables"),
         ("run paxos --fault 'crash acceptor-0' --set no_faults=true", "also disables"),
-        ("run raft --duration 3s --trace a.mmd", "Mermaid draws at most"),
+        ("run raft --trace a.mmd", "Mermaid draws at most"),
         ("run abd --duration 1s --loss 1 --set 'checks=[]'", "write 1% for one in a hundred"),
         ("run paxos_aws --delay 1ms", "network.delay has no effect"),
     ] {
@@ -390,7 +390,7 @@ fn a_run_of_weeks_is_printed_in_days() {
     let directory = empty_directory("weeks");
     let flags = "--duration 20d --set clients=1 --set client.arrivals.open=30min --fault 'crash replica at 2d for 36h'";
     let printed = expect(&directory, &format!("run abd {flags} --plot availability --out out"), 0);
-    for expected in [", 20d)", "crash replica-0, 2d to 3d12h", " per hour"] {
+    for expected in [", 20d with", "crash replica-0, 2d to 3d12h", " per hour"] {
         assert!(printed.contains(expected), "{expected}: {printed}");
     }
     assert!(

@@ -293,7 +293,7 @@ fn a_fraction_of_too_few_nodes_says_so() {
         |nodes: &str| run(&directory, &["abd", "--set", "replicas=2", "--fault", &format!("crash {nodes}")]);
 
     assert!(
-        error("replica:40%").contains("faults.0.crash: \"replica:40%\": 40% of 2 rounds down to no node")
+        error("replica:20%").contains("faults.0.crash: \"replica:20%\": 20% of 2 rounds down to no node")
     );
     assert!(error("replica:3").contains("expected a number from 1 to 2"));
     assert!(error("replcia:50%").contains("did you mean \"replica\"?"));

@@ -4,6 +4,7 @@ mod availability;
 mod clients;
 mod command;
 mod course;
+mod default_client;
 mod default_figures;
 mod events;
 mod examples;

@@ -23,9 +23,11 @@ fn nodes_that_cannot_start_are_refused() {
 #[test]
 #[ignore = "takes seconds; `.ci/run slow` runs it"]
 fn large_values_that_fit_are_accepted() {
-    for line in
-        ["run dynamo --set clients=70000 --duration 1us", "run 2pc --set keys=1000000000 --duration 1s"]
-    {
+    // So many open loops would overload the replicas, and their backlog would not fit.
+    for line in [
+        "run dynamo --set clients=70000 --set client.arrivals.closed=10ms --duration 1us",
+        "run 2pc --set keys=1000000000 --duration 1s",
+    ] {
         within(600, "fits", line).capture().assert_code(0);
     }
 }

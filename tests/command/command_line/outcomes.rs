@@ -79,7 +79,7 @@ fn a_queue_tells_slow_messages_from_lost_ones() {
     assert_eq!(queue("duration=1ms", &[]), ["no message was published"]);
     assert_eq!(queue("service=1ms audit=false warm_up=500ms", &[]), [processed(3)]);
     assert_eq!(
-        queue("service=2s capacity=2", &[]),
+        queue("service=2s capacity=2 prefetch=1", &[]),
         [
             &processed(0),
             "1 message found the queue full",
@@ -88,7 +88,7 @@ fn a_queue_tells_slow_messages_from_lost_ones() {
         ]
     );
     assert_eq!(
-        queue("service=500ms durability=volatile", &[("300ms", "crash = 'broker'\nfor = '10ms'")]),
+        queue("service=500ms durability=volatile prefetch=1", &[("300ms", "crash = 'broker'\nfor = '10ms'")]),
         [&processed(1), "2 messages got lost: confirmed, but held by no node"]
     );
 }
@@ -96,7 +96,7 @@ fn a_queue_tells_slow_messages_from_lost_ones() {
 #[test]
 fn a_partitioned_store_gives_stale_answers_or_none() {
     let cut = [("100ms", "partition = [['replica-0', 'client-0'], 'rest']")];
-    let [available, consistent] = ["dynamo", "abd"].map(|model| outcome(model, "", &cut));
+    let [available, consistent] = ["dynamo", "abd"].map(|model| outcome(model, "deadline=200ms", &cut));
 
     assert!(!available[1].contains("no answer") && available[0].contains("reads missed"), "{available:?}");
     assert!(

@@ -93,7 +93,16 @@ fn earlier_availability_is_not_pooled_in_silence() {
     earlier.assert_contains("whose availability can hide outages");
     assert_eq!(earlier.json()["rows"][0]["metrics"]["deadline_ms"], 10_000.0);
 
-    netsplit_line(&directory, "sweep variables.toml --seeds 0..4 --part 2/2 --no-shrink --out new");
+    // A new part has today's client, but one that has begun keeps its own.
+    let sweep = "sweep variables.toml --seeds 0..4 --part 2/2 --no-shrink --out new";
+    netsplit_line(&directory, sweep).assert_code(0);
+    merge("part-1 new").assert_code(2).assert_contains("a part of another sweep");
+
+    let saved = fs::read_to_string(directory.join("part-2/part-2-of-2.jsonl")).expect("a part");
+    let mut header: serde_json::Value = saved.lines().next().expect("a line").parse().expect("a header");
+    header["finished"] = 0.into();
+    fs::write(directory.join("new/part-2-of-2.jsonl"), format!("{header}\n")).expect("a file");
+    netsplit_line(&directory, &format!("{sweep} --resume")).assert_code(0);
     assert_eq!(merge("part-1 new").json()["rows"][0]["warnings"][0], "mixed-versions");
 }
 
@@ -139,7 +148,7 @@ fn a_failure_and_a_sweep_keep_default_timers_that_are_too_short() {
     assert_eq!(then, now);
 
     let merged = netsplit_line(&directory, "merge short-part --no-shrink --search-states 0 --json");
-    merged.assert_contains("times_follow={}");
+    merged.assert_contains("closed = \\\"10ms\\\" }, attempts = 1").assert_contains("timeout = \\\"200ms");
 
     let resume = "sweep abd --delay 100ms --seeds 2 --duration 2s --part 1/2 --resume --out short-part";
     netsplit_line(&directory, resume).assert_code(0).assert_contains("part 1/2: 1 run");

@@ -193,20 +193,20 @@ fn no_model_measure_or_key_has_a_raw_identifier() {
 fn a_figure_of_availability_says_what_ended_the_waits() {
     for (settings, expected) in [
         (
-            "--set client.timeout=200ms",
+            "--set client.attempts=1",
             "Answers count within 1 s, but clients give up after one attempt of 200 ms.",
         ),
         ("--set client.timeout=100ms --set client.attempts=3", "clients give up after 3 attempts of 100 ms."),
         ("--vary client.attempts=1,9", "clients give up after 1 to 9 attempts of 200 ms."),
-        ("--set client.timeout=200ms --set client.attempts=9", "Time with answers within 1 s (%)"),
-        ("--set client.timeout=200ms --set deadline=150ms", "Time with answers within 150 ms (%)"),
+        ("--set client.timeout=100ms", "Requests answered within 1 s (%)"),
+        ("--set client.timeout=200ms --set deadline=150ms", "Requests answered within 150 ms (%)"),
     ] {
         let crash = "--fault 'crash replica-0 replica-1 at 1s for 2s'";
         let arguments =
             format!("raft --seeds 1 --duration 4s {crash} {settings} --plot name=it,x=time,y=availability");
         let texts = plot("waits", &arguments).texts("it");
         assert!(texts.contains(expected), "{settings}: {texts}");
-        assert_ne!(texts.contains("give up"), texts.contains("with answers within"), "{settings}: {texts}");
+        assert_ne!(texts.contains("give up"), texts.contains("answered within"), "{settings}: {texts}");
     }
 }
 

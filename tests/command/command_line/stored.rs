@@ -132,8 +132,9 @@ fn a_sweep_without_values_gets_the_defaults_of_its_engine() {
 #[test]
 fn other_defaults_explain_other_fingerprints() {
     let directory = empty_directory("stored_fingerprints");
+    fs::write(directory.join("s.toml"), "model = 'kafka-transactions'\nduration = '500ms'").expect("a file");
     for (engine, code) in [(7, 0), (8, 2)] {
-        netsplit_line(&directory, "plot kafka-transactions --duration 500ms --seeds 1 --part 1/1 --out part");
+        netsplit_line(&directory, "plot s.toml --seeds 1 --part 1/1 --out part");
         edit_header(&directory.join("part/part.jsonl"), |header| {
             as_of_engine(header, engine);
             header["sweep"]["scenario_fingerprint"] = json!("other");
@@ -284,4 +285,17 @@ fn a_saved_sweep_has_the_keys_and_types_of_its_format() {
     let expected = BTreeSet::from_iter(include_str!("stored/format_1.txt").lines().map(str::to_string));
     let differences = Vec::from_iter(lines.symmetric_difference(&expected));
     assert!(differences.is_empty(), "{differences:#?}\nall are in {}/format.txt", directory.display());
+}
+
+/// Built-in scenarios state more of their defaults than they did. Nobody else can have edited them.
+#[test]
+fn an_earlier_sweep_of_a_built_in_scenario_opens_although_its_text_has_changed() {
+    let directory = empty_directory("stored_built_in");
+    netsplit_line(&directory, "plot queue_latency --duration 2s --seeds 1 --part 1/1 --out part");
+    edit_header(&directory.join("part/part.jsonl"), |header| {
+        as_of_engine(header, 10);
+        header["sweep"]["scenario_fingerprint"] = json!("other");
+        header["sweep"]["meaning_fingerprint"] = json!("other");
+    });
+    netsplit_line(&directory, "merge part --out merged").assert_code(0);
 }

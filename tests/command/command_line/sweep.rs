@@ -405,7 +405,7 @@ fn a_sweep_says_over_seeds_what_nodes_counted() {
     let column = rows[0].iter().position(|name| *name == "seed_in_doubt_mean_median").expect("a column");
     assert_eq!(rows[1][column].parse::<f64>().ok(), Some(median("mean")));
     assert_eq!(rows[0].len(), rows[1].len());
-    output.assert_contains("in doubt (mean) 1.45 [");
+    output.assert_contains("in doubt (mean) 1.56 [");
 }
 
 #[test]

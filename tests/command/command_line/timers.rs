@@ -20,16 +20,16 @@ fn json(line: &str) -> Json {
     run(&format!("{line} --json")).json()
 }
 
-fn factor(line: &str) -> u64 {
-    json(line)["timer_factor"].as_u64().unwrap_or(1)
+fn factor(line: &str) -> f64 {
+    json(line)["timer_factor"].as_f64().unwrap_or(1.0)
 }
 
 #[test]
 fn timers_that_are_long_enough_stay() {
     for line in [
         "paxos --delay 45ms",
-        "2pc --set storage.sync_latency=30ms",
-        "abd --set network.delay.exponential=10ms",
+        "2pc --set storage.sync_latency=10ms",
+        "abd --set network.delay.exponential=9ms",
     ] {
         assert_eq!(
             json(line)["digest"],
@@ -37,7 +37,7 @@ fn timers_that_are_long_enough_stay() {
             "{line}"
         );
     }
-    assert_eq!(factor("kafka --delay 300ms --duration 1s"), 1);
+    assert_eq!(factor("kafka --delay 300ms --duration 1s"), 1.0);
 }
 
 #[test]
@@ -54,26 +54,27 @@ fn no_built_in_scenario_has_a_factor_of_its_own() {
 }
 
 #[test]
-fn the_factor_is_the_lowest_round_one_that_outlasts_the_slowest_step() {
-    // ABD takes six messages and up to three syncs, within 200 ms.
+fn the_factor_grows_in_proportion_to_the_slowest_step() {
+    // The default client allows for 8 messages and 12 syncs, within 200 ms.
     for (flags, expected) in [
-        ("--delay 32ms", 1),
-        ("--delay 33ms", 2),
-        ("--delay 100ms", 5),
-        ("--delay 1s", 50),
-        ("--set network.delay.exponential=30ms", 5),
-        ("--set network.delay_of.Put=100ms", 5),
-        ("--set storage.sync_latency=60ms", 2),
-        ("--set processing.replica=20ms", 2),
-        ("--loss 50%", 1),
+        ("--delay 23ms", 1.0),
+        ("--delay 24ms", 1.03),
+        ("--delay 100ms", 4.83),
+        ("--delay 1s", 49.83),
+        ("--set network.delay_of.Put=100ms", 4.83),
+        ("--delay 10ms --set storage.sync_latency=60ms", 4.76),
+        ("--delay 10ms --set processing.replica=20ms", 5.33),
+        ("--loss 50%", 1.0),
     ] {
-        assert_eq!(factor(&format!("abd {flags} --duration 100ms")), expected, "{flags}");
+        for model in ["abd", "dynamo"] {
+            assert_eq!(factor(&format!("{model} {flags} --duration 100ms")), expected, "{model} {flags}");
+        }
     }
-    assert_eq!(factor("queue --set service=1500ms --set arrivals=10s --duration 1s"), 2);
+    assert!(factor("queue --set service=1500ms --duration 1s") > 1500.0 / 50.0);
 
     let regions =
         "--set topology.round_trip_times=aws_rtt_2019.csv --set topology.place.replica=['Oregon','Ireland']";
-    assert!(factor(&format!("abd {regions} --duration 100ms")) > 1);
+    assert!(factor(&format!("abd {regions} --duration 100ms")) > 1.0);
 }
 
 #[test]
@@ -81,33 +82,32 @@ fn following_timers_are_the_same_as_flags() {
     let following = run("paxos --delay 50ms");
     following
         .assert_code(0)
-        .assert_contains("Default timers are 2 times as long")
+        .assert_contains("Default timers are 1.02 times as long")
         .assert_contains("times_follow={}");
 
-    let flags = "--set timeout=400ms --set backoff_low=10ms --set backoff_high=200ms --duration 20s";
+    let flags = "--set timeout=204ms --set backoff_low=5.1ms --set backoff_high=102ms --duration 10.2s";
     assert_eq!(json("paxos --delay 50ms")["digest"], json(&format!("paxos --delay 50ms {flags}"))["digest"]);
 }
 
 #[test]
 fn a_timer_that_is_set_stays_with_its_heartbeats() {
-    let line = "raft --delay 60ms --duration 3s --set election_timeout=300ms";
-    let flags = "--set client.timeout=400ms --set times_follow={}";
+    let line =
+        "raft --delay 60ms --duration 3s --set election_timeout=300ms --set client.arrivals.closed=10ms";
+    let flags = "--set client.timeout=566ms --set times_follow={}";
     assert_eq!(json(line)["digest"], json(&format!("{line} {flags}"))["digest"]);
 
     // The scenario lets this one follow, unless a flag repeats it.
-    let line = "store_partition --set model=abd --delay 100ms --duration 3s --set no_faults=true";
-    assert_eq!(factor(line), 2);
-    for flag in ["client.timeout=500ms", "client={timeout='500ms'}"] {
+    let line = "store_nemesis --delay 100ms --duration 3s --set no_faults=true";
+    assert!(factor(line) > 1.0);
+    for flag in ["client.timeout=500ms --set client.attempts=1", "client={timeout='500ms',attempts=1}"] {
         run(&format!("{line} --set {flag}")).assert_contains("after 500ms (client.timeout)");
     }
-    assert_eq!(factor(&format!("{line} --set client.attempts=1")), 2);
 }
 
 #[test]
 fn a_timeout_outlasts_heartbeats_that_are_set() {
-    run("raft --set heartbeat_interval=500ms --duration 5s")
-        .assert_code(0)
-        .assert_contains("5 times as long");
+    let output = run("raft --set heartbeat_interval=500ms --duration 5s");
+    output.assert_code(0).assert_contains("4 times as long, to suit").assert_contains("answered within 1 s");
 }
 
 #[test]
@@ -116,7 +116,8 @@ fn the_timers_of_a_template_follow_its_edited_delay() {
     let template = netsplit_line(&directory, "template raft").stdout;
     fs::write(directory.join("slow.toml"), template.replace("\"10ms\"]", "\"300ms\"]")).expect("a file");
     let output = netsplit_line(&directory, "run slow.toml");
-    output.assert_code(0).assert_contains("times as long").assert_contains("10s)");
+    output.assert_code(0).assert_contains("times as long");
+    assert!(!output.stdout.contains(" 10s with"), "{output:?}");
 }
 
 #[test]
@@ -132,7 +133,7 @@ fn rust_and_the_command_agree() {
 #[test]
 fn a_default_warm_up_outlasts_the_election_and_ends_before_a_fault() {
     assert_eq!(json("raft")["metrics"]["availability"]["value"], 1.0);
-    run("raft --delay 100ms").assert_contains("50s with a warm-up of 5s");
+    run("raft --delay 100ms").assert_contains("48.3s with a warm-up of 4.83s");
     run("raft_reads --duration 1s").assert_contains(" 1s)");
 
     let with_fault = |model, fault| netsplit(Path::new("."), &["run", model, "--fault", fault]);
@@ -141,15 +142,15 @@ fn a_default_warm_up_outlasts_the_election_and_ends_before_a_fault() {
 }
 
 #[test]
-fn compared_models_share_their_times_and_get_their_own_keys() {
+fn compared_models_have_the_same_times_and_get_their_own_keys() {
     let directory = empty_directory("compared");
     let line = "plot raft --vary model=2pc,raft --delay 100ms --set vote_timeout=1s --seeds 1 --out out";
     let output = netsplit_line(&directory, line);
-    output.assert_code(0).assert_contains("50s with a warm-up of 5s");
+    output.assert_code(0).assert_contains("48.3s with a warm-up of 4.83s");
     output.assert_contains("vote_timeout applies to two-phase-commit; it is no parameter of raft");
 
     let figure = fs::read_to_string(directory.join("out/latency-against-model.svg")).expect("a figure");
-    assert!(figure.contains("Default timers are up to 5 times as long"));
+    assert!(figure.contains("Default timers are 4.83 times as long, and requests rarer"));
 
     netsplit_line(&directory, "plot raft --vary model=abd,raft --set vote_timeout=1s").assert_code(2);
     let output = run("paxos_aws --set model=abd --duration 1s --set no_faults=true");
@@ -157,7 +158,7 @@ fn compared_models_share_their_times_and_get_their_own_keys() {
 }
 
 #[test]
-fn a_shared_warm_up_hides_no_single_decision() {
+fn the_warm_up_of_another_row_hides_no_single_decision() {
     let line = "plot paxos --vary model=paxos,raft --seeds 1 --duration 3s --json --out out";
     let sweep = netsplit_line(&empty_directory("single"), line).json();
     assert_eq!(sweep["rows"][0]["metrics"]["operations"]["ok"], 2);
@@ -173,7 +174,7 @@ fn a_fault_weighs_the_same_in_all_rows_and_is_named_where_it_misses() {
             &["plot", model, "--vary", "delay=20ms,200ms", "--fault", fault, "--seeds", "1", "--out", "out"],
         )
     };
-    plot("abd", "crash replica-0 replica-1 at 3s for 4s").assert_contains(", 100s)");
+    plot("abd", "crash replica-0 replica-1 at 3s for 4s").assert_contains(", 10s with a warm-up of 1s)");
     let output = plot("raft", "crash @leader at 600ms for 100ms");
     output.assert_code(3).assert_contains("delay=200ms\n  undecided crash @leader at 600ms has no effect");
 }
@@ -221,7 +222,7 @@ fn a_timer_that_outlasts_the_run_is_named() {
 #[test]
 fn plot_names_the_rows_whose_timers_are_too_short() {
     let line =
-        "plot abd --vary delay=10ms,100ms --set client.timeout=200ms --seeds 1 --duration 2s --out out";
+        "plot abd --vary delay=10ms,100ms --set client={timeout='200ms',attempts=1} --seeds 1 --out out";
     let output = netsplit_line(&empty_directory("rows"), line);
     let warnings = Vec::from_iter(output.stderr.lines().filter(|line| line.contains(EARLY)));
     assert!(matches!(warnings[..], [only] if only.contains("delay=100ms")), "{output:?}");
@@ -233,6 +234,6 @@ fn loss_refusals_and_an_election_blame_no_timer() {
         assert!(!run(line).stderr.contains(EARLY), "{line}");
     }
 
-    let output = run("raft --delay 100ms --set client.timeout=100ms --duration 5s");
+    let output = run("raft --delay 100ms --set client.timeout=100ms --set client.attempts=1 --duration 5s");
     assert!(!output.assert_contains("(client.timeout)").stderr.contains("heartbeat"), "{output:?}");
 }

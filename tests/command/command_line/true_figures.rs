@@ -29,7 +29,7 @@ fn a_figure_without_data_is_an_error_that_names_the_measures() {
 const WORDED: &str = "model = 'abd'\nduration = '300ms'\ndescription = 'Three replicas'
     plots = ['name=f,x=time,y=availability,y_label=Served by three']
     variables.pause = '50ms'
-    parameters.replicas = 3
+    parameters = { replicas = 3, client.arrivals.closed = '10ms' }
     network.delay = { uniform = ['1ms', '2ms'] }
     faults = [{ at = '100ms', for = '= pause', crash = 'replica-0' }]";
 
@@ -143,4 +143,15 @@ fn a_load_in_percent_is_no_overload() {
     }
     netsplit_line(&directory, "run mm1 --set utilization=80 --set overload=true --duration 100ms")
         .assert_code(0);
+}
+
+#[test]
+fn a_figure_of_a_partial_partition_has_the_clients_on_neither_side() {
+    let directory = empty_directory("third-side");
+    let fault = "{ at = '1s', for = '1s', partial = true, partition = [['client-0', 'replica-0'], ['client-1', 'replica-1']] }";
+    fs::write(directory.join("s.toml"), format!("model = 'abd'\nduration = '3s'\nfaults = [{fault}]"))
+        .unwrap();
+    let output = netsplit_line(&directory, "run s.toml --plot availability --out out");
+    let csv = fs::read_to_string(directory.join("out/availability.csv")).unwrap();
+    assert!(csv.contains("\nclient-2,"), "{csv}: {output:?}");
 }

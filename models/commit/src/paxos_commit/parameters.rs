@@ -9,7 +9,7 @@ use netsplit::check::{Phase, Property};
 use netsplit::client::ClientOptions;
 use netsplit::prelude::*;
 use netsplit::process::sorted::{LargeMap, Map, Set};
-use netsplit_scenario::model::{Model, Setup, Timer, Tolerance};
+use netsplit_scenario::model::{DefaultClient, Model, Setup, Timer, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -151,6 +151,11 @@ impl Model for PaxosCommit {
         sim.add_quorum(&acceptors, parameters.tolerated_faults + 1);
         add_clients(&mut sim, resources, parameters.clients, &parameters.client);
         Ok(sim)
+    }
+
+    fn default_client(&self, parameters: &Parameters) -> Option<DefaultClient> {
+        // After a fault, each transaction in doubt starts ballots until it ends. Under more load, their syncs pile up for good.
+        Some(DefaultClient::of(&parameters.client).syncs(115))
     }
 
     fn timers(&self, _: &Parameters) -> Vec<Timer> {

@@ -6,7 +6,7 @@ use netsplit::client::{Client, ClientOptions, Draws, Protocol, Reply, RequestId,
 use netsplit::prelude::*;
 use netsplit::process::sorted::{LargeSet, Map};
 use netsplit::simulation::Checkpoint;
-use netsplit_scenario::model::{Model, Setup, Timer, Tolerance};
+use netsplit_scenario::model::{DefaultClient, Model, Setup, Timer, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
@@ -192,6 +192,10 @@ impl Model for Saga {
             Client::with_workload(Orders, workload, own, parameters.client.clone())
         });
         Ok(sim)
+    }
+
+    fn default_client(&self, parameters: &Parameters) -> Option<DefaultClient> {
+        Some(DefaultClient::of(&parameters.client))
     }
 
     fn timers(&self, _: &Parameters) -> Vec<Timer> {

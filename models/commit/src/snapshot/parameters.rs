@@ -7,7 +7,7 @@ use netsplit::checker::transactions::{self, Action, Step};
 use netsplit::client::{Client, ClientOptions, Draws, Protocol, Reply, RequestId, Workload};
 use netsplit::prelude::*;
 use netsplit::process::sorted::{LargeMap, Map};
-use netsplit_scenario::model::{Model, Setup, Timer, Tolerance};
+use netsplit_scenario::model::{DefaultClient, Model, Setup, Timer, Tolerance};
 
 netsplit_scenario::parameters! {
     /// The parameters of [`SnapshotStore`].
@@ -125,6 +125,10 @@ impl Model for SnapshotStore {
             client
         });
         Ok(sim)
+    }
+
+    fn default_client(&self, parameters: &Parameters) -> Option<DefaultClient> {
+        Some(DefaultClient::of(&parameters.client))
     }
 
     fn timers(&self, parameters: &Parameters) -> Vec<Timer> {

@@ -8,7 +8,7 @@ use netsplit::client::ClientOptions;
 use netsplit::nemesis;
 use netsplit::prelude::*;
 use netsplit::process::sorted::{LargeMap, Map, Set};
-use netsplit_scenario::model::{Model, Setup, Timer, Tolerance};
+use netsplit_scenario::model::{DefaultClient, Model, Setup, Timer, Tolerance};
 use std::time::Duration;
 
 netsplit_scenario::parameters! {
@@ -128,6 +128,10 @@ impl Model for ThreePhaseCommit {
         let servers = if parameters.start_at == StartAt::Coordinator { &sites[..1] } else { &sites[1..] };
         add_clients(&mut sim, servers.to_vec(), parameters.clients, &parameters.client);
         Ok(sim)
+    }
+
+    fn default_client(&self, parameters: &Parameters) -> Option<DefaultClient> {
+        Some(DefaultClient::of(&parameters.client))
     }
 
     fn timers(&self, parameters: &Parameters) -> Vec<Timer> {

@@ -10,7 +10,7 @@ use netsplit::check::Property;
 use netsplit::client::{Arrivals, ClientOptions};
 use netsplit::prelude::*;
 use netsplit::simulation::Handle;
-use netsplit_scenario::model::{Ended, GivenKeys, Model, Setup, Timer, Tolerance};
+use netsplit_scenario::model::{DefaultClient, Ended, GivenKeys, Model, Setup, Timer, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -53,7 +53,7 @@ netsplit_scenario::parameters! {
         /// transactions per client
         #[zero = Unlimited("no limit")]
         operations: u64 = 0,
-        /// pause of a client between an answer and its next transaction
+        /// if set, clients wait for each answer, and pause this long before their next transaction
         think_time: Duration = milliseconds(50),
         /// time after which a client asks again
         client_timeout: Duration = milliseconds(500),
@@ -184,6 +184,10 @@ impl Model for TwoPhaseCommit {
         };
         add_clients(&mut sim, servers, parameters.clients, &client);
         Ok(sim)
+    }
+
+    fn default_client(&self, parameters: &Parameters) -> Option<DefaultClient> {
+        Some(DefaultClient::of(parameters.client.as_ref()?).synonyms(&CLIENT_SYNONYMS))
     }
 
     fn timers(&self, parameters: &Parameters) -> Vec<Timer> {

@@ -53,7 +53,7 @@ fn waiting_clients_keep_the_key_busy() {
 #[test]
 fn a_timeout_ends_a_deadlock() {
     for (model, _) in MODELS {
-        let measured = one_key(model, 2, "50ms").measure();
+        let measured = one_key(model, 2, "50ms").set("warm_up", "0s").measure();
         assert!(measured.value(Measure::Errors) > 0.0, "{model}");
         assert!(measured.value(Measure::Throughput) > 10.0, "{model}");
     }

@@ -14,6 +14,7 @@ fn one_transaction(variant: &str, participants: u64) -> Scenario {
         .set("start_at", "coordinator")
         .set("clients", 1)
         .set("operations", 1)
+        .set("think_time", "50ms")
         .set("network.delay", "10ms")
         .set("storage.sync_latency", "3ms")
 }

@@ -10,7 +10,7 @@ use netsplit::checker::specifications::Store;
 use netsplit::client::{ClientOptions, KeyValueOptions};
 use netsplit::prelude::*;
 use netsplit::simulation::Target;
-use netsplit_scenario::model::{Ended, Model, Setup, Timer, Tolerance};
+use netsplit_scenario::model::{DefaultClient, Ended, Model, Setup, Timer, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -113,6 +113,10 @@ impl Model for MultiPaxos {
 
     fn promises(&self) -> Vec<Promise<'static>> {
         vec![Promise::linearizable(Store)]
+    }
+
+    fn default_client(&self, parameters: &Parameters) -> Option<DefaultClient> {
+        Some(DefaultClient::of(&parameters.client))
     }
 
     fn timers(&self, _: &Parameters) -> Vec<Timer> {

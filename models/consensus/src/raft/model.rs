@@ -13,7 +13,7 @@ use netsplit::check::{Phase, Promise, Property};
 use netsplit::checker::specifications::Store;
 use netsplit::prelude::*;
 use netsplit::simulation::Target;
-use netsplit_scenario::model::{Ended, Model, Setup, Timer, Tolerance};
+use netsplit_scenario::model::{DefaultClient, Ended, Model, Setup, Timer, Tolerance};
 use std::time::Duration;
 
 /// Returns the first running member that follows the [latest leader](latest_leader).
@@ -76,6 +76,10 @@ impl Model for Raft {
     fn promises(&self) -> Vec<Promise<'static>> {
         // As a part, the store is called by other servers.
         vec![Promise::linearizable(Store).with_server_calls()]
+    }
+
+    fn default_client(&self, parameters: &Parameters) -> Option<DefaultClient> {
+        Some(DefaultClient::of(&parameters.client))
     }
 
     fn timers(&self, parameters: &Parameters) -> Vec<Timer> {

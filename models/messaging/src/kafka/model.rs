@@ -12,6 +12,7 @@ use netsplit::prelude::*;
 use netsplit::simulation::Target;
 use netsplit_models_common::transport::Sockets;
 use netsplit_scenario::model::{Model, Setup, Tolerance};
+use std::time::Duration;
 
 impl Parameters {
     fn consumer(&self, coordinator: NodeId) -> ConsumerOptions {
@@ -87,6 +88,10 @@ impl Model for Kafka {
 
     fn tolerance(&self, _: &Parameters) -> Option<Tolerance> {
         Some(Tolerance::all())
+    }
+
+    fn warm_up(&self, parameters: &Self::Parameters) -> Option<Duration> {
+        crate::warm_up(parameters.records)
     }
 
     /// The first property holds for `acks = "all"` without unclean elections.

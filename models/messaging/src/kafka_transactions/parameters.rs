@@ -198,12 +198,7 @@ impl Model for KafkaTransactions {
     }
 
     fn warm_up(&self, parameters: &Parameters) -> Option<Duration> {
-        if parameters.records > 0 {
-            return None;
-        }
-
-        // The processors join their group.
-        Some(seconds(1))
+        crate::warm_up(parameters.records)
     }
 
     fn words(&self) -> Vec<(&'static str, &'static str)> {

@@ -124,6 +124,10 @@ impl Model for Mqtt {
         )
     }
 
+    fn warm_up(&self, parameters: &Self::Parameters) -> Option<Duration> {
+        crate::warm_up(parameters.messages)
+    }
+
     fn properties(&self) -> Vec<Property<'static>> {
         crate::with_optional_liveness([
             Property::always_of_each("no reading is lost, unless at QoS 0", |client: &Client| {

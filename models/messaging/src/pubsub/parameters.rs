@@ -280,6 +280,10 @@ impl Model for ZeroMq {
         Some(Tolerance::all())
     }
 
+    fn warm_up(&self, parameters: &Self::Parameters) -> Option<Duration> {
+        crate::warm_up(parameters.messages)
+    }
+
     fn properties(&self) -> Vec<Property<'static>> {
         properties()
     }
@@ -347,6 +351,10 @@ impl Model for Nats {
 
     fn tolerance(&self, _: &NatsParameters) -> Option<Tolerance> {
         Some(Tolerance::all())
+    }
+
+    fn warm_up(&self, parameters: &Self::Parameters) -> Option<Duration> {
+        crate::warm_up(parameters.messages)
     }
 
     fn properties(&self) -> Vec<Property<'static>> {
@@ -423,6 +431,10 @@ impl Model for JetStream {
             Tolerance::all()
                 .without(nemesis::crashes(), "the server acknowledges messages before it syncs them"),
         )
+    }
+
+    fn warm_up(&self, parameters: &Self::Parameters) -> Option<Duration> {
+        crate::warm_up(parameters.messages)
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

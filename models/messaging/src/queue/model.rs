@@ -8,7 +8,7 @@ use super::{
 use netsplit::check::Property;
 use netsplit::observe::record::kind_of;
 use netsplit::prelude::*;
-use netsplit_scenario::model::{Count, Ended, Model, Setup, Timer, Tolerance};
+use netsplit_scenario::model::{Count, DefaultClient, Ended, Model, Setup, Timer, Tolerance};
 
 impl Model for Queue {
     type Message = Message;
@@ -54,6 +54,12 @@ impl Model for Queue {
     /// The properties depend on the guarantee and the durability.
     fn anomaly_gauges(&self) -> Vec<&'static str> {
         vec![super::LINE]
+    }
+
+    fn default_client(&self, parameters: &Parameters) -> Option<DefaultClient> {
+        // A lost delivery holds a place of its consumer until the visibility timeout.
+        let client = DefaultClient::of_producer(parameters.messages).with("prefetch=8");
+        Some(client.work(parameters.service.mean()))
     }
 
     fn timers(&self, parameters: &Parameters) -> Vec<Timer> {

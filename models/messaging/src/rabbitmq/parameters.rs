@@ -306,12 +306,8 @@ impl Model for RabbitMq {
     }
 
     fn warm_up(&self, parameters: &Parameters) -> Option<Duration> {
-        if parameters.messages > 0 {
-            return None;
-        }
-
         // The first election does not wait for `election_timeout`.
-        Some(seconds(1))
+        crate::warm_up(parameters.messages)
     }
 
     fn words(&self) -> Vec<(&'static str, &'static str)> {

@@ -14,7 +14,7 @@ use netsplit::client::{ClientOptions, KeyValueOptions};
 use netsplit::distribution::Decimal;
 use netsplit::prelude::*;
 use netsplit::simulation::{Checkpoint, Target};
-use netsplit_scenario::model::{Model, Setup, Timer, Tolerance};
+use netsplit_scenario::model::{DefaultClient, Model, Setup, Timer, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
@@ -171,6 +171,10 @@ impl Model for Replication {
             Promise::keeps(Guarantee::MonotonicReads),
             Promise::converges(Convergence { within: seconds(1), reads: 1 }).allow_inconclusive(),
         ]
+    }
+
+    fn default_client(&self, parameters: &Parameters) -> Option<DefaultClient> {
+        Some(DefaultClient::of(&parameters.client))
     }
 
     fn timers(&self, parameters: &Parameters) -> Vec<Timer> {

@@ -11,7 +11,7 @@ use netsplit::client::{ClientOptions, KeyValueOptions};
 use netsplit::prelude::*;
 use netsplit::process::sorted::Map;
 use netsplit::simulation::Checkpoint;
-use netsplit_scenario::model::{Model, Setup, Timer, Tolerance};
+use netsplit_scenario::model::{DefaultClient, Model, Setup, Timer, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -127,6 +127,10 @@ impl Model for Sharding {
 
     fn promises(&self) -> Vec<Promise<'static>> {
         vec![Promise::linearizable(Store)]
+    }
+
+    fn default_client(&self, parameters: &Parameters) -> Option<DefaultClient> {
+        Some(DefaultClient::of(&parameters.client))
     }
 
     fn timers(&self, parameters: &Parameters) -> Vec<Timer> {

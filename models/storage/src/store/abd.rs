@@ -7,7 +7,7 @@ use netsplit::check::{Promise, Property};
 use netsplit::checker::specifications::Store;
 use netsplit::client::{ClientOptions, KeyValueOptions};
 use netsplit::prelude::*;
-use netsplit_scenario::model::{Ended, Model, Setup, Timer, Tolerance};
+use netsplit_scenario::model::{DefaultClient, Ended, Model, Setup, Timer, Tolerance};
 use std::time::Duration;
 
 /// The consistent store, which reads and writes at majorities; see the [module](super).
@@ -21,7 +21,7 @@ netsplit_scenario::parameters! {
         replicas: usize = 3,
         /// number of clients; each asks another replica first
         clients: usize = 3,
-        /// clients: arrivals, timeout, operations (0: no limit); attempts must be 1
+        /// clients: arrivals, timeout, attempts, backoff, operations (0: no limit)
         client: ClientOptions = ClientOptions::default(),
         /// operations: read_share, and keys, uniform or Zipf
         workload: KeyValueOptions = KeyValueOptions::default(),
@@ -40,7 +40,7 @@ netsplit_scenario::parameters! {
 
 impl AbdParameters {
     fn validate(&self) -> Result<(), String> {
-        super::cluster::validate(self.replicas, self.resend_interval, &self.client)?;
+        super::cluster::validate(self.replicas, self.resend_interval)?;
         key_value::validate(self.clients, &self.client, &self.workload)
     }
 
@@ -54,7 +54,7 @@ impl AbdParameters {
             contact: Contact::All,
             durable: self.durable,
             resend_interval: self.resend_interval,
-            give_up: self.client.timeout,
+            give_up: self.client.timeout.saturating_mul(self.client.attempts),
             mistake: self.mistake,
         }
     }
@@ -84,6 +84,10 @@ impl Model for Abd {
 
     fn promises(&self) -> Vec<Promise<'static>> {
         vec![Promise::linearizable(Store)]
+    }
+
+    fn default_client(&self, parameters: &AbdParameters) -> Option<DefaultClient> {
+        Some(DefaultClient::of(&parameters.client))
     }
 
     fn timers(&self, parameters: &AbdParameters) -> Vec<Timer> {

@@ -1,7 +1,6 @@
 //! The set-up that both stores share: their replicas, and the protocol of their clients.
 
 use super::{Message, Options, Replica};
-use netsplit::client::ClientOptions;
 use netsplit::prelude::*;
 use std::time::Duration;
 
@@ -10,6 +9,8 @@ use std::time::Duration;
 pub struct Requests;
 
 netsplit_models_common::key_value_requests!(
+    // A second coordinator would give the same value a second version.
+    #[recognizes_retries = false]
     Requests,
     Message,
     |id, operation, response| Message::Request { id, operation },
@@ -23,17 +24,7 @@ pub fn add_replicas(sim: &mut Simulation<Message>, count: usize, options: &Optio
 }
 
 /// Checks the parameters that both stores have.
-pub(super) fn validate(
-    replicas: usize,
-    resend_interval: Duration,
-    client: &ClientOptions,
-) -> Result<(), String> {
+pub(super) fn validate(replicas: usize, resend_interval: Duration) -> Result<(), String> {
     crate::validate_count("replicas", replicas, crate::MOST_MEMBERS)?;
-    crate::validate_span("resend_interval", resend_interval)?;
-    match client.attempts {
-        1 => Ok(()),
-        tries => {
-            Err(format!("client.attempts is {tries}: expected 1, as a retried write may take effect twice"))
-        }
-    }
+    crate::validate_span("resend_interval", resend_interval)
 }

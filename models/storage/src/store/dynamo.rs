@@ -8,7 +8,7 @@ use netsplit::checker::convergence::Convergence;
 use netsplit::checker::specifications::Store;
 use netsplit::client::{ClientOptions, KeyValueOptions, KeyValueWorkload};
 use netsplit::prelude::*;
-use netsplit_scenario::model::{Ended, Model, Setup, Timer, Tolerance};
+use netsplit_scenario::model::{DefaultClient, Ended, Model, Setup, Timer, Tolerance};
 use std::time::Duration;
 
 /// When replicas that have missed a write have it. Only reads repair them, and a lost message undoes one repair.
@@ -25,7 +25,7 @@ netsplit_scenario::parameters! {
         replicas: usize = 3,
         /// number of clients; each asks another replica first
         clients: usize = 3,
-        /// clients: arrivals, timeout, operations (0: no limit); attempts must be 1
+        /// clients: arrivals, timeout, attempts, backoff, operations (0: no limit)
         client: ClientOptions = ClientOptions::default(),
         /// operations: read_share, and keys, uniform or Zipf
         workload: KeyValueOptions = KeyValueOptions::default(),
@@ -54,7 +54,7 @@ netsplit_scenario::parameters! {
 impl DynamoParameters {
     fn validate(&self) -> Result<(), String> {
         let &DynamoParameters { replicas, read_quorum, write_quorum, coordinators, .. } = self;
-        super::cluster::validate(replicas, self.resend_interval, &self.client)?;
+        super::cluster::validate(replicas, self.resend_interval)?;
         for (name, quorum) in [("read_quorum", read_quorum), ("write_quorum", write_quorum)] {
             if !(1..=replicas).contains(&quorum) {
                 return Err(format!("{name} is {quorum}: expected 1 to {replicas}, the number of replicas"));
@@ -76,7 +76,7 @@ impl DynamoParameters {
             contact: self.contact,
             durable: self.durable,
             resend_interval: self.resend_interval,
-            give_up: self.client.timeout,
+            give_up: self.client.timeout.saturating_mul(self.client.attempts),
             mistake: self.mistake,
         }
     }
@@ -123,6 +123,10 @@ impl Model for Dynamo {
 
     fn optional_promises(&self) -> Vec<Promise<'static>> {
         vec![Promise::linearizable(Store)]
+    }
+
+    fn default_client(&self, parameters: &DynamoParameters) -> Option<DefaultClient> {
+        Some(DefaultClient::of(&parameters.client))
     }
 
     fn timers(&self, parameters: &DynamoParameters) -> Vec<Timer> {

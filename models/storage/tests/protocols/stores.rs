@@ -382,9 +382,6 @@ fn a_parameter_out_of_range_is_refused_with_its_name_and_the_range() {
     ] {
         assert!(refused(&Dynamo, parameters).starts_with(problem), "{problem}");
     }
-    let twice = ClientOptions { attempts: 2, ..ClientOptions::default() };
-    let twice = AbdParameters { client: twice, ..AbdParameters::default() };
-    assert!(refused(&Abd, twice).starts_with("client.attempts is 2: expected 1"));
     let workload = KeyValueOptions { keys: Keys::Uniform(0), ..KeyValueOptions::default() };
     let no_keys = AbdParameters { workload, ..AbdParameters::default() };
     assert!(refused(&Abd, no_keys).starts_with("workload.keys: 0 of them"));

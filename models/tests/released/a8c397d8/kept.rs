@@ -3,6 +3,7 @@
 
 use netsplit::nemesis;
 use netsplit_models::prelude::*;
+use netsplit_scenario::internal::runner::Runner;
 
 /// Runs a test, whose kept failure must violate `check`.
 #[track_caller]
@@ -11,7 +12,13 @@ fn fails_again(check: &str, test: impl FnOnce()) {
 }
 
 #[test]
+fn a_test_without_a_kept_failure_has_the_default_client() {
+    assert!(Runner::from(scenario(TwoPhaseCommit)).scenario.content.parameters.contains_key("client"));
+}
+
+#[test]
 fn two_phase_commit() {
+    assert!(Runner::from(scenario(TwoPhaseCommit)).scenario.content.parameters.is_empty());
     fails_again("no transaction commits at one node and aborts at another", || {
         let broken =
             scenario(TwoPhaseCommit).set("variant", "presumed_nothing").set("mistake", "announces_first");

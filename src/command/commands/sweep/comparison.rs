@@ -1,46 +1,53 @@
-//! Makes the rows of a sweep comparable: models get only the keys that they have, and share their default times.
+//! Makes the rows of a sweep comparable: models get only the keys that they have.
 
 use super::plan::Plan;
 use super::row_input::Values;
 use crate::arguments::ScenarioArguments;
 use crate::rules::Rules;
 use crate::settings::note_foreign_key;
+use crate::stored::shared_times;
 use anyhow::Result;
-use netsplit::simulation::time::Duration;
 use netsplit_scenario::Models;
-use netsplit_scenario::internal::file::{Scenario, format_long};
 use netsplit_scenario::internal::models::Registry;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Returns the inputs of the rows with these values.
 pub(super) fn inputs(plan: &Plan, models: &Models, rows: &[Values]) -> Result<Vec<ScenarioArguments>> {
     let mut inputs = Vec::from_iter(rows.iter().map(|values| plan.input_of(values)));
-    if plan.input.rules == Rules::AsWritten {
-        inputs.iter_mut().for_each(|row| row.keep_timers(models));
-        return Ok(inputs);
-    }
-
-    let is_compared = |key: &str| key == "model" || key == "scenario";
     let compares_models = plan.keys().iter().any(|key| is_compared(&key.name));
-    if compares_models {
+    if compares_models && plan.input.rules != Rules::AsWritten {
         remove_foreign_keys(models, &mut inputs)?;
     }
-    let has_faults = plan.input.set.added_faults() > 0;
-    if inputs.len() == 1 || !compares_models && !has_faults {
-        return Ok(inputs);
-    }
 
-    // A fault keeps its length, so it would weigh less in a row whose duration has followed its timers.
-    let scenarios = inputs.iter().map(|row| row.read(models)).collect::<Result<Vec<_>>>()?;
-    let are_all_alike = has_faults && scenarios.iter().any(|it| it.text.time_scale.factor.is_some());
-
-    let mut groups: BTreeMap<Vec<&String>, Vec<_>> = BTreeMap::new();
-    for (values, row) in rows.iter().zip(inputs.iter_mut().zip(&scenarios)) {
-        let others = values.iter().filter(|(key, _)| !are_all_alike && !is_compared(key));
-        groups.entry(others.map(|(_, value)| value).collect()).or_default().push(row);
+    if plan.input.rules == Rules::TimersInSteps {
+        share_times(models, rows, &mut inputs)?;
     }
-    groups.values_mut().for_each(|group| share_times(group));
+    if plan.input.rules != Rules::FollowingTimers {
+        inputs.iter_mut().for_each(|row| row.add_repeating_flags(models));
+    }
     Ok(inputs)
+}
+
+fn is_compared(key: &str) -> bool {
+    key == "model" || key == "scenario"
+}
+
+/// Gives the rows of a saved sweep the times that they have shared.
+fn share_times(models: &Models, rows: &[Values], inputs: &mut [ScenarioArguments]) -> Result<()> {
+    let scenarios = inputs.iter().map(|row| row.read(models)).collect::<Result<Vec<_>>>()?;
+    let has_faults = inputs.iter().any(|row| row.set.added_faults() > 0);
+    let has_factor = scenarios.iter().any(|it| it.text.time_scale.factor.above_one().is_some());
+
+    for (index, input) in inputs.iter_mut().enumerate() {
+        let is_alike = |other: &Values| {
+            let mut pairs = rows[index].iter().zip(other);
+            has_faults && has_factor || pairs.all(|(own, other)| own == other || is_compared(&own.0))
+        };
+        let group = rows.iter().zip(&scenarios).filter(|(values, _)| is_alike(values));
+        let group = Vec::from_iter(group.map(|(_, scenario)| scenario));
+        input.set.0.extend(shared_times::settings(&scenarios[index], &group));
+    }
+    Ok(())
 }
 
 /// Takes each parameter from the rows whose model lacks it, if another model has it.
@@ -49,8 +56,8 @@ fn remove_foreign_keys(models: &Models, inputs: &mut [ScenarioArguments]) -> Res
     let mut owners: BTreeMap<String, BTreeSet<&str>> = BTreeMap::new();
     let mut others: BTreeMap<String, Vec<(usize, &str)>> = BTreeMap::new();
     for (index, row) in inputs.iter().enumerate() {
-        // Following times would ask the model, which refuses the parameter.
-        let fixed = ScenarioArguments { rules: Rules::FixedTimers, ..row.clone() };
+        // Defaults would ask the model, which refuses the parameter.
+        let fixed = ScenarioArguments { rules: Rules::AsWritten, ..row.clone() };
         let scenario = fixed.read(models)?;
         let model = models.of(&scenario)?;
         let known = model.parameters(None)?;
@@ -73,28 +80,4 @@ fn remove_foreign_keys(models: &Models, inputs: &mut [ScenarioArguments]) -> Res
         note_foreign_key(&name, &owners, &lacking);
     }
     Ok(())
-}
-
-/// Gives rows the longest of their default durations and warm-ups.
-fn share_times(rows: &mut [(&mut ScenarioArguments, &Scenario)]) {
-    let scenarios = Vec::from_iter(rows.iter().map(|(_, scenario)| *scenario));
-    // Different scenario files have their own times.
-    if scenarios.iter().any(|it| !it.text.time_scale.has_default_warm_up && it.name != scenarios[0].name) {
-        return;
-    }
-
-    let duration = scenarios.iter().map(|it| it.content.duration).max().unwrap_or_default();
-    let mut warm_up = scenarios.iter().map(|it| it.content.warm_up).max().unwrap_or_default();
-    if scenarios.iter().any(|it| it.text.time_scale.has_limited_load) {
-        warm_up = Duration::ZERO;
-    }
-
-    for (row, Scenario { content, text, .. }) in rows {
-        if text.time_scale.has_default_duration && content.duration != duration {
-            row.set.0.push(format!("duration={}", format_long(duration)));
-        }
-        if text.time_scale.has_default_warm_up && content.warm_up != warm_up {
-            row.set.0.push(format!("warm_up={}", format_long(warm_up)));
-        }
-    }
 }

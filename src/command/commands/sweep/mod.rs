@@ -39,7 +39,7 @@ use crate::stored::header::Header;
 use crate::system::interrupt;
 use crate::system::output::SharedDirectory;
 use crate::system::progress::preparing;
-use crate::system::terminal::{has_lost_output, report, say, say_written};
+use crate::system::terminal::{has_lost_output, note, report, say, say_written};
 use anyhow::{Result, ensure};
 use checkpoint::Checkpoint;
 use netsplit::check::seeds::Part;
@@ -106,6 +106,9 @@ fn prepare(models: &Models, mut plan: Plan, options: &Options) -> Result<SweepRe
         _ => None,
     };
     if let Some(begun) = &begun {
+        if begun.sweep.command.rules != plan.input.rules {
+            note("this sweep goes on with the default clients and timers of the release that began it");
+        }
         plan.input.rules = begun.sweep.command.rules;
         plan.input.is_saved = true;
     }

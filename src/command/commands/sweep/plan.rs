@@ -62,6 +62,7 @@ impl Plan {
             is_saved: true,
             rules,
             stored: None,
+            repeating: Vec::new(),
         };
         let vary = vary.into_iter().map(|Varied { name, values }| Key { name, values }).collect();
         Plan { input, others, seeds, vary, together, only_measures, saved: None }

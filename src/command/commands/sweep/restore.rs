@@ -42,7 +42,7 @@ pub(crate) fn restore(
         return with_saved(plan, "a default or a built-in scenario has changed");
     }
 
-    let same = saved.sweep.check_same(path, &today.header(saved.part()).sweep, "the scenario as it is now");
+    let same = saved.check_same_scenarios(path, &today.header(saved.part()), "the scenario as it is now");
     if same.is_err() && today.rows.iter().any(|row| saved.may_have_other_times(&row.runner.scenario)) {
         let why = "the scenario has changed, or an earlier version read other times from its tables";
         warn(&format!("{}: {why}; these are the saved results", path.display()));

@@ -1,7 +1,7 @@
 //! Changes the arguments of one row of a sweep.
 
 use crate::arguments::ScenarioArguments;
-use crate::rules::{FIXED_TIMES, Rules};
+use crate::rules::Rules;
 use anyhow::Result;
 use netsplit_scenario::Models;
 use netsplit_scenario::internal::file::Content;
@@ -14,11 +14,12 @@ use std::collections::BTreeSet;
 pub(super) type Values = Vec<(String, String)>;
 
 impl ScenarioArguments {
-    /// Adds the flag that lets the commands of a saved sweep run with its timers, if they need it.
-    pub(super) fn keep_timers(&mut self, models: &Models) {
-        let today = ScenarioArguments { rules: Rules::FollowingTimers, ..self.clone() };
-        if today.read(models).is_ok_and(|it| it.text.time_scale.factor.is_some()) {
-            self.set.0.push(FIXED_TIMES.to_string());
+    /// Lets the commands that repeat the runs of a saved sweep state the values that would be others today.
+    pub(super) fn add_repeating_flags(&mut self, models: &Models) {
+        let mut today = ScenarioArguments { rules: Rules::FollowingTimers, ..self.clone() };
+        // Preparing the row reports its errors.
+        if self.values(models).and_then(|saved| today.keep_values(models, &saved)).is_ok() {
+            self.repeating = today.set.0.split_off(self.set.0.len());
         }
     }
 

@@ -121,7 +121,7 @@ fn row_json(sweep: &SweepResults, row: &Row, stated: &[Stated]) -> Json {
             "messages": { "sent": measured.sent, "dropped": measured.dropped, "received": measured.received },
         },
     });
-    if let Some(factor) = row.runner.scenario.text.time_scale.factor {
+    if let Some(factor) = row.runner.scenario.text.time_scale.factor.above_one() {
         json["timer_factor"] = json!(factor);
     }
     if !tally.assertions.is_empty() {

@@ -9,12 +9,12 @@ use anyhow::{Context, Result};
 use netsplit::internal::viewer::Parameter;
 use netsplit_scenario::Models;
 use netsplit_scenario::internal::file::{TEMPLATE, read_text, shipped};
+use netsplit_scenario::internal::following::{default_parameters, following_parameters};
 use netsplit_scenario::internal::models::{AnyModel, Registry};
-use netsplit_scenario::internal::short_forms;
 use std::path::Path;
 
 /// The max number of parameters in the template of a model.
-const MAX_PARAMETERS: usize = 9;
+const MAX_PARAMETERS: usize = 8;
 /// The width of a setting before its comment. Parameters that need more are left out.
 const WIDTH: usize = 36;
 
@@ -55,14 +55,14 @@ fn of_model(model: &dyn AnyModel) -> Result<String> {
     }
 
     // A timer that the file sets would no longer follow the delay.
-    let timers = model.timers(&short_forms::of_model(model.name(), &[])?)?;
+    let following = following_parameters(model)?;
     let line = |Parameter { name, value, help, .. }: Parameter| {
-        let comment = if timers.iter().any(|timer| timer.parameter() == name) { "#" } else { "" };
+        let comment = if following.contains(&name.as_str()) { "#" } else { "" };
         let setting = format!("{comment}{name} = {value}");
         (!value.is_empty() && setting.len() <= WIDTH).then(|| format!("{setting:WIDTH$} # {help}\n"))
     };
     let parameters: String =
-        model.parameters(None)?.into_iter().filter_map(line).take(MAX_PARAMETERS).collect();
+        default_parameters(model)?.into_iter().filter_map(line).take(MAX_PARAMETERS).collect();
     let sim = model.simulation(None)?(0).ok();
     let node = sim.as_ref().and_then(|sim| Some(sim.world().name(sim.world().ids().next()?)));
 

@@ -5,7 +5,7 @@
 //! A file names its test, and the sweep in that test. If it does not fit that sweep, the test fails. Other sweeps of the test run
 //! the recorded case if it fits them. A [bare](is_bare) file names no sweep, so it must fit any one.
 
-use super::place::{Place, as_file_name};
+use super::place::{Place, as_file_name, regressions_beside};
 use super::replay::{Reported, is_generated};
 use crate::base::caught::caught;
 use crate::base::sorted::Set;
@@ -21,6 +21,7 @@ use crate::testing::Sweep;
 use crate::testing::harness::{self, Test};
 use std::fs;
 use std::io::ErrorKind;
+use std::panic::Location;
 use std::path::{Path, PathBuf};
 use std::sync::PoisonError;
 
@@ -45,16 +46,30 @@ pub(super) fn set_up(experiment: &Experiment<'_>, seed: u64) -> Result<Engine, S
     caught(|| (experiment.scenario)(seed)).map_err(|panic| format!("the scenario panicked: {panic}"))
 }
 
-/// Returns the files of all kept failures beside a sweep.
-fn list(place: &Place) -> Result<Set<PathBuf>, String> {
-    let directory = place.regressions()?;
-    let entries = match fs::read_dir(&directory) {
+/// Returns the files of all kept failures in a directory.
+fn list(directory: &Path) -> Result<Set<PathBuf>, String> {
+    let entries = match fs::read_dir(directory) {
         Ok(entries) => entries,
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Set::new()),
         Err(error) => return Err(format!("{}: {error}", directory.display())),
     };
     let paths = entries.flatten().map(|entry| entry.path());
     Ok(paths.filter(|path| path.extension().is_some_and(|extension| extension == "case")).collect())
+}
+
+/// Returns the oldest engine among the kept failures of the calling test. Its sweep reports unreadable files.
+#[track_caller]
+pub fn oldest_kept_engine() -> Option<u32> {
+    let directory = regressions_beside(Path::new(Location::caller().file()));
+    let test = harness::label()?;
+    let engine_of = |path: &PathBuf| {
+        let text = fs::read_to_string(path).ok()?;
+        if !is_of_test(path, &text, &test) {
+            return None;
+        }
+        field(&text, "engine")?.parse().ok()
+    };
+    list(&directory).ok()?.iter().filter_map(engine_of).min()
 }
 
 /// A file that names no test belongs to all, unless it is no case at all.
@@ -107,7 +122,7 @@ impl Sweep<'_> {
     /// Panics if one of them fails, in the same way or in another, or cannot be run.
     #[track_caller]
     pub(crate) fn run_regressions(&self, place: &Place) {
-        let paths = match list(place) {
+        let paths = match place.regressions().and_then(|directory| list(&directory)) {
             Ok(paths) => paths,
             Err(why) if harness::is_test() && place.may_have_regressions() => {
                 panic!("netsplit: cannot look for kept failures: {why}")

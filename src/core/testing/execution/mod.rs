@@ -5,7 +5,7 @@ pub(crate) mod expected;
 mod failure;
 mod hangs;
 mod keep;
-mod kept;
+pub(crate) mod kept;
 mod once;
 mod page;
 mod place;

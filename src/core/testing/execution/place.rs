@@ -87,6 +87,11 @@ pub(super) fn as_file_name(test: &str) -> String {
     test.replace("::", "-").replace(|letter: char| !letter.is_alphanumeric() && letter != '_', "-")
 }
 
+/// Returns the directory of kept failures beside a source file. It may not exist.
+pub(super) fn regressions_beside(source: &Path) -> PathBuf {
+    find_source(source).with_file_name(REGRESSIONS)
+}
+
 /// Finds a path that is relative to the workspace.
 fn find_source(path: &Path) -> PathBuf {
     // Tests run in the directory of their package.

@@ -12,7 +12,7 @@ mod print;
 mod time_scale;
 
 pub(crate) use node::{Entry, Node};
-pub(crate) use time_scale::TimeScale;
+pub(crate) use time_scale::{Factor, TimeScale};
 
 use super::setting::Setting;
 use super::syntax;

@@ -68,7 +68,7 @@ fn read(models: &Models, name: &str, settings: &[&str]) -> Scenario {
 fn following_keys(models: &Models, name: &str) -> BTreeSet<String> {
     let scenario = read(models, name, &["network.delay=100s", "no_faults=true"]);
     let keys = scenario.text.time_scale.settings.iter().map(Setting::key);
-    keys.filter(|key| *key != "warm_up")
+    keys.filter(|key| *key != "warm_up" && !key.ends_with("arrivals"))
         .map(|key| key.trim_start_matches("parameters.").to_string())
         .collect()
 }

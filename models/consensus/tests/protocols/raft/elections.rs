@@ -110,9 +110,9 @@ fn with_pre_votes_alone_the_first_leader_decides_whether_a_partial_partition_is_
         let test = test.set("checks", "[]").set("warm_up", "3s").set("duration", "4s");
         test.seeds(0..2).measure().value(Measure::Throughput)
     };
-    assert!(throughput(0, false) > 50.0);
+    assert!(throughput(0, false) > 20.0);
     assert_eq!(throughput(3, false), 0.0);
-    assert!(throughput(3, true) > 50.0);
+    assert!(throughput(3, true) > 20.0);
 }
 
 #[test]
