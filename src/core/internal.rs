@@ -67,7 +67,7 @@ pub mod figures {
 pub mod metrics {
     pub use crate::observe::metrics::deadline::default_deadline;
     pub use crate::observe::metrics::gauge::gauge_label;
-    pub use crate::observe::metrics::measures::set_planned;
+    pub use crate::observe::metrics::measures::{ignore_timeouts, set_planned};
     pub use crate::observe::metrics::scheduled::set_scheduled;
 }
 

@@ -42,9 +42,6 @@ pub trait Model: Clone + Send + Sync + 'static {
     /// Whether messages take time in a scenario that sets no `network.delay`.
     const HAS_DELAY: bool = true;
 
-    /// The named duration for which a fault can block nodes. With faults, `netsplit plot` also draws the longest one.
-    const BLOCKING: Option<&'static str> = None;
-
     /// Completes the parameters whose defaults depend on others. It is called for the defaults, and again
     /// after a scenario has changed them.
     ///
@@ -139,10 +136,10 @@ pub trait Model: Clone + Send + Sync + 'static {
         DEFAULT_LATENCY
     }
 
-    /// Returns whether the model is a queue that confirms a message only after it is processed.
+    /// Returns what its tables and default figures measure.
     #[allow(unused_variables)]
-    fn latency_includes_processing(&self, parameters: &Self::Parameters) -> bool {
-        false
+    fn main_measures(&self, parameters: &Self::Parameters) -> MainMeasures {
+        MainMeasures::Responses
     }
 
     /// Returns the values that closed forms give for runs without faults. Figures of sweeps draw them as dashed curves.
@@ -177,6 +174,21 @@ pub trait Model: Clone + Send + Sync + 'static {
     fn targets(&self) -> Vec<(&'static str, Target)> {
         Vec::new()
     }
+}
+
+/// What the tables and the default figures of a model measure.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum MainMeasures {
+    /// The latency and the availability of responses.
+    Responses,
+    /// Those of a queue. They end when a message is [processed](netsplit::process::Mark::Processed), and the
+    /// time until the response is the named duration `confirmation`.
+    Processing,
+    /// Those of responses, and stale reads.
+    StaleReads,
+    /// Those of responses. With faults, also the longest of this named duration, for which they block nodes.
+    Blocking(&'static str),
 }
 
 /// The keys that a scenario has set, for [`Model::resolve`].

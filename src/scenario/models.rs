@@ -4,7 +4,9 @@ use crate::did_you_mean::{is_same, unknown};
 use crate::executables::{Ending, Executables};
 use crate::file::Scenario;
 use crate::file::overrides::{Defaults, KnownModels, Setting};
-use crate::model::{Count, DEFAULT_LATENCY, DefaultClient, Ended, GivenKeys, Model, Setup, Timer, Tolerance};
+use crate::model::{
+    Count, DEFAULT_LATENCY, DefaultClient, Ended, GivenKeys, MainMeasures, Model, Setup, Timer, Tolerance,
+};
 use crate::parameters::reading::values_of;
 use crate::parameters::{Field, Parameters, Zero};
 use crate::trust::Resource;
@@ -128,9 +130,9 @@ pub trait AnyModel: Send + Sync {
     fn latency(&self, _: &Scenario) -> &'static str {
         DEFAULT_LATENCY
     }
-    /// See [`Model::latency_includes_processing`].
-    fn latency_includes_processing(&self, _: &Scenario) -> bool {
-        false
+    /// See [`Model::main_measures`].
+    fn main_measures(&self, _: &Scenario) -> MainMeasures {
+        MainMeasures::Responses
     }
     /// Returns the environment of a scenario, or else the default one.
     fn setup(&self, scenario: Option<&Scenario>) -> Setup {
@@ -155,10 +157,6 @@ pub trait AnyModel: Send + Sync {
     /// See [`Model::theory`].
     fn theory(&self, _: &Scenario) -> Vec<Prediction> {
         Vec::new()
-    }
-    /// See [`Model::BLOCKING`].
-    fn blocking(&self) -> Option<&'static str> {
-        None
     }
     /// See [`Model::offered_load`].
     fn offered_load(&self, _: &Scenario) -> Option<f64> {
@@ -415,8 +413,8 @@ impl<M: Model> AnyModel for M {
         let Ok(parameters) = read(self, Some(scenario)) else { return DEFAULT_LATENCY };
         Model::latency(self, &parameters)
     }
-    fn latency_includes_processing(&self, scenario: &Scenario) -> bool {
-        read(self, Some(scenario)).is_ok_and(|it| Model::latency_includes_processing(self, &it))
+    fn main_measures(&self, scenario: &Scenario) -> MainMeasures {
+        read(self, Some(scenario)).map_or(MainMeasures::Responses, |it| Model::main_measures(self, &it))
     }
     fn setup(&self, scenario: Option<&Scenario>) -> Setup {
         let mut setup = scenario.map(|scenario| scenario.setup.clone()).unwrap_or_default();
@@ -436,9 +434,6 @@ impl<M: Model> AnyModel for M {
     }
     fn warm_up(&self, scenario: &Scenario) -> Result<Option<Duration>> {
         Ok(Model::warm_up(self, &read(self, Some(scenario))?))
-    }
-    fn blocking(&self) -> Option<&'static str> {
-        M::BLOCKING
     }
     fn offered_load(&self, scenario: &Scenario) -> Option<f64> {
         Model::offered_load(self, &read(self, Some(scenario)).ok()?)

@@ -24,7 +24,10 @@ fn runner(text: &str, settings: &[&str]) -> Runner {
         &settings,
         |_| unreachable!(),
     );
-    Runner::new(&netsplit_models::all(), scenario.expect("a scenario")).expect("a valid scenario")
+    let mut scenario = scenario.expect("a scenario");
+    // Reasons explain the answer that a client gets, so the operations of a queue must end there.
+    scenario.has_earlier_measures = true;
+    Runner::new(&netsplit_models::all(), scenario).expect("a valid scenario")
 }
 
 fn model(name: &str, settings: &[&str]) -> Runner {

@@ -5,7 +5,7 @@ use crate::arguments::{Jobs, PlotOptions, ScenarioArguments, ShrinkOptions};
 use crate::inspection::{keep, say_logs};
 use crate::results::diagram::say_diagram;
 use crate::results::failure::{save, save_and_shrink, say_replay, tell, watch_seed};
-use crate::results::operations::{Operations, QUEUED, percent, rate, rounded, three_digits};
+use crate::results::operations::{CONFIRMED, Operations, QUEUED, percent, rate, rounded, three_digits};
 use crate::results::received::{Per, Received};
 use crate::results::trace::TraceOptions;
 use crate::results::undrawn::Undrawn;
@@ -24,7 +24,7 @@ use netsplit::internal::finding::Finding;
 use netsplit::internal::judge::Checked;
 use netsplit::internal::metrics::gauge_label;
 use netsplit::internal::tally::{Extent, Verdict};
-use netsplit::observe::metrics::{Band, Gauge, Level, Measures, Metrics, Side, percentile};
+use netsplit::observe::metrics::{Band, Gauge, Level, Measures, Metrics, Side};
 use netsplit::observe::staleness::Staleness;
 use netsplit::plot::Warning;
 use netsplit::plot::{self, Measure, Runs};
@@ -294,15 +294,24 @@ pub(super) fn add_figures(
 /// The percentiles of latency in summaries.
 pub(crate) const RANKS: [(&str, f64); 4] = [("p50", 0.5), ("p90", 0.9), ("p99", 0.99), ("max", 1.0)];
 
-fn latencies(measures: &Measures) -> impl Iterator<Item = (&'static str, Duration)> {
+/// Returns the percentiles and the mean, each with whether it exceeds its value because it is a timeout.
+fn latencies(measures: &Measures) -> impl Iterator<Item = (&'static str, Duration, bool)> {
     let all = &measures.latencies;
     let mean = all.iter().map(Duration::as_nanos).sum::<u128>().checked_div(all.len() as u128);
-    let ranks = RANKS.iter().filter_map(|(name, rank)| Some((*name, percentile(all, *rank)?)));
-    ranks.chain(mean.map(|mean| ("mean", Duration::from_nanos(mean as u64))))
+    let at_rank = |(name, rank)| measures.percentile(rank).map(|it| (name, it.time, it.is_over));
+    let ranks = RANKS.into_iter().filter_map(at_rank);
+    ranks.chain(mean.map(|mean| ("mean", Duration::from_nanos(mean as u64), false)))
 }
 
-fn latencies_json(measures: &Measures) -> BTreeMap<String, f64> {
-    latencies(measures).map(|(name, latency)| (format!("{name}_ms"), latency.as_secs_f64() * 1e3)).collect()
+fn latencies_json(measures: &Measures) -> serde_json::Value {
+    let mut json = json!({});
+    for (name, latency, is_over) in latencies(measures) {
+        json[format!("{name}_ms")] = json!(latency.as_secs_f64() * 1e3);
+        if is_over {
+            json[format!("{name}_is_over")] = json!(true);
+        }
+    }
+    json
 }
 
 /// Returns the gauges, summed over all nodes and averaged over the run.
@@ -458,18 +467,26 @@ fn print_operations(scenario: &Scenario, metrics: &Metrics, basis: Basis) {
     }
 
     let line = |measures: &Measures, label: &str| {
-        let ranks: String =
-            latencies(measures).map(|(name, it)| format!("{name} {}   ", rounded(it))).collect();
+        let text = |(name, latency, is_over)| {
+            format!("{name} {}{}   ", if is_over { "over " } else { "" }, rounded(latency))
+        };
+        let ranks: String = latencies(measures).map(text).collect();
         let unfinished = match measures.unfinished {
             0 => String::new(),
+            // Percentiles count them as timeouts.
+            count if !measures.timeouts.is_empty() => {
+                format!("; the mean is a lower bound: {count} of {} had not ended", measures.invoked)
+            }
             count => format!("; lower bounds: {count} of {} had not ended", measures.invoked),
         };
         (!ranks.is_empty()).then(|| format!("{ranks}({label}{unfinished})"))
     };
     let durations = metrics.durations();
-    let durations = durations
-        .iter()
-        .filter_map(|(name, it)| line(it, if *name == QUEUED { "publish to processing" } else { name }));
+    let durations = durations.iter().filter_map(|(name, it)| match *name {
+        QUEUED if metrics.ends_at_processing() => None,
+        QUEUED | CONFIRMED => line(it, &format!("publish to {name}")),
+        _ => line(it, name),
+    });
     say_under("latency", line(&measures, metrics.latency_label()).into_iter().chain(durations));
     say_under("conflicts", (measures.conflicts > 0).then(|| format!("{} writes", measures.conflicts)));
     say_under("waiting", longest_waits(metrics));

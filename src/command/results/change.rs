@@ -211,7 +211,8 @@ pub struct Portable {
 }
 
 impl Portable {
-    pub(crate) fn of(scenario: &Scenario) -> Portable {
+    /// Takes a scenario with its settings, and the defaults that they stand for.
+    pub fn of(scenario: &Scenario) -> Portable {
         let matrix = scenario.matrix.as_ref().map(|matrix| matrix.text.clone());
         Portable { name: scenario.name.clone(), text: scenario.text_with_requests(str::to_string), matrix }
     }

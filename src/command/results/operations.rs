@@ -9,6 +9,8 @@ use std::time::Duration;
 
 /// The named duration of a queue's messages from their publication to their processing.
 pub(crate) const QUEUED: &str = "processing";
+/// The same until their confirmation.
+pub(crate) const CONFIRMED: &str = "confirmation";
 
 /// Numbers of operations by outcome.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

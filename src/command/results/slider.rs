@@ -208,10 +208,10 @@ impl Curves<'_> {
         }
     }
 
-    /// Returns a measure in billionths.
+    /// Returns a measure in billionths. A percentile that timed out has no value.
     fn value(&self, runs: &Runs, measure: &Measure) -> Option<u64> {
         let value = self.of.map_or_else(|| runs.value(measure), |name| runs.value_of(name, measure));
-        Some((value?.value() * 1e9).round() as u64)
+        Some((value.filter(|it| !it.is_over())?.value() * 1e9).round() as u64)
     }
 
     /// Returns the values of a run, in a unit of `size` billionths.

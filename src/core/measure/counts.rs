@@ -77,6 +77,7 @@ pub struct OverSeeds {
     pub(crate) billionths: u64,
     /// The interval in billionths. Its upper end can be [`OPEN`](Self::OPEN).
     pub(crate) band: Option<(u64, u64)>,
+    pub(crate) is_over: bool,
 }
 
 /// The smallest number of seeds for which there is a confidence interval.
@@ -85,6 +86,15 @@ pub(super) const BAND_FROM: u64 = 6;
 impl OverSeeds {
     /// The upper end of an interval for which the data gives no bound.
     pub(crate) const OPEN: u64 = u64::MAX;
+
+    pub(crate) const fn new(billionths: u64, band: Option<(u64, u64)>) -> OverSeeds {
+        OverSeeds { billionths, band, is_over: false }
+    }
+
+    /// Returns whether it is a percentile among the operations that timed out. It then exceeds its [`value`](Self::value).
+    pub fn is_over(self) -> bool {
+        self.is_over
+    }
 
     /// Returns the estimate: a fraction from 0 to 1, a rate per second, a count, or a duration in seconds.
     pub fn value(self) -> f64 {
@@ -153,7 +163,7 @@ impl Counts {
     /// Returns the median and its confidence interval, if each value is that of one seed. `None` if there are none.
     pub(crate) fn over_seeds(&self) -> Option<OverSeeds> {
         let band = median_ranks(self.total()).and_then(|(low, high)| Some((self.nth(low)?, self.nth(high)?)));
-        Some(OverSeeds { billionths: self.at_rank(0.5)?, band })
+        Some(OverSeeds::new(self.at_rank(0.5)?, band))
     }
 
     /// Returns the value at `index` in ascending order.
@@ -269,7 +279,7 @@ pub(super) fn coarse(value: u64) -> u64 {
 }
 
 /// Formats an estimate and the ends of its band as three CSV cells, in units of `scale` billionths. Missing values and
-/// open ends are empty.
+/// open ends are empty. The upper end is `inf` if the estimate is [over](OverSeeds::is_over) its value.
 pub fn estimate_cells(value: Option<OverSeeds>, scale: f64) -> String {
     let cell = |value: Option<u64>| value.map(|value| (value as f64 / scale).to_string()).unwrap_or_default();
     let band = value.and_then(|value| value.band);
@@ -278,7 +288,11 @@ pub fn estimate_cells(value: Option<OverSeeds>, scale: f64) -> String {
         band.map(|band| band.0),
         band.map(|band| band.1).filter(|end| *end != OverSeeds::OPEN),
     ];
-    cells.map(cell).join(",")
+    let mut cells = cells.map(cell);
+    if value.is_some_and(OverSeeds::is_over) {
+        cells[2] = "inf".to_string();
+    }
+    cells.join(",")
 }
 
 /// Formats a share, given in billionths, with four decimal places. Rounds down, so that only a full share is `1`.
@@ -327,7 +341,7 @@ mod tests {
         [30, 10, 20, 10, 40, 20, 20].into_iter().for_each(|value| counts.add(value));
         let at = [0.0, 0.2, 0.5, 0.75, 1.0].map(|rank| counts.at_rank(rank));
         assert_eq!(at, [10, 10, 20, 30, 40].map(Some));
-        assert_eq!(counts.over_seeds(), Some(OverSeeds { billionths: 20, band: Some((10, 40)) }));
+        assert_eq!(counts.over_seeds(), Some(OverSeeds::new(20, Some((10, 40)))));
         assert_eq!(Counts::default().over_seeds(), None);
     }
 

@@ -13,6 +13,9 @@ use std::collections::BTreeMap;
 /// Fewer values give their mean no upper bound: they can easily miss a tail of 10 %, such as operations that are retried.
 const BOUNDED_FROM: f64 = 30.0;
 
+/// This is added to a timeout in [`Steps`], so that it comes after all latencies.
+const TIMED_OUT: u64 = 1 << 63;
+
 /// The number of sums in each of the [`Steps`]. Only bands need more than the first.
 pub(super) const WITH_BANDS: usize = 3;
 pub(super) const WITHOUT_BANDS: usize = 1;
@@ -22,6 +25,7 @@ pub(super) const WITHOUT_BANDS: usize = 1;
 #[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
 pub(crate) struct Durations<const SUMS: usize = WITH_BANDS> {
     pub(super) steps: Steps<SUMS>,
+    /// It leaves out timeouts.
     pub mean: Ratio,
 }
 
@@ -62,12 +66,15 @@ fn resized<const FROM: usize, const TO: usize>(sums: [u64; FROM]) -> [u64; TO] {
 
 impl<const SUMS: usize> Durations<SUMS> {
     /// Returns the sums of a run with these nanoseconds.
-    pub(crate) fn of_run(mut values: Vec<u64>, round: impl Fn(u64) -> u64) -> Self {
-        let all = values.len() as u64;
+    pub(crate) fn of_run(mut values: Vec<u64>, mut timeouts: Vec<u64>, round: impl Fn(u64) -> u64) -> Self {
         let sum: u128 = values.iter().copied().map(u128::from).sum();
+        let mean = Ratio::of_run(sum, values.len() as u64);
 
         values.sort_unstable();
         values.iter_mut().for_each(|value| *value = round(*value));
+        timeouts.sort_unstable();
+        values.extend(timeouts.into_iter().map(|timeout| TIMED_OUT | round(timeout)));
+        let all = values.len() as u64;
 
         let changes = values.windows(2).filter(|pair| pair[0] != pair[1]).count();
         let mut steps = Vec::with_capacity(values.len().min(changes + 1));
@@ -77,7 +84,7 @@ impl<const SUMS: usize> Durations<SUMS> {
             steps.push((equal[0], resized([count, count * (2 * below + count), count * all])));
             below += count;
         }
-        Durations { steps: Steps(steps), mean: Ratio::of_run(sum, all) }
+        Durations { steps: Steps(steps), mean }
     }
 
     pub(crate) fn merge(&mut self, others: &Self) {
@@ -89,17 +96,45 @@ impl<const SUMS: usize> Durations<SUMS> {
         });
     }
 
-    /// Returns each value with the number of its occurrences.
+    /// Returns the number of steps before those of timeouts.
+    fn answered_steps(&self) -> usize {
+        self.steps.0.partition_point(|(value, _)| *value < TIMED_OUT)
+    }
+
+    /// Returns each value that is no timeout, with the number of its occurrences.
     pub(crate) fn counts(&self) -> impl Iterator<Item = (u64, u64)> {
-        self.steps.0.iter().map(|(value, rise)| (*value, rise[0]))
+        self.steps.0[..self.answered_steps()].iter().map(|(value, rise)| (*value, rise[0]))
+    }
+
+    pub(crate) fn timeouts(&self) -> u64 {
+        let steps = &self.steps.0[self.answered_steps()..];
+        steps.iter().map(|(_, rise)| rise[0]).fold(0, u64::saturating_add)
+    }
+
+    pub(crate) fn shortest_timeout(&self) -> Option<u64> {
+        self.steps.0.get(self.answered_steps()).map(|(step, _)| step - TIMED_OUT)
+    }
+
+    /// Returns the number of values from which percentiles are taken.
+    pub(crate) fn total(&self) -> f64 {
+        self.mean.whole() + self.timeouts() as f64
+    }
+
+    /// Returns the nanoseconds of a step. A timeout is slower than all latencies, so it has none without these.
+    fn value_at(&self, step: u64) -> Option<u64> {
+        if step < TIMED_OUT {
+            return Some(step);
+        }
+        let (slowest, _) = self.steps.0[..self.answered_steps()].last()?;
+        Some((step - TIMED_OUT).max(*slowest))
     }
 
     /// Returns the percentile at `rank` without the values of `part`, which must be among its own.
     pub(crate) fn percentile_without(&self, part: &Durations<WITHOUT_BANDS>, rank: f64) -> Option<u64> {
-        let wanted = nearest_rank(rank, self.mean.whole() - part.mean.whole());
+        let wanted = nearest_rank(rank, self.total() - part.total());
         let mut left_out = &part.steps.0[..];
         let mut below = 0;
-        for (value, count) in self.counts() {
+        for (value, count) in self.steps.0.iter().map(|(value, rise)| (*value, rise[0])) {
             if let [(other, [same]), rest @ ..] = left_out
                 && *other == value
             {
@@ -109,23 +144,30 @@ impl<const SUMS: usize> Durations<SUMS> {
                 below += count;
             }
             if below >= wanted {
-                return Some(value);
+                return self.value_at(value);
             }
         }
         None
     }
 }
 
+fn sum_at(steps: &[(u64, [u64; WITH_BANDS])], place: usize) -> u128 {
+    steps.iter().map(|(_, rise)| u128::from(rise[place])).sum()
+}
+
 impl Durations {
     /// Returns the sums of so many `runs`, without their mean.
     pub(crate) fn of_steps(steps: Vec<(u64, [u64; 3])>, runs: u64) -> Durations {
-        let sum = |place: usize| steps.iter().map(|(_, rise)| u128::from(rise[place])).sum();
-        Durations { mean: Ratio([runs.into(), 0, sum(0), 0, 0, sum(1)]), steps: Steps(steps) }
+        let mean = Ratio([runs.into(), 0, sum_at(&steps, 0), 0, 0, sum_at(&steps, 1)]);
+        Durations { mean, steps: Steps(steps) }
     }
 
     /// Returns the index of the percentile at `rank`, and the fraction of the values up to it.
     fn fraction_at(&self, rank: f64) -> Option<(usize, Fraction)> {
-        let Ratio([_, _, count, _, _, squares]) = self.mean;
+        let Ratio([_, _, mut count, _, _, mut squares]) = self.mean;
+        if self.timeouts() > 0 {
+            [count, squares] = [0, 1].map(|place| sum_at(&self.steps.0, place));
+        }
         let wanted = u128::from(nearest_rank(rank, count as f64));
 
         // The search begins at the top, where most ranks of interest are, and where `c` is `n`.
@@ -159,8 +201,10 @@ impl Durations {
         let (index, fraction) = self.fraction_at(rank)?;
         let steps = &self.steps.0;
         let band = |fraction: &Fraction| fraction.ratio().fraction_band(unseen);
+        let (step, _) = steps[index];
+        let value = OverSeeds { billionths: self.value_at(step)?, band: None, is_over: step >= TIMED_OUT };
         if band(&fraction).is_none() {
-            return Some(OverSeeds { billionths: steps[index].0, band: None });
+            return Some(value);
         }
 
         let mut lower = fraction;
@@ -176,8 +220,9 @@ impl Durations {
         });
 
         let smallest = if unseen < rank { steps[0].0 } else { 0 };
-        let band = (low.map_or(smallest, |step| step.0), high.map_or(OverSeeds::OPEN, |step| step.0));
-        Some(OverSeeds { billionths: steps[index].0, band: Some(band) })
+        let low = self.value_at(low.map_or(smallest, |step| step.0))?;
+        let high = high.map(|step| step.0).filter(|step| *step < TIMED_OUT);
+        Some(OverSeeds { band: Some((low, high.unwrap_or(OverSeeds::OPEN))), ..value })
     }
 
     pub(crate) fn mean(&self) -> Option<OverSeeds> {

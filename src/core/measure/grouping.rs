@@ -1,12 +1,11 @@
 //! Divides operations into groups, which figures show as lines or panels, like the values of a varied key.
 
 use super::pool::Pool;
-use crate::observe::metrics::PROCESSING;
+use crate::observe::metrics::{CONFIRMATION, PROCESSING};
 use std::collections::BTreeMap;
 
 /// The groups of [`Grouping::Stage`] in a queue. Each other named duration is such a group, too.
 pub(crate) const STAGES: [&str; 2] = [CONFIRMATION, PROCESSING];
-pub(super) const CONFIRMATION: &str = "confirmation";
 /// The name of the first stage outside of queues.
 pub(crate) const LATENCY: &str = "latency";
 

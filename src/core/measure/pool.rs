@@ -47,7 +47,7 @@ impl<const SUMS: usize> Sums<SUMS> {
         let terms = RATIOS.map(|measure| measure.terms(run).unwrap_or_default());
         Sums {
             ratios: terms.map(|(part, whole)| Ratio::of_run(part, whole)),
-            latencies: Durations::of_run(counted.latencies, round),
+            latencies: Durations::of_run(counted.latencies, counted.timeouts, round),
             invoked: run.invoked,
             probes: run.probes,
             closed_loops: run.closed_loops,
@@ -196,7 +196,7 @@ impl Pool {
             windows: windows.into_iter().map(window_sums).collect(),
             outages,
             unrecovered: (results.len() - recovered.len()) as u64,
-            recoveries: Durations::of_run(recovered, rounded),
+            recoveries: Durations::of_run(recovered, Vec::new(), rounded),
             downtime: Ratio::of_run(downtime.as_nanos(), results.len() as u64),
             conflicts: Ratio::of_run(measures.conflicts, nanoseconds_of(measures.duration)),
             unfinished: [measures.unfinished, unfinished_time],
@@ -222,6 +222,12 @@ impl Pool {
     pub(crate) fn is_lower_bound(&self) -> bool {
         let latencies = self.whole.latencies.mean;
         latencies.runs() > 0 && 100 * u128::from(self.unfinished[1]) > latencies.0[1]
+    }
+
+    /// Returns whether that matters for a measure. Percentiles count operations that have not ended as timeouts.
+    pub(crate) fn bounds_below(&self, measure: &Measure) -> bool {
+        let counts_them = *measure != Measure::Mean && self.whole.latencies.timeouts() > 0;
+        measure.quantity() == "latency" && !counts_them && self.is_lower_bound()
     }
 
     /// Sets the stale reads of one run to a fraction that was measured elsewhere.
@@ -280,7 +286,7 @@ impl Pool {
                 let cluster_size = self.whole.latencies.cluster_size();
                 let doubt = Doubt { cluster_size, random_faults, miscount: self.cut_operations() };
                 let mut value = self.whole.value(measure, doubt)?;
-                if self.is_lower_bound() && measure.quantity() == "latency" {
+                if self.bounds_below(measure) {
                     value.band = Some((value.range().0, OverSeeds::OPEN));
                 }
                 Some(value)

@@ -6,9 +6,9 @@ use super::ratio::Ratio;
 use super::trend::Trend;
 use crate::base::sorted::Map;
 use crate::base::time::{Duration, Time};
-use crate::measure::grouping::{CONFIRMATION, Group, Grouping, Groups, LATENCY, SIDES, Stage};
+use crate::measure::grouping::{Group, Grouping, Groups, LATENCY, SIDES, Stage};
 use crate::measure::quantity::Measure;
-use crate::observe::metrics::{Attempts, Metrics};
+use crate::observe::metrics::{Attempts, Metrics, stages};
 
 /// How the runs of a setting are measured.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -17,7 +17,10 @@ pub(crate) struct Method {
     pub warm_up: Duration,
     /// From where to where latency is measured.
     pub latency: String,
-    /// Whether a queue confirms a message only after it is processed.
+    /// See [`Metrics::until_processed`].
+    #[cfg_attr(feature = "data", serde(default, skip_serializing_if = "std::ops::Not::not"))]
+    pub ends_at_processing: bool,
+    /// Whether a queue of engine 10 confirms a message only after it is processed.
     #[cfg_attr(feature = "data", serde(default, skip_serializing_if = "std::ops::Not::not"))]
     pub latency_includes_processing: bool,
     /// The selected types of operation.
@@ -57,7 +60,7 @@ pub(crate) struct Pooled {
     /// The messages of each kind, in the runs that have any.
     #[cfg_attr(feature = "data", serde(default))]
     pub kinds: Map<String, Ratio>,
-    /// One for each of the [`STAGES`](super::grouping::STAGES).
+    /// One for each of the [`stages`](Self::stages).
     pub trends: [Trend; 2],
     pub ignored_calls: u64,
     /// The measured operations that are served only because a timeout has extended their default deadline.
@@ -92,7 +95,8 @@ impl Pooled {
             method: Method {
                 warm_up: metrics.start() - Time::ZERO,
                 latency: metrics.latency_label().to_string(),
-                latency_includes_processing: metrics.latency_includes_processing,
+                ends_at_processing: metrics.ends_at_processing(),
+                latency_includes_processing: false,
                 types: metrics.selected_types.clone(),
                 anomaly_gauges,
                 shows_overload: metrics.shows_overload,
@@ -144,6 +148,17 @@ impl Pooled {
         self.has_unscheduled_faults |= others.has_unscheduled_faults;
     }
 
+    /// Returns the stage of a queue that latency measures, and the other one.
+    pub(crate) fn stages(&self) -> [&'static str; 2] {
+        stages(self.method.ends_at_processing)
+    }
+
+    /// Returns the sums of the stage of a queue that latency does not measure.
+    pub(crate) fn other_stage(&self) -> Option<&Pool> {
+        let [_, other] = self.stages();
+        self.durations().get(other)
+    }
+
     /// Returns the sums of each named duration.
     pub(crate) fn durations(&self) -> &Groups {
         &self.groups[Grouping::Stage as usize]
@@ -157,8 +172,8 @@ impl Pooled {
         let mut groups = Vec::from_iter(stored.each(&self.all)?.into_iter().map(group));
 
         if grouping == Grouping::Stage && !groups.is_empty() {
-            let is_queue = groups.iter().any(|group| group.stage() == Some(Stage::Processing));
-            let name = if is_queue { CONFIRMATION } else { LATENCY };
+            let [main, _] = self.stages();
+            let name = if self.other_stage().is_some() { main } else { LATENCY };
             groups.insert(0, Group { grouping, name, pool: &self.all, has_all_operations: true });
         }
         Some(groups)
@@ -178,6 +193,9 @@ impl Pooled {
                 method.latency = format!("publish to {}", group.name)
             }
             Some(Stage::NamedDuration) => method.latency.clear(),
+        }
+        if let Some(stage) = group.stage() {
+            method.ends_at_processing &= stage == Stage::Processing;
         }
         if method.latency.is_empty() {
             // A named duration belongs to no type of operation.

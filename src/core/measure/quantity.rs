@@ -2,7 +2,7 @@
 
 use crate::base::time::{Duration, Time, nanoseconds_of};
 use crate::observe::metrics::gauge::gauge_label;
-use crate::observe::metrics::{Fraction, Measures, Metrics, Words, percentile};
+use crate::observe::metrics::{Fraction, Measures, Metrics, Words};
 use std::fmt;
 
 /// A quantity on an axis. See [`measures`](crate::guide::measures).
@@ -204,28 +204,41 @@ impl Measure {
         Some((part, whole))
     }
 
-    /// Returns the start of each window of a run in which the measure has a value, with that value. Latencies are in seconds.
-    pub(crate) fn by_window(&self, metrics: &Metrics, end: Time, window: Duration) -> Vec<(Time, f64)> {
+    /// Returns the start of each window of a run in which the measure has a value, with that value, and whether it is
+    /// [over](crate::observe::metrics::Latency::is_over) that. Latencies are in seconds.
+    pub(crate) fn by_window(&self, metrics: &Metrics, end: Time, window: Duration) -> Vec<(Time, f64, bool)> {
         if matches!(self, SmallerSide | LargerSide) {
             let Some((_, sides)) = metrics.each_sides().next() else { return Vec::new() };
             let side = metrics.of_clients(&sides[usize::from(*self == LargerSide)].clients);
             return Availability.by_window(&side, end, window);
         }
-        let value = |run: &Measures| match self {
-            _ if metrics.operations().is_empty() => None,
-            Availability => run.availability(),
-            Latency => Some(percentile(&run.latencies, 0.5)?.as_secs_f64()),
-            Percentile(rank) => Some(percentile(&run.latencies, rank / 100.0)?.as_secs_f64()),
-            Mean => Some(
-                run.latencies.iter().sum::<Duration>().checked_div(run.latencies.len() as u32)?.as_secs_f64(),
-            ),
+        if metrics.operations().is_empty() {
+            return Vec::new();
+        }
+
+        let of_window = |(index, run): (u32, Measures)| {
+            let (value, is_over) = self.of_run(&run)?;
+            Some((Time::ZERO + window * index, value, is_over))
+        };
+        (0..).zip(metrics.measures_by_window(window, end)).filter_map(of_window).collect()
+    }
+
+    fn of_run(&self, run: &Measures) -> Option<(f64, bool)> {
+        let value = match self {
+            Latency => return Measure::P50.of_run(run),
+            Percentile(rank) => {
+                return run.percentile(rank / 100.0).map(|it| (it.time.as_secs_f64(), it.is_over));
+            }
+            Availability => run.availability()?,
+            Mean => {
+                run.latencies.iter().sum::<Duration>().checked_div(run.latencies.len() as u32)?.as_secs_f64()
+            }
             _ => {
                 let (part, whole) = self.terms(run).filter(|(_, whole)| *whole > 0)?;
-                Some(part as f64 * if self.quantity() == "rate" { 1e9 } else { 1.0 } / whole as f64)
+                part as f64 * if self.quantity() == "rate" { 1e9 } else { 1.0 } / whole as f64
             }
         };
-        let windows = (0..).zip(metrics.measures_by_window(window, end));
-        windows.filter_map(|(index, run)| Some((Time::ZERO + window * index, value(&run)?))).collect()
+        Some((value, false))
     }
 }
 

@@ -118,7 +118,7 @@ impl Ratio {
     pub(crate) fn estimate(self, band: Option<[f64; 2]>, scale: f64) -> Option<OverSeeds> {
         // Infinity saturates to `OverSeeds::OPEN`.
         let scaled = |value: f64| (value * scale).round() as u64;
-        Some(OverSeeds { billionths: scaled(self.value()?), band: band.map(|ends| ends.map(scaled).into()) })
+        Some(OverSeeds::new(scaled(self.value()?), band.map(|ends| ends.map(scaled).into())))
     }
 
     /// Returns the mean of one value for each run. If all are equal, they say nothing about others, and there is no band.

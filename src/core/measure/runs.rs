@@ -17,7 +17,7 @@ use crate::measure::windows::widened;
 use crate::observe::metrics::{Band, BandKind, BandTarget, Deadlines, Outcomes, PROCESSING, Side, Words};
 use crate::tables::csv::csv_cell;
 
-const ZERO: OverSeeds = OverSeeds { billionths: 0, band: None };
+const ZERO: OverSeeds = OverSeeds::new(0, None);
 
 /// A summary of the runs of one setting under many seeds. The order in which runs are added does not matter.
 ///
@@ -263,8 +263,10 @@ impl Runs {
     }
 
     /// Returns a percentile of the latencies of all runs together, rounded to four digits. `rank` is from 0 to 1.
+    /// [`value`](Self::value) also says whether it is a [timeout](OverSeeds::is_over).
     pub fn latency(&self, rank: f64) -> Option<Duration> {
-        self.latencies.at_rank(rank).map(Duration::from_nanos)
+        let value = self.value(&Measure::Percentile(100.0 * rank))?;
+        Some(Duration::from_nanos(value.billionths))
     }
 
     /// Returns the number of operations of all runs, whatever their outcome.
@@ -279,7 +281,14 @@ impl Runs {
 
     /// Returns the 50th, 90th and 99th percentile of the latencies of a run.
     pub fn percentiles(&self) -> [Option<OverSeeds>; 3] {
-        [0, 1, 2].map(|place| self.percentiles[place].over_seeds())
+        let timeout = self.pooled.all.whole.latencies.shortest_timeout();
+        let is_over = |value: u64| timeout.is_some_and(|timeout| rounded(value) >= timeout);
+        let median = |counts: &Counts| {
+            let OverSeeds { billionths, band, .. } = counts.over_seeds()?;
+            let band = band.map(|(low, high)| (low, if is_over(high) { OverSeeds::OPEN } else { high }));
+            Some(OverSeeds { billionths, band, is_over: is_over(billionths) })
+        };
+        self.percentiles.each_ref().map(median)
     }
 
     /// Returns the fraction of the operations of a run that succeeded within their deadline. Open ones do not count.
@@ -333,7 +342,7 @@ impl Runs {
             Measure::Gauge(name) => Ratio::mean_of(&self.gauges.get(name)?.mean, self.count).mean(),
             Measure::Count(name) => {
                 let (_, total) = self.shown.counted.iter().find(|(other, _)| other == name)?;
-                Some(OverSeeds { billionths: total.saturating_mul(1_000_000_000), band: None })
+                Some(OverSeeds::new(total.saturating_mul(1_000_000_000), None))
             }
             Measure::SmallerSide | Measure::LargerSide if !self.has_same_partition() => None,
             _ if self.is_unpooled() => self.unpooled_value(measure),
@@ -355,13 +364,21 @@ impl Runs {
 
     /// Like [`value`](Self::value), with a [named duration](crate::process::Context::start_duration) in the place of the latency.
     pub fn value_of(&self, duration: &str, measure: &Measure) -> Option<OverSeeds> {
+        if self.pooled.method.ends_at_processing && duration == PROCESSING {
+            return self.value(measure);
+        }
         let pool = self.pooled.durations().get(duration).filter(|_| !self.is_unpooled())?;
         pool.value(measure, self.has_random_faults().then_some(self.pooled.faults))
     }
 
     /// Returns the names of the durations that the runs have reported, sorted. Queues have `processing`.
     pub fn durations(&self) -> Vec<&str> {
-        self.pooled.durations().names()
+        let mut names = self.pooled.durations().names();
+        if self.pooled.method.ends_at_processing {
+            names.push(PROCESSING);
+            names.cold_sort();
+        }
+        names
     }
 
     /// Returns whether some clients wait for their operations, so that availability is a fraction of time.
@@ -372,6 +389,11 @@ impl Runs {
     /// Returns whether so many operations were unfinished after the drain that latencies are lower bounds.
     pub fn is_lower_bound(&self) -> bool {
         self.pooled.all.is_lower_bound()
+    }
+
+    /// Returns whether the operations of a queue are measured until they are processed.
+    pub fn ends_at_processing(&self) -> bool {
+        self.pooled.method.ends_at_processing
     }
 
     /// Returns what latency measures, such as `request to response`, unless that was not saved.

@@ -30,7 +30,8 @@ impl Pool {
 
     /// Widens a band by a bias that is too small for a warning. Otherwise, many seeds would narrow it until it misses the true value.
     pub(crate) fn with_small_bias(&self, measure: &Measure, value: OverSeeds) -> OverSeeds {
-        let Some(((low, high), later)) = value.band.zip(self.after_warm_up(measure)) else { return value };
+        let band = value.band.filter(|_| !value.is_over);
+        let Some(((low, high), later)) = band.zip(self.after_warm_up(measure)) else { return value };
         let is_real = self.start.latency.beyond(SIGNIFICANT).is_some() || !(low..=high).contains(&later);
         if !is_real || is_far(value, later) {
             return value;

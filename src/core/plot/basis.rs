@@ -18,6 +18,8 @@ pub struct Basis {
     pub deadlines: Option<Deadlines>,
     /// Whether the settings differ in their deadlines.
     pub is_uneven: bool,
+    /// Whether all settings are queues that are measured until a message is processed.
+    pub ends_at_processing: bool,
     pub(super) late_answers: Fraction,
     /// Whether over 1 % of the answers of any setting are late.
     pub(super) has_many_late: bool,
@@ -34,6 +36,8 @@ impl Basis {
         let mut basis = Basis::default();
         for runs in settings {
             let Some(own) = runs.deadlines() else { continue };
+            let is_first = basis.deadlines.is_none();
+            basis.ends_at_processing = (is_first || basis.ends_at_processing) && runs.ends_at_processing();
             basis.is_uneven |= basis.deadlines.is_some_and(|others| others != own);
             basis.deadlines = Some(basis.deadlines.unwrap_or(own).join(own));
             basis.has_closed_loops |= runs.has_closed_loops();
@@ -64,6 +68,7 @@ impl Basis {
         let fraction = match (shows_time, shows_requests) {
             (true, true) => "time or requests with answers",
             (true, false) => "time with answers",
+            (false, _) if self.ends_at_processing => "messages processed",
             (false, _) => "requests answered",
         };
         if self.given_up_after.is_some() { fraction.to_string() } else { self.with_deadline(fraction) }

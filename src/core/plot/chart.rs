@@ -21,32 +21,46 @@ pub(super) const LINE: i32 = 3;
 pub(super) struct Value {
     pub middle: f64,
     pub ends: [f64; 2],
+    /// See [`OverSeeds::is_over`]. Such a value has an arrow in place of a band.
+    pub is_over: bool,
 }
 
 impl From<OverSeeds> for Value {
     fn from(value: OverSeeds) -> Value {
+        if value.is_over {
+            return Value { is_over: true, ..value.value().into() };
+        }
         let end = |end| if end == OverSeeds::OPEN { f64::INFINITY } else { end as f64 / 1e9 };
         let (low, high) = value.range();
-        Value { middle: value.value(), ends: [end(low), end(high)] }
+        Value::between(value.value(), [end(low), end(high)])
     }
 }
 
 impl Value {
+    pub(super) fn between(middle: f64, ends: [f64; 2]) -> Value {
+        Value { middle, ends, is_over: false }
+    }
+
+    pub(super) fn without_band(self) -> Value {
+        Value { ends: [self.middle; 2], ..self }
+    }
+
     pub(super) fn is_open(self) -> bool {
         self.ends[1].is_infinite()
     }
 
-    /// Returns the values that an axis must include. An open band gets some room.
+    /// Returns the values that an axis must include. An open band or an arrow gets some room.
     pub(super) fn extent(self) -> [f64; 2] {
         let [low, high] = self.ends;
+        let high = if self.is_open() || self.is_over { 1.25 * self.middle } else { high };
         // A band that reaches down to zero must not rule out a logarithmic axis.
-        [if low == 0.0 { self.middle } else { low }, if self.is_open() { 1.25 * self.middle } else { high }]
+        [if low == 0.0 { self.middle } else { low }, high]
     }
 }
 
 impl From<f64> for Value {
     fn from(middle: f64) -> Value {
-        Value { middle, ends: [middle; 2] }
+        Value::between(middle, [middle; 2])
     }
 }
 
@@ -61,6 +75,10 @@ pub(super) struct Point {
 impl Point {
     pub(super) fn new(x: impl Into<Value>, y: impl Into<Value>) -> Point {
         Point { x: x.into(), y: y.into(), is_hollow: false }
+    }
+
+    pub(super) fn is_over(&self) -> bool {
+        self.x.is_over || self.y.is_over
     }
 }
 
@@ -91,6 +109,8 @@ pub(super) enum Mark {
     Cross,
     Stroke,
     Triangle,
+    /// The sample for values that are [over](Value::is_over) their point.
+    Arrow,
 }
 
 impl Mark {
@@ -375,4 +395,14 @@ pub(super) fn capitalized(text: &str) -> String {
 pub(super) fn latency_text(latency: f64) -> String {
     let unit = TimeUnit::of_duration(latency);
     format!("{} {}", significant(latency / unit.seconds, 3), unit.symbol)
+}
+
+/// Puts "over" before the text of a value that is only known to exceed it.
+pub(super) fn over_if(is_over: bool, text: String) -> String {
+    if is_over { format!("over {text}") } else { text }
+}
+
+/// Like [`over_if`], for the little room of a bar or a cell.
+pub(super) fn sign_if_over(is_over: bool) -> String {
+    if is_over { ">".to_string() } else { String::new() }
 }

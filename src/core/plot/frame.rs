@@ -2,7 +2,7 @@
 
 use super::axis::{Axis, Keys};
 use super::canvas::Canvas;
-use super::chart::{Caption, Chart, Form, Mark, Panel, Series};
+use super::chart::{Caption, Chart, Form, Mark, Panel, Point, Series};
 use super::colour::GREY;
 use super::curves;
 use super::description::Plot;
@@ -96,6 +96,7 @@ fn paint(
     let formulas = curves::add(chart, plot, units, warnings, tables)?;
     chart.series.append(&mut chart.theory);
     apply_bands(chart, plot);
+    name_arrows(chart);
     rename(chart, plot)?;
 
     // Formulas do not extend the axes, so they get their points afterwards.
@@ -164,13 +165,21 @@ fn apply_bands(chart: &mut Chart, plot: &Plot) {
     for series in chart.series.iter_mut().filter(|series| series.mark != Mark::Cell) {
         for point in &mut series.points {
             if plot.bands == Some(false) {
-                point.y = point.y.middle.into();
-                point.x = if series.mark == Mark::Bar { point.x } else { point.x.middle.into() };
+                point.y = point.y.without_band();
+                point.x = if series.mark == Mark::Bar { point.x } else { point.x.without_band() };
             }
             has_band |= point.y.ends[0] < point.y.ends[1] && series.mark.is_curve();
         }
     }
     chart.series.extend(has_band.then(|| Series::new("95 % confidence", Mark::Band, GREY, Vec::new())));
+}
+
+/// Explains the arrows of percentiles among the requests that timed out. Bars and cells have a sign instead.
+fn name_arrows(chart: &mut Chart) {
+    let with_arrows = chart.series.iter().filter(|series| series.mark != Mark::Bar);
+    if with_arrows.flat_map(|series| &series.points).any(Point::is_over) {
+        chart.series.push(Series::new("over this: timed out", Mark::Arrow, GREY, Vec::new()));
+    }
 }
 
 /// Returns each name that the key `rename` replaces, as it is drawn, with the new one.

@@ -1,6 +1,6 @@
 //! The lines that the charts of a run and of a sweep have in common: distributions, and measures over time.
 
-use super::chart::{Caption, Chart, Mark, Point, Quantity, Series, latency_text};
+use super::chart::{Caption, Chart, Mark, Point, Quantity, Series, Value, latency_text, over_if};
 use super::colour::BLACK;
 use super::drawing::PlotError;
 use crate::base::time::{Duration, format_span};
@@ -43,15 +43,23 @@ pub(super) fn thinned(points: Vec<Point>) -> Vec<Point> {
     kept
 }
 
-/// Returns the chart of cumulative distributions. A single one gets marks at the median and the 99th percentile, which `at_rank`
-/// returns for the operations that succeeded.
-pub(super) fn cdf(mut series: Vec<Series>, csv: String, at_rank: impl Fn(f64) -> Option<Duration>) -> Chart {
-    if let [Series { points, .. }] = &series[..] {
-        let succeeded = points.last().map_or(0.0, |point| point.y.middle);
+/// Returns the chart of cumulative distributions. A single one gets marks at the median and the 99th percentile, which
+/// `at_rank` returns. `ranked` is the fraction of all operations that percentiles count.
+pub(super) fn cdf(
+    mut series: Vec<Series>,
+    csv: String,
+    ranked: f64,
+    at_rank: impl Fn(f64) -> Option<Value>,
+) -> Chart {
+    if series.len() == 1 {
         series.extend([50.0, 99.0].into_iter().filter_map(|rank| {
-            let latency = at_rank(rank / 100.0)?.as_secs_f64();
-            let point = Point::new(latency, rank / 100.0 * succeeded);
-            Some(Series::new(format!("p{rank} {}", latency_text(latency)), Mark::Named, BLACK, vec![point]))
+            let latency = at_rank(rank / 100.0)?;
+            let name = format!("p{rank} {}", over_if(latency.is_over, latency_text(latency.middle)));
+            if latency.is_over {
+                return Some(Series::note(name));
+            }
+            let point = Point::new(latency.middle, rank / 100.0 * ranked);
+            Some(Series::new(name, Mark::Named, BLACK, vec![point]))
         }));
     }
     Chart::new(Quantity::latency(&[], "latency"), Quantity::share("operations completed"), series, csv)

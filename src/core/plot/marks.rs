@@ -2,7 +2,7 @@
 
 use super::axis::{Axis, number};
 use super::canvas::{Anchor, Canvas, Pixel, Position, Shape, position};
-use super::chart::{LINE, Mark, Point, Series};
+use super::chart::{LINE, Mark, Point, Series, sign_if_over};
 use super::colour::{BLACK, Colour, GREY, WHITE, is_light};
 use super::labels::{self, Rect};
 use super::spot::Spot;
@@ -24,6 +24,11 @@ const SYMBOLS: [&[Pixel]; 3] = [
 const COVERED: [i32; 3] = [7, 11, 14];
 /// A scatter plot shows at most two points in a cell of this width and height.
 const CELL: i32 = 4;
+
+/// The corners of an arrow that points upwards from its place.
+const ARROW: [Pixel; 7] = [(-3, 4), (-3, -8), (-9, -8), (0, -20), (9, -8), (3, -8), (3, 4)];
+/// The smallest distance between two arrows of a line.
+const ARROW_PITCH: i32 = 22;
 
 /// A position on both axes, from 0 to 1 inside them.
 type Shares = (f64, f64);
@@ -129,7 +134,9 @@ impl Area<'_> {
     pub(super) fn draw(&self, canvas: &mut Canvas, all: &[&Series]) {
         for series in all.iter().filter(|series| series.mark.is_line()) {
             // A band with an open end would cover the plot.
-            let parts = series.points.split(|point| self.height(point).is_nan() || point.y.is_open());
+            let lacks_band =
+                |point: &Point| self.height(point).is_nan() || point.y.is_open() || point.is_over();
+            let parts = series.points.split(lacks_band);
             for part in parts.filter(|part| part.iter().any(|point| point.y.ends[0] != point.y.ends[1])) {
                 let [low, high] = [0, 1].map(|end| self.reduced(&self.path(part, |point| point.y.ends[end])));
                 let band = Shape::Polygon(high.into_iter().chain(low.into_iter().rev()).collect());
@@ -148,6 +155,9 @@ impl Area<'_> {
             for (at, point) in self.marked(series) {
                 taken.extend(self.draw_point(canvas, series, point, at));
             }
+            if series.mark != Mark::Bar {
+                self.draw_arrows(canvas, series);
+            }
         }
         for series in all.iter().filter(|series| series.mark == Mark::Named && !series.name.is_empty()) {
             let Some((x, y)) = series.points.first().and_then(|point| self.place(point)) else { continue };
@@ -161,6 +171,21 @@ impl Area<'_> {
                 canvas.draw(Shape::line(vec![(x, y), (end, middle)], 1), GREY);
             }
             canvas.write(&name, EM, (left, middle), Anchor::Start);
+        }
+    }
+
+    /// Draws an arrow at each point that is over its value, as far as there is room.
+    fn draw_arrows(&self, canvas: &mut Canvas, series: &Series) {
+        let mut previous: Option<Pixel> = None;
+        for point in series.points.iter().filter(|point| point.is_over()) {
+            let Some(at) = self.place(point) else { continue };
+            if previous.is_some_and(|(x, y)| (at.0 - x).abs().max((at.1 - y).abs()) < ARROW_PITCH) {
+                continue;
+            }
+            previous = Some(at);
+
+            let corners = ARROW.map(|(x, y)| if point.y.is_over { (x, y) } else { (-y, x) });
+            canvas.draw(Shape::Polygon(moved(&corners, position(at))), series.colour);
         }
     }
 
@@ -237,8 +262,8 @@ impl Area<'_> {
             }
             around(from, to, 8)
         };
-        let fitting = |text: &str, height: i32| {
-            let fits = |size: &i32| text_width(text, *size) < right - left && *size < height;
+        let fitting = |text: &str, width: i32, height: i32| {
+            let fits = |size: &i32| text_width(text, *size) < width && *size < height;
             [EM + 4, EM, 16, 13, 10].into_iter().find(fits)
         };
         match series.mark {
@@ -250,21 +275,28 @@ impl Area<'_> {
                     canvas.draw(Shape::rectangle((left + 4, top + 3), (right - 4, ground)), WHITE);
                 }
                 error_bar(canvas, (x, low), (x, high), BLACK);
-                let text = number(point.y.middle / self.y.unit);
+
                 // An open error bar reaches the top of the plot, so the number stands beside it.
-                let (at, anchor) = match point.y.is_open() {
-                    true => ((x + 8, y - EM + 2), Anchor::Start),
-                    false => ((x, high.min(y) - EM + 2), Anchor::Middle),
+                let (at, anchor, room) = match point.y.is_open() {
+                    true => ((x + 8, y - EM + 2), Anchor::Start, right - x - 8),
+                    false => ((x, high.min(y) - EM + 2), Anchor::Middle, right - left),
                 };
-                canvas.write(&text, fitting(&text, i32::MAX).unwrap_or(10), at, anchor);
+                let text = sign_if_over(point.y.is_over) + &number(point.y.middle / self.y.unit);
+                match fitting(&text, room, i32::MAX) {
+                    Some(size) => canvas.write(&text, size, at, anchor),
+                    None if point.y.is_over => canvas.write(&sign_if_over(true), 10, at, anchor),
+                    None if point.y.is_open() => {}
+                    None => canvas.write(&text, 10, at, anchor),
+                }
             }
             Mark::Cell => {
                 canvas.draw(Shape::rectangle((left + 1, high + 1), (right - 1, low - 1)), series.colour);
-                if let Some(size) = fitting(&series.name, low - high) {
+                if let Some(size) = fitting(&series.name, right - left, low - high) {
                     let text = Shape::Text(series.name.clone(), size, (x, y + size / 3), Anchor::Middle);
                     canvas.draw(text, if is_light(series.colour) { BLACK } else { WHITE });
                 }
             }
+            _ if point.is_over() => {}
             Mark::Named => {
                 canvas.draw(Shape::Disc(centre, 7), series.colour);
                 let bars = [((left, y), (right, y)), ((x, low), (x, high))];
@@ -348,9 +380,12 @@ pub(super) fn sample(canvas: &mut Canvas, series: &Series, centre: Pixel) {
     symbol(canvas, series.mark, series.colour, (x, y), series.mark == Mark::Ring);
 }
 
+fn moved(corners: &[Pixel], (x, y): Position) -> Vec<Position> {
+    corners.iter().map(|corner| (x + corner.0 as f32, y + corner.1 as f32)).collect()
+}
+
 fn symbol(canvas: &mut Canvas, mark: Mark, colour: Colour, (x, y): Position, is_hollow: bool) {
-    let moved =
-        |corners: &[Pixel]| corners.iter().map(|corner| (x + corner.0 as f32, y + corner.1 as f32)).collect();
+    let moved = |corners: &[Pixel]| moved(corners, (x, y));
     let shape = match mark {
         Mark::Text | Mark::Line(..) | Mark::Named | Mark::Cell | Mark::Band => return,
         Mark::Bar => Shape::Polygon(moved(&[(-10, -9), (10, -9), (10, 9), (-10, 9)])),
@@ -362,6 +397,7 @@ fn symbol(canvas: &mut Canvas, mark: Mark, colour: Colour, (x, y): Position, is_
         Mark::Cross => Shape::Line(moved(&[(-5, -5), (5, 5), (0, 0), (-5, 5), (5, -5)]), 2),
         Mark::Stroke => Shape::Line(moved(&[(0, -6), (0, 6)]), 2),
         Mark::Triangle => Shape::Polygon(moved(&[(0, -6), (5, 4), (-5, 4)])),
+        Mark::Arrow => Shape::Polygon(moved(&ARROW.map(|(x, y)| (x, y + 8)))),
     };
     canvas.draw(shape, colour);
     if is_hollow {

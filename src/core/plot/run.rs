@@ -1,7 +1,7 @@
 //! The charts of a single run.
 
 use super::basis::Basis;
-use super::chart::{Chart, Mark, Panel, Point, Quantity, Series, steps};
+use super::chart::{Chart, Mark, Panel, Point, Quantity, Series, Value, steps};
 use super::colour::{BLACK, BLUE, Colour, GREY, VERMILLION, line_colour};
 use super::description::Plot;
 use super::drawing::{Drawing, PlotError};
@@ -18,7 +18,7 @@ use crate::measure::quantity::Measure;
 use crate::measure::runs::Runs;
 use crate::measure::windows::widened;
 use crate::nodes::process::Outcome;
-use crate::observe::metrics::{Limit, Metrics, Operation, percentile};
+use crate::observe::metrics::{Limit, Metrics, Operation};
 use crate::tables::csv::csv_cell;
 use std::fmt::Write;
 
@@ -161,7 +161,14 @@ fn distribution(metrics: &Metrics) -> Chart {
         latencies.chunk_by(|a, b| a == b).map(|equal| (nanoseconds_of(equal[0]), equal.len() as u64));
     let (points, rows) = cumulative(counts, metrics.measured_operations().len() as u64, "");
     let series = vec![Series::new("", Mark::Line(0), BLUE, points)];
-    cdf(series, format!("latency_ms,share\n{rows}"), |rank| percentile(&latencies, rank))
+
+    let measures = metrics.measures();
+    let ranked = (measures.latencies.len() + measures.timeouts.len()) as f64 / measures.invoked as f64;
+    let at_rank = |rank| {
+        let latency = measures.percentile(rank)?;
+        Some(Value { is_over: latency.is_over, ..latency.time.as_secs_f64().into() })
+    };
+    cdf(series, format!("latency_ms,share\n{rows}"), ranked, at_rank)
 }
 
 /// Returns the names and the metrics of the clients on each side of the first partition, if it separates any.
@@ -242,7 +249,7 @@ fn each_operation(metrics: &Metrics, end: Time) -> Chart {
 struct WindowLine {
     name: String,
     csv_name: String,
-    values: Vec<(Time, f64)>,
+    values: Vec<(Time, f64, bool)>,
 }
 
 /// Returns the CSV of some lines. If there are several, the column `key` names them.
@@ -252,7 +259,8 @@ fn window_csv(key: &str, lines: &[WindowLine], y: &[Measure]) -> String {
     let mut csv = format!("{}window_start_s,{column}\n", first_cell(key));
     for line in lines {
         let name = first_cell(&line.csv_name);
-        for &(start, value) in &line.values {
+        for &(start, value, is_over) in &line.values {
+            let value = if is_over { f64::INFINITY } else { value };
             // `unit` is in billionths. Latencies are rounded to nanoseconds, so that their conversion adds no digits.
             let value = if unit == 1e9 { value } else { (value * 1e9).round() / unit };
             let _ = writeln!(csv, "{name}{},{value}", start.as_seconds());
@@ -286,8 +294,10 @@ fn by_window(metrics: &Metrics, y: &[Measure], end: Time, window: Duration, basi
 
     let mut series = Vec::new();
     for (index, WindowLine { name, values, .. }) in lines.iter().enumerate() {
-        let points =
-            steps(values.iter().map(|&(start, value)| (start, (start + window).min(end), value.into())));
+        let step = |&(start, value, is_over): &(Time, f64, bool)| {
+            (start, (start + window).min(end), Value { is_over, ..value.into() })
+        };
+        let points = steps(values.iter().map(step));
         series.push(Series::new(name, Mark::Line(0), line_colour(index, lines.len()), points));
     }
 

@@ -1,8 +1,10 @@
 //! The points of a sweep's figure, with the values that they stand for. The page of the sweep links them to runs.
 
 use crate::base::time::Time;
+use crate::measure::counts::OverSeeds;
 use crate::measure::grouping::Grouping;
 use crate::measure::quantity::Measure;
+use crate::measure::runs::Runs;
 use crate::observe::metrics::Words;
 use std::ops::Range;
 
@@ -25,6 +27,10 @@ pub struct Datum {
     pub(super) group: Option<(Grouping, String)>,
     /// The types of operation that it is about, unless it is about all.
     pub(super) types: Option<Vec<String>>,
+    /// See [`OverSeeds::is_over`].
+    pub is_over: bool,
+    /// See [`Runs::ends_at_processing`].
+    pub(super) ends_at_processing: bool,
 }
 
 impl Datum {
@@ -39,6 +45,18 @@ impl Datum {
             is_on_line: false,
             group: None,
             types: None,
+            is_over: false,
+            ends_at_processing: false,
+        }
+    }
+
+    /// Creates a value that these runs have.
+    pub fn of_runs(setting: usize, runs: &Runs, measure: &Measure, value: OverSeeds) -> Datum {
+        Datum {
+            types: runs.pooled.method.types.clone(),
+            is_over: value.is_over,
+            ends_at_processing: runs.ends_at_processing(),
+            ..Datum::new(setting, measure.clone(), value.billionths)
         }
     }
 

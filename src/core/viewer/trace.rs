@@ -4,7 +4,7 @@ use super::json::Json;
 use super::recording::Recording;
 use crate::base::time::{Duration, Time, format_span, nanoseconds_of};
 use crate::faults::fault::{DiskFault, DnsFault, Fault, LinkFault};
-use crate::observe::metrics::{GAUGE_LABELS, Metrics, percentile};
+use crate::observe::metrics::{GAUGE_LABELS, Metrics};
 use crate::observe::record::DropReason;
 use crate::observe::trace::{COPY, Kind, Row, TEMPLATES, Trace};
 
@@ -141,18 +141,22 @@ fn write_measures(json: &mut Json, metrics: &Metrics) {
     let whole = metrics.measures();
     let window = metrics.end().as_nanoseconds().div_ceil(WINDOWS).max(1);
     let windows = metrics.measures_by_window(Duration::from_nanos(window), metrics.end());
-    let latency = |rank| percentile(&whole.latencies, rank).map(nanoseconds_of);
+    let latency = |rank| whole.percentile(rank).map(|it| nanoseconds_of(it.time));
+    let is_over = |rank| whole.percentile(rank).is_some_and(|it| it.is_over);
     json.object(&[
         ("invoked", &|json| json.plain(whole.invoked)),
         ("availability", &|json| json.or_null(whole.availability())),
         ("isEstimated", &|json| json.plain(metrics.is_estimated())),
         ("isOfTime", &|json| json.plain(whole.closed_loops > 0)),
+        ("isOfProcessing", &|json| json.plain(metrics.ends_at_processing())),
         ("deadline", &|json| json.text(&metrics.deadlines().to_string())),
         ("refused", &|json| json.plain(whole.refused.part)),
         ("outage", &|json| json.plain(nanoseconds_of(whole.longest_outage))),
         ("latency", &|json| json.text(metrics.latency_label())),
         ("median", &|json| json.or_null(latency(0.5))),
         ("max", &|json| json.or_null(latency(1.0))),
+        ("isMedianOver", &|json| json.plain(is_over(0.5))),
+        ("isMaxOver", &|json| json.plain(is_over(1.0))),
         ("window", &|json| json.plain(window)),
         ("windows", &|json| json.list(&windows, |json, it| json.or_null(it.availability()))),
     ]);

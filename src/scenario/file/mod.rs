@@ -122,6 +122,9 @@ pub struct Scenario {
     pub(crate) stored_text: String,
     /// The changes that take the place of its description.
     changes: Vec<String>,
+    /// Whether it continues a saved sweep of engine 10. Percentiles then leave out timeouts, and a queue's latency
+    /// ends at its confirmation.
+    pub has_earlier_measures: bool,
     /// Its values after settings, with the origin of each.
     pub text: Document,
 }

@@ -111,6 +111,7 @@ impl Scenario {
             matrix: None,
             requests: Vec::new(),
             late_requests: 0,
+            has_earlier_measures: false,
             recorded_failures: BTreeMap::new(),
             failures_of_others: 0,
             tables: Vec::new(),

@@ -14,6 +14,7 @@ use crate::file::unused::UnusedKeys;
 use crate::file::withheld::Withheld;
 use crate::file::{FaultLine, Scenario, format_long, inputs, roles_of};
 use crate::memory;
+use crate::model::MainMeasures;
 use crate::model::{Count, Ended};
 use crate::models::{AnyModel, MakeSimulation, Models, Registry};
 #[cfg(not(feature = "plot"))]
@@ -28,6 +29,7 @@ use netsplit::internal::faults::FaultSchedule;
 use netsplit::internal::figures::{Folded, Folding, Wanted};
 use netsplit::internal::finding::LeadUp;
 use netsplit::internal::judge::{CheckKind, Checked};
+use netsplit::internal::metrics::ignore_timeouts;
 use netsplit::internal::shrink::Listener;
 use netsplit::internal::tally::Tally;
 use netsplit::internal::viewer::annotations;
@@ -543,8 +545,12 @@ fn blank_metrics(model: &dyn AnyModel, scenario: &Scenario) -> Metrics {
         .with_overload(content.overload)
         .with_anomaly_gauges(model.anomaly_gauges())
         .with_words(model.words().into_iter().collect())
-        .with_latency_label(model.latency(scenario))
-        .with_processing_in_latency(model.latency_includes_processing(scenario));
+        .with_latency_label(model.latency(scenario));
+    if scenario.has_earlier_measures {
+        ignore_timeouts(&mut metrics);
+    } else if model.main_measures(scenario) == MainMeasures::Processing {
+        metrics = metrics.until_processed();
+    }
     if let Some(deadline) = content.deadline {
         metrics = metrics.with_deadline(deadline);
     }

@@ -79,13 +79,14 @@ impl Measured {
     }
 
     /// Returns a fraction from 0 to 1, a rate per second, a count, or a duration in seconds: `value(Measure::Availability)`.
+    /// A percentile among the requests that timed out is infinite.
     ///
     /// # Panics
     /// Panics if the runs have no such measure.
     #[track_caller]
     pub fn value(&self, measure: Measure) -> f64 {
         if let Some(value) = self.runs.value(&measure) {
-            return value.value();
+            return if value.is_over() { f64::INFINITY } else { value.value() };
         }
         let why = match measure {
             Measure::Count(_) => format!("the counts are {:?}", self.counts),
@@ -97,7 +98,7 @@ impl Measured {
         panic!("the runs have no `{measure}`: {why}")
     }
 
-    /// Returns a latency or a downtime: `duration(Measure::P99)`.
+    /// Returns a latency or a downtime: `duration(Measure::P99)`. One that timed out is `Duration::MAX`.
     ///
     /// # Panics
     /// Panics if the runs have no such measure, or if it is no duration.
@@ -107,6 +108,6 @@ impl Measured {
             matches!(measure.quantity(), "latency" | "downtime"),
             "`{measure}` is no duration; use `value`"
         );
-        Duration::from_secs_f64(self.value(measure))
+        Duration::try_from_secs_f64(self.value(measure)).unwrap_or(Duration::MAX)
     }
 }

@@ -2,11 +2,11 @@
 
 use crate::support::{Capture, empty_directory, netsplit_line};
 use netsplit::fault::Fault;
-use netsplit::observe::metrics::{Metrics, percentile};
+use netsplit::observe::metrics::Metrics;
 use netsplit::prelude::*;
 use netsplit::simulation::time::Duration;
 use netsplit_models::{multi_paxos, queue, store, two_phase_commit};
-use netsplit_scenario::model::{Model, Setup};
+use netsplit_scenario::model::{MainMeasures, Model, Setup};
 use netsplit_tests::root;
 use serde_json::Value as Json;
 use std::fs;
@@ -83,14 +83,17 @@ fn numbers(summary: &Json) -> Numbers {
     let Json::Object(availability) = &summary["metrics"]["availability"] else { panic!("{summary}") };
     let [requests, time, outage] =
         ["operations_served", "time_served", "longest_outage_ms"].map(|key| &availability[key]);
-    [requests, time, outage, &summary["metrics"]["latency"]["p99_ms"]]
-        .map(|it| it.as_f64().expect("a number"))
+    let latency = &summary["metrics"]["latency"];
+    let [requests, time, outage, p99] =
+        [requests, time, outage, &latency["p99_ms"]].map(|it| it.as_f64().expect("a number"));
+    [requests, time, outage, if latency["p99_is_over"] == true { f64::INFINITY } else { p99 }]
 }
 
 #[track_caller]
 fn assert_close(one: Numbers, other: Numbers, tolerance: f64, context: &str) {
-    let is_close = one.iter().zip(other).all(|(one, other)| (one - other).abs() <= tolerance * one.max(1.0));
-    assert!(is_close, "{context}: {one:?} is not {other:?}");
+    let is_close =
+        |(one, other): (f64, f64)| one == other || (one - other).abs() <= tolerance * one.min(other).max(1.0);
+    assert!(one.into_iter().zip(other).all(is_close), "{context}: {one:?} is not {other:?}");
 }
 
 fn manual() -> String {
@@ -98,14 +101,15 @@ fn manual() -> String {
 }
 
 /// Runs the script of the manual on `out/operations.csv`.
-fn recomputed(directory: &Path) -> Numbers {
+fn recomputed(directory: &Path, is_queue: bool) -> Numbers {
     let manual = manual();
     let script = manual.split("```").find_map(|block| block.strip_prefix("python\n")).expect("a script");
-    assert!(script.lines().count() <= 25);
+    assert!(script.lines().count() <= 27);
+    let script = script.replacen(" & measured.client_stopped_ns.isna()", "", usize::from(is_queue));
 
     let python = root().join("target/tools/bin/python");
     assert!(python.exists(), "run `.ci/install pandas` first");
-    let output = Command::new(python).args(["-c", script]).current_dir(directory).capture();
+    let output = Command::new(python).args(["-c", &script]).current_dir(directory).capture();
     let printed =
         output.assert_code(0).stdout.lines().filter_map(|line| line.rsplit(' ').next()?.parse().ok());
     Vec::from_iter(printed).try_into().expect("four numbers")
@@ -131,7 +135,12 @@ fn the_script_of_the_manual_recomputes_runs_with_random_faults() {
         for (seed, flags) in [(1, ""), (2, ""), (3, "--set deadline=30ms")] {
             let summary =
                 run(&directory, &scenario(subject, &faults), &format!("--seed {seed} --out out {flags}"));
-            assert_close(numbers(&summary), recomputed(&directory), 1e-9, &format!("{model}, seed {seed}"));
+            assert_close(
+                numbers(&summary),
+                recomputed(&directory, model == "queue"),
+                1e-9,
+                &format!("{model}, seed {seed}"),
+            );
             longest = numbers(&summary)[2].max(longest);
         }
         assert!(longest > 0.0, "{model} had no outage");
@@ -214,9 +223,13 @@ fn assert_rust_equals_the_command<M: Model>(model: M, server: &str, parameters: 
     let directory = empty_directory(M::NAME);
     let keys = format!("duration = '12s'\nwarm_up = '0s'\nparameters = {{ {parameters} }}");
     let scenario = format!("model = '{}'\n{keys}\n{}", M::NAME, outage(&format!("pause = '{server}'")));
+    let blank = match model.main_measures(&Default::default()) {
+        MainMeasures::Processing => Metrics::default().until_processed(),
+        _ => Metrics::default(),
+    };
     for seed in 1..4 {
         let mut sim = model.simulation(&Default::default(), &Setup::default(), seed).expect("the defaults");
-        let metrics = sim.observe(Metrics::default());
+        let metrics = sim.observe(blank.clone());
         for node in
             Vec::from_iter(sim.world().ids().filter(|node| sim.world().name(*node).starts_with(server)))
         {
@@ -227,11 +240,12 @@ fn assert_rust_equals_the_command<M: Model>(model: M, server: &str, parameters: 
 
         let measures = sim.drain(metrics).measures();
         let in_milliseconds = |span: Duration| span.as_secs_f64() * 1e3;
+        let p99 = measures.percentile(0.99).expect("successes");
         let in_rust = [
             measures.operations_served.value().expect("operations"),
             measures.time_served.value().expect("time"),
             in_milliseconds(measures.longest_outage),
-            in_milliseconds(percentile(&measures.latencies, 0.99).expect("successes")),
+            if p99.is_over { f64::INFINITY } else { in_milliseconds(p99.time) },
         ];
         assert_close(
             in_rust,

@@ -97,11 +97,10 @@ fn a_second_key_gives_a_line_for_each_value_and_is_named_once() {
 }
 
 #[test]
-fn the_latency_of_a_queue_is_the_time_to_confirmation_unless_that_waits_for_the_processing() {
-    for (confirm, is_named) in [("accepted", true), ("processed", false)] {
-        let arguments = format!("queue --duration 1s --set confirm={confirm} --plot name=p50,x=time,y=p50");
-        let (_, out) = sweep(confirm, &arguments);
-        assert_eq!(read(&out, "p50.svg").contains("time to confirmation"), is_named, "{confirm}");
+fn the_latency_of_a_queue_is_the_time_to_processing_unless_a_figure_names_its_confirmation() {
+    for (name, of) in [("processing", ""), ("confirmation", ",of=confirmation")] {
+        let (_, out) = sweep(name, &format!("queue --duration 1s --plot name=p50,x=time,y=p50{of}"));
+        assert!(read(&out, "p50.svg").contains(&format!("time to {name}")), "{name}");
     }
 }
 
@@ -110,11 +109,7 @@ fn the_latency_of_a_queue_is_the_time_to_confirmation_unless_that_waits_for_the_
 fn a_queue_leads_with_the_time_to_processing_and_can_be_meant_to_overflow() {
     let arguments = "queue --vary arrivals.exponential=200ms,15ms --set prefetch=1";
     let (output, out) = sweep("queue", arguments);
-    let head = output.stdout.lines().find(|line| line.trim().starts_with("arrivals")).expect("a table");
-    assert!(
-        head.replace("failing", "").split_whitespace().skip(1).take(3).eq(["p50", "to", "processing"]),
-        "{head}"
-    );
+    output.assert_contains("messages processed").assert_contains("latency: publish to processing");
     assert!(
         output.stderr.contains("overloaded") && output.stderr.contains("set overload=true"),
         "{output:?}"

@@ -31,8 +31,9 @@ mod keys;
 mod lab;
 mod labels;
 mod lazy_nodes;
-mod measures;
 #[cfg(target_os = "linux")]
+mod main_measures;
+mod measures;
 mod memory;
 mod neighbours;
 mod outcomes;

@@ -40,7 +40,9 @@ fn assert_same(name: &str) {
         return assert_eq!(measured.value(Measure::Throughput), 0.0, "{name}");
     }
     for (key, measure, scale) in MEASURES {
-        let printed = sweep.json()["rows"][0]["metrics"]["measures"][key]["value"].as_f64();
+        let estimate = &sweep.json()["rows"][0]["metrics"]["measures"][key];
+        let printed =
+            if estimate["is_over"] == true { Some(f64::INFINITY) } else { estimate["value"].as_f64() };
         let own = catch_unwind(|| measured.value(measure) * scale).ok();
         let rounded = |value: Option<f64>| value.map(|value| (value / scale * 1e9).round());
         assert_eq!(rounded(printed), rounded(own), "{name}: {key}");

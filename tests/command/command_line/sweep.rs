@@ -442,14 +442,14 @@ fn a_check_with_nothing_to_check_is_inconclusive() {
 fn the_table_accounts_for_operations_that_are_not_served() {
     let directory = folder("unserved");
     let queue = "model = 'queue'\nduration = '1s'\nchecks = []\ntimes_follow = {}\n\
-        parameters = { producers = 1, messages = 4, arrivals = '40ms', service = '2s', capacity = 1 }";
+        parameters = { producers = 1, messages = 4, arrivals = '40ms', service = '200ms', capacity = 1 }";
     fs::write(directory.join("queue.toml"), queue).expect("a file");
 
     for (vary, expected) in [
-        ("capacity=1,4", "requests answered refused messages .. 25.00 % 75.00 % .. 100.00 % 0.00 %"),
+        ("capacity=1,4", "messages processed refused messages .. 25.00 % 75.00 % .. 100.00 % 0.00 %"),
         (
-            "service=300ms,2s",
-            "requests answered refused messages .. 300ms 25.00 % 75.00 % .. 2s 25.00 % 75.00 %",
+            "service=200ms,300ms",
+            "messages processed refused messages .. 200ms 25.00 % 75.00 % .. 300ms 25.00 % 75.00 %",
         ),
         ("network.delay=1ms,20s", "late or unanswered"),
     ] {

@@ -225,19 +225,20 @@ fn figure(name: &str, key: Key, settings: &[Runs]) -> Drawing {
 }
 
 #[test]
-fn latencies_are_hollow_where_many_operations_did_not_take_place() {
+fn percentiles_among_the_operations_that_timed_out_are_arrows() {
     let load = |light: bool| {
         let settings = [runs(&["1"], 10, light, 0..6), runs(&["3"], 30, true, 0..6)];
         figure("latency-against-load", key("clients", &["1", "3"]), &settings)
     };
-    let (flattered, all) = (load(false), load(true));
-    // One ring for each percentile and one in the legend.
-    assert_eq!(flattered.svg().matches(r#"r="4""#).count(), 4);
-    assert!(flattered.svg().contains("% available"));
-    assert!(!all.svg().contains(r#"r="4""#) && !all.svg().contains("% available"));
-    let rows: Vec<&str> = flattered.csv.lines().collect();
+    let (timeouts, all) = (load(false), load(true));
+    assert!(timeouts.svg().contains("timed out") && !timeouts.svg().contains("% available"));
+    assert!(!all.svg().contains("timed out"));
+
+    // A fifth of the operations time out, which includes p90 and p99.
+    assert_eq!(timeouts.csv.matches(",inf,").count(), 2);
+    let rows: Vec<&str> = timeouts.csv.lines().collect();
     assert!(rows[0].ends_with(",p99_high_ms,availability,availability_low,availability_high"));
-    let rows = values(&flattered.csv);
+    let rows = values(&timeouts.csv);
     assert!(rows[0].ends_with(",0.8") && rows[1].ends_with(",1"), "{rows:?}");
 }
 

@@ -9,7 +9,7 @@ use netsplit::check::{Phase, Property};
 use netsplit::client::ClientOptions;
 use netsplit::prelude::*;
 use netsplit::process::sorted::{LargeMap, Map, Set};
-use netsplit_scenario::model::{DefaultClient, Model, Setup, Timer, Tolerance};
+use netsplit_scenario::model::{DefaultClient, MainMeasures, Model, Setup, Timer, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -135,7 +135,6 @@ impl Model for PaxosCommit {
     const NAME: &'static str = "paxos-commit";
     const TITLE: &'static str = "Paxos Commit";
     const ABOUT: &'static str = "Paxos Commit: without the coordinator, prepared participants do not block, but new transactions fail";
-    const BLOCKING: Option<&'static str> = Some(TIME_IN_DOUBT);
 
     fn simulation(
         &self,
@@ -174,6 +173,10 @@ impl Model for PaxosCommit {
 
     fn tolerance(&self, _: &Parameters) -> Option<Tolerance> {
         Some(Tolerance::all())
+    }
+
+    fn main_measures(&self, _: &Self::Parameters) -> MainMeasures {
+        MainMeasures::Blocking(TIME_IN_DOUBT)
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

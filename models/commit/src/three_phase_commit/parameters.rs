@@ -8,7 +8,7 @@ use netsplit::client::ClientOptions;
 use netsplit::nemesis;
 use netsplit::prelude::*;
 use netsplit::process::sorted::{LargeMap, Map, Set};
-use netsplit_scenario::model::{DefaultClient, Model, Setup, Timer, Tolerance};
+use netsplit_scenario::model::{DefaultClient, MainMeasures, Model, Setup, Timer, Tolerance};
 use std::time::Duration;
 
 netsplit_scenario::parameters! {
@@ -99,7 +99,6 @@ impl Model for ThreePhaseCommit {
     const NAME: &'static str = "three-phase-commit";
     const TITLE: &'static str = "three-phase commit";
     const ABOUT: &'static str = "three-phase commit: no crash blocks it, and a partition breaks it";
-    const BLOCKING: Option<&'static str> = Some(crate::two_phase_commit::TIME_IN_DOUBT);
 
     fn simulation(
         &self,
@@ -165,6 +164,10 @@ impl Model for ThreePhaseCommit {
                     "without quorums, the sides may decide differently",
                 ),
         )
+    }
+
+    fn main_measures(&self, _: &Self::Parameters) -> MainMeasures {
+        MainMeasures::Blocking(crate::two_phase_commit::TIME_IN_DOUBT)
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

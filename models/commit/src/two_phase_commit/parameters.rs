@@ -10,7 +10,9 @@ use netsplit::check::Property;
 use netsplit::client::{Arrivals, ClientOptions};
 use netsplit::prelude::*;
 use netsplit::simulation::Handle;
-use netsplit_scenario::model::{DefaultClient, Ended, GivenKeys, Model, Setup, Timer, Tolerance};
+use netsplit_scenario::model::{
+    DefaultClient, Ended, GivenKeys, MainMeasures, Model, Setup, Timer, Tolerance,
+};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -157,7 +159,6 @@ impl Model for TwoPhaseCommit {
     const NAME: &'static str = "two-phase-commit";
     const TITLE: &'static str = "two-phase commit";
     const ABOUT: &'static str = "two-phase commit with logs, timeouts, recovery and cooperative termination";
-    const BLOCKING: Option<&'static str> = Some(super::TIME_IN_DOUBT);
 
     fn resolve(&self, parameters: &mut Parameters, given: &GivenKeys<'_>) -> Result<(), String> {
         let table = parameters.client.take().unwrap_or_default();
@@ -208,6 +209,10 @@ impl Model for TwoPhaseCommit {
 
     fn tolerance(&self, _: &Parameters) -> Option<Tolerance> {
         Some(Tolerance::all())
+    }
+
+    fn main_measures(&self, _: &Self::Parameters) -> MainMeasures {
+        MainMeasures::Blocking(super::TIME_IN_DOUBT)
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

@@ -8,7 +8,7 @@ use super::{
 use netsplit::check::Property;
 use netsplit::observe::record::kind_of;
 use netsplit::prelude::*;
-use netsplit_scenario::model::{Count, DefaultClient, Ended, Model, Setup, Timer, Tolerance};
+use netsplit_scenario::model::{Count, DefaultClient, Ended, MainMeasures, Model, Setup, Timer, Tolerance};
 
 impl Model for Queue {
     type Message = Message;
@@ -92,6 +92,10 @@ impl Model for Queue {
         Some(Tolerance::all())
     }
 
+    fn main_measures(&self, _: &Self::Parameters) -> MainMeasures {
+        MainMeasures::Processing
+    }
+
     fn properties(&self) -> Vec<Property<'static>> {
         crate::with_optional_liveness([
             Property::always_remembering(
@@ -130,10 +134,6 @@ impl Model for Queue {
             Confirm::Accepted => "publish to confirmation",
             Confirm::Processed => "publish to confirmation of processing",
         }
-    }
-
-    fn latency_includes_processing(&self, parameters: &Self::Parameters) -> bool {
-        parameters.confirm == Confirm::Processed
     }
 
     fn outcome(&self, run: &Ended<'_>) -> Vec<String> {

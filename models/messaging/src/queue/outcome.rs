@@ -2,7 +2,6 @@
 
 use super::protocol::broker::LogEntry;
 use super::{Broker, Consumer, MessageId, Processed};
-use netsplit::observe::metrics::Operation;
 use netsplit::prelude::*;
 use netsplit::process::Outcome;
 use netsplit::process::sorted::{LargeMap, LargeSet, Map};
@@ -23,11 +22,11 @@ enum Fate {
 
 impl Fate {
     /// Returns the fate of a message that neither the broker nor a consumer holds.
-    fn of_absent(publication: &Operation) -> Fate {
-        match publication.responded {
-            Some((_, Outcome::Ok)) => Fate::Lost,
-            Some((_, Outcome::Failed)) => Fate::Rejected,
-            Some((_, Outcome::Unknown)) => Fate::GivenUp,
+    fn of_absent(publication: Option<Outcome>) -> Fate {
+        match publication {
+            Some(Outcome::Ok) => Fate::Lost,
+            Some(Outcome::Failed) => Fate::Rejected,
+            Some(Outcome::Unknown) => Fate::GivenUp,
             None => Fate::Unconfirmed,
         }
     }

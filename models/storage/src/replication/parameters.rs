@@ -14,7 +14,7 @@ use netsplit::client::{ClientOptions, KeyValueOptions};
 use netsplit::distribution::Decimal;
 use netsplit::prelude::*;
 use netsplit::simulation::{Checkpoint, Target};
-use netsplit_scenario::model::{DefaultClient, Model, Setup, Timer, Tolerance};
+use netsplit_scenario::model::{DefaultClient, MainMeasures, Model, Setup, Timer, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
@@ -204,6 +204,10 @@ impl Model for Replication {
 
     fn tolerance(&self, _: &Parameters) -> Option<Tolerance> {
         Some(Tolerance::all())
+    }
+
+    fn main_measures(&self, _: &Self::Parameters) -> MainMeasures {
+        MainMeasures::StaleReads
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

@@ -7,7 +7,7 @@ use netsplit::check::{Promise, Property};
 use netsplit::checker::specifications::Store;
 use netsplit::client::{ClientOptions, KeyValueOptions};
 use netsplit::prelude::*;
-use netsplit_scenario::model::{DefaultClient, Ended, Model, Setup, Timer, Tolerance};
+use netsplit_scenario::model::{DefaultClient, Ended, MainMeasures, Model, Setup, Timer, Tolerance};
 use std::time::Duration;
 
 /// The consistent store, which reads and writes at majorities; see the [module](super).
@@ -106,6 +106,10 @@ impl Model for Abd {
 
     fn tolerance(&self, _: &AbdParameters) -> Option<Tolerance> {
         Some(Tolerance::all())
+    }
+
+    fn main_measures(&self, _: &Self::Parameters) -> MainMeasures {
+        MainMeasures::StaleReads
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

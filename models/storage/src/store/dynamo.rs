@@ -8,7 +8,7 @@ use netsplit::checker::convergence::Convergence;
 use netsplit::checker::specifications::Store;
 use netsplit::client::{ClientOptions, KeyValueOptions, KeyValueWorkload};
 use netsplit::prelude::*;
-use netsplit_scenario::model::{DefaultClient, Ended, Model, Setup, Timer, Tolerance};
+use netsplit_scenario::model::{DefaultClient, Ended, MainMeasures, Model, Setup, Timer, Tolerance};
 use std::time::Duration;
 
 /// When replicas that have missed a write have it. Only reads repair them, and a lost message undoes one repair.
@@ -146,6 +146,10 @@ impl Model for Dynamo {
 
     fn tolerance(&self, _: &DynamoParameters) -> Option<Tolerance> {
         Some(Tolerance::all())
+    }
+
+    fn main_measures(&self, _: &Self::Parameters) -> MainMeasures {
+        MainMeasures::StaleReads
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

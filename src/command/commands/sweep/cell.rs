@@ -28,12 +28,19 @@ impl Cell {
     pub(super) fn of_estimate(estimate: OverSeeds, format: impl Fn(u64) -> String) -> Cell {
         let text =
             |value: f64| if value.is_finite() { format(billionths(value)) } else { "open".to_string() };
+        if estimate.is_over() {
+            return Cell::from(format!("over {}", text(estimate.value())));
+        }
         let interval = match estimate.band() {
             None => Interval::None,
             Some([low, high]) if high.is_finite() => Interval::Closed(text(low), text(high)),
             Some([low, _]) => Interval::Open(text(low)),
         };
         Cell { value: text(estimate.value()), interval }
+    }
+
+    pub(super) fn without_interval(&self) -> &str {
+        &self.value
     }
 
     pub(super) fn is_empty(&self) -> bool {

@@ -8,6 +8,7 @@ use netsplit::plot::{Kind, Measure, Plot, PlotError};
 use netsplit_scenario::internal::file::Scenario;
 use netsplit_scenario::internal::file::overrides::Setting;
 use netsplit_scenario::internal::runner::Runner;
+use netsplit_scenario::model::MainMeasures;
 
 /// `netsplit plot` draws no more figures unless the user lists them.
 const MAX_FIGURES: usize = 2;
@@ -68,23 +69,39 @@ pub(super) fn added(plan: &Plan, scenario: &Scenario, keys: &[Key]) -> Vec<(Stri
     added
 }
 
-/// Returns the figure of the longest time for which faults block nodes, if `netsplit plot` chooses the figures. Latency and
-/// availability do not tell a blocking protocol from a non-blocking one.
-pub(super) fn blocking(plan: &Plan, runners: &[&Runner]) -> Option<(String, Plot)> {
-    let Runner { model, scenario, .. } = runners[0];
-    let duration = model.blocking()?;
-    let is_shared = runners.iter().all(|runner| runner.model.blocking() == Some(duration));
-    let is_default = plan.only_measures && !scenario.plots.is_chosen && scenario.plots.listed.is_empty();
-    if !is_shared || !is_default || !has_faults(scenario) {
-        return None;
+/// Returns the figures of the main measures that the models declare beside latency and availability, if
+/// `netsplit plot` or a sweep chooses the figures.
+pub(super) fn declared(plan: &Plan, runners: &[&Runner]) -> Vec<(String, Plot)> {
+    let scenario = &runners[0].scenario;
+    if scenario.plots.is_chosen || !scenario.plots.listed.is_empty() {
+        return Vec::new();
     }
 
     let against_key = figures::against_key(&plan.free_keys(), &[]).pop();
-    let plot = against_key.unwrap_or_else(|| Plot::default().x(Measure::Time));
-    let name = duration.replace(' ', "-");
+    let plot = match against_key.clone() {
+        Some(plot) => plot,
+        None if has_faults(scenario) => Plot::default().x(Measure::Time),
+        None => Plot::default().kind(Kind::Bars),
+    };
 
-    let longest = plot.name(&name).y(Measure::Percentile(100.0)).of(duration);
-    Some((name, longest.or(&scenario.plots.style)))
+    let mut declared: Vec<(String, Plot)> = Vec::new();
+    for Runner { model, scenario: own, .. } in runners {
+        let (name, plot) = match model.main_measures(own) {
+            // Without a key, the presets of a sweep have them.
+            MainMeasures::StaleReads if plan.only_measures || against_key.is_some() => {
+                ("stale-reads".to_string(), plot.clone().y(Measure::StaleReads))
+            }
+            // Latency and availability do not tell a blocking protocol from a non-blocking one.
+            MainMeasures::Blocking(duration) if plan.only_measures && has_faults(own) => {
+                (duration.replace(' ', "-"), plot.clone().y(Measure::Percentile(100.0)).of(duration))
+            }
+            _ => continue,
+        };
+        if declared.iter().all(|(known, _)| *known != name) {
+            declared.push((name.clone(), plot.name(name).or(&scenario.plots.style)));
+        }
+    }
+    declared
 }
 
 fn has_faults(Scenario { content, .. }: &Scenario) -> bool {

@@ -26,7 +26,7 @@ pub(crate) fn prepare(out: &Path, files: &[&str], plan: &Plan, rows: &[Row]) -> 
     let mut names = scenario.plots.check(Some(&keys))?;
     let presets = if files.is_empty() && !names.is_empty() { Vec::new() } else { figures::names() };
     names.extend(choice::added(plan, scenario, &keys).into_iter().map(|(name, _)| name));
-    names.extend(blocking(plan, rows).map(|(name, _)| name));
+    names.extend(declared(plan, rows).into_iter().map(|(name, _)| name));
     Directory::prepare(out, files, &Vec::from_iter(names.iter().map(String::as_str).chain(presets)))
 }
 
@@ -91,7 +91,7 @@ pub(crate) fn draw(plan: &Plan, rows: &mut [Row]) -> Figures {
         );
     }
     let chosen = chosen.into_iter().filter_map(|(name, plot)| Some((name, sweep.fitted(plot)?)));
-    let chosen = chosen.chain(blocking(plan, rows));
+    let chosen = chosen.chain(declared(plan, rows));
 
     let is_described = !title.is_empty() && !scenario.content.description.is_empty();
     let is_foreign = choice::has_foreign_description(plan, scenario);
@@ -162,8 +162,8 @@ pub(super) fn with_changes(rows: &[Row], title: &str) -> String {
     titles.max_by_key(String::len).unwrap_or_default()
 }
 
-fn blocking(plan: &Plan, rows: &[Row]) -> Option<(String, Plot)> {
-    choice::blocking(plan, &Vec::from_iter(rows.iter().map(|row| row.runner)))
+fn declared(plan: &Plan, rows: &[Row]) -> Vec<(String, Plot)> {
+    choice::declared(plan, &Vec::from_iter(rows.iter().map(|row| row.runner)))
 }
 
 /// Says below a figure if runs are missing.

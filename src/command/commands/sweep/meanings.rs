@@ -3,8 +3,9 @@
 use netsplit::plot::Measure;
 
 /// The named durations of the built-in models.
-const DURATIONS: [(&str, &str); 6] = [
+const DURATIONS: [(&str, &str); 7] = [
     ("waiting time", "from a job's arrival until its service begins, or it leaves"),
+    ("confirmation", "from the publication of a message until the broker answers"),
     ("processing", "from the publication of a message until a consumer has finished it"),
     ("time in doubt", "from a participant's promise to commit until it knows the outcome"),
     ("lock wait", "from finding a key locked until the vote or the abort"),
@@ -18,7 +19,8 @@ const DURATIONS: [(&str, &str); 6] = [
 /// Explains a measure of operations, or `of` a named duration.
 pub(super) fn meaning(measure: &Measure, of: Option<&str>) -> String {
     let subject = match of {
-        None => "the latency of successful requests".to_string(),
+        None if *measure == Measure::Mean => "the latency of successful requests".to_string(),
+        None => "the latency of requests; those that time out count as the slowest".to_string(),
         Some(name) => match DURATIONS.iter().find(|(known, _)| *known == name) {
             Some((_, meaning)) => format!("the time {meaning}"),
             None => "a duration that the model reports".to_string(),

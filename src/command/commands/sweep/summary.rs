@@ -8,7 +8,7 @@ use super::{plotted, table, verdicts};
 use crate::commands::run::{NO_MESSAGES, RANKS};
 use crate::results::failure::say_finding;
 use crate::results::gaps;
-use crate::results::operations::{QUEUED, rate, rounded, three_digits};
+use crate::results::operations::{CONFIRMED, QUEUED, rate, three_digits};
 use crate::results::received::Per;
 use crate::system::terminal::{program, say, say_caveats, say_factors, say_title, say_under};
 use netsplit::internal::figures::{Table, csv_cell, estimate_cells};
@@ -32,7 +32,12 @@ const ONE: f64 = 1e9;
 fn estimate_json(name: &str, estimate: Option<OverSeeds>, unit: f64) -> Json {
     let Some(estimate) = estimate else { return Json::Null };
     let number = |value: f64| value.is_finite().then(|| billionths(value) as f64 / unit);
-    json!({name: number(estimate.value()), "band_95": estimate.band().map(|ends| ends.map(number))})
+    let mut json =
+        json!({name: number(estimate.value()), "band_95": estimate.band().map(|ends| ends.map(number))});
+    if estimate.is_over() {
+        json["is_over"] = json!(true);
+    }
+    json
 }
 
 fn median_json(median: Option<OverSeeds>, unit: f64) -> Json {
@@ -60,6 +65,18 @@ pub(crate) fn json(sweep: &SweepResults) -> Json {
     json
 }
 
+fn latency_json(runs: &Runs) -> Json {
+    let mut json = json!({});
+    for (name, rank) in RANKS {
+        let Some(latency) = runs.value(&Measure::Percentile(100.0 * rank)) else { continue };
+        json[format!("{name}_ms")] = json!(milliseconds(Duration::from_nanos(billionths(latency.value()))));
+        if latency.is_over() {
+            json[format!("{name}_is_over")] = json!(true);
+        }
+    }
+    json
+}
+
 fn row_json(sweep: &SweepResults, row: &Row, stated: &[Stated]) -> Json {
     let Row { tally, measured, .. } = row;
     let runs = &measured.runs;
@@ -70,8 +87,6 @@ fn row_json(sweep: &SweepResults, row: &Row, stated: &[Stated]) -> Json {
         }
         _ => None,
     });
-    let latency =
-        |(name, rank): (&str, f64)| Some((format!("{name}_ms"), json!(milliseconds(runs.latency(rank)?))));
     let faults = tally.faults.iter().map(|(kind, (occurred, had_effect))| {
         (kind.to_string(), json!({"seeds": occurred, "touched_seeds": had_effect}))
     });
@@ -107,7 +122,7 @@ fn row_json(sweep: &SweepResults, row: &Row, stated: &[Stated]) -> Json {
             "measures": measures.collect::<Map<String, Json>>(),
             "closed_loop": runs.has_closed_loops(),
             "latency_label": runs.latency_label(),
-            "latency": RANKS.into_iter().filter_map(latency).collect::<Map<String, Json>>(),
+            "latency": latency_json(runs),
             "latency_per_seed": {
                 "p50_ms": median_json(p50, MILLISECOND),
                 "p99_ms": median_json(p99, MILLISECOND),
@@ -239,7 +254,12 @@ pub(crate) fn csv(rows: &[Row]) -> String {
         cells.push(three_digits(ok_per_second(row)));
         let latency =
             |rank| runs.latency(rank).map(|span| milliseconds(span).to_string()).unwrap_or_default();
-        cells.extend(RANKS.map(|(_, rank)| latency(rank)));
+        let [p50, p90, p99, mut max] = RANKS.map(|(_, rank)| latency(rank));
+        // It has no upper bound that could say so.
+        if runs.value(&Measure::Percentile(100.0)).is_some_and(OverSeeds::is_over) {
+            max = "inf".to_string();
+        }
+        cells.extend([p50, p90, p99, max]);
         let [p50, _, p99] = runs.percentiles();
         cells.extend([p50, p99].map(|value| estimate_cells(value, MILLISECOND)));
         let [smaller, larger] = runs.sides();
@@ -387,18 +407,23 @@ fn print_metrics(sweep: &SweepResults, row: &Row, is_verbose: bool) {
     table::explain(std::slice::from_ref(row), estimates.iter().map(|(_, cell)| cell));
 }
 
-/// Returns the percentiles of the latency. Those of a queue's processing come first.
+/// Returns the percentiles of the latency. For a queue, those of its processing come first.
 fn latencies(runs: &Runs) -> Vec<String> {
-    let line = |at_rank: &dyn Fn(f64) -> Option<Duration>| {
-        let ranks =
-            RANKS.into_iter().filter_map(|(name, rank)| Some(format!("{name} {}", rounded(at_rank(rank)?))));
-        Some(Vec::from_iter(ranks).join("   ")).filter(|line| !line.is_empty())
+    let line = |value_of: &dyn Fn(&Measure) -> Option<OverSeeds>, label: &str| {
+        let at_rank = |(name, rank): (&str, f64)| {
+            let cell = Cell::of_estimate(value_of(&Measure::Percentile(100.0 * rank))?, latency);
+            Some(format!("{name} {}", cell.without_interval()))
+        };
+        let ranks = Vec::from_iter(RANKS.into_iter().filter_map(at_rank));
+        (!ranks.is_empty()).then(|| ranks.join("   ") + label)
     };
-    let of_processing = |rank: f64| runs.value_of_processing(&Measure::Percentile(100.0 * rank));
 
-    let processing = line(&|rank| Some(Duration::from_nanos(billionths(of_processing(rank)?.value()))));
-    let processing = processing.map(|line| format!("{line}   (publish to processing)"));
-    processing.into_iter().chain(line(&|rank| runs.latency(rank))).collect()
+    let processing = line(&|measure| runs.value_of_processing(measure), "   (publish to processing)");
+    let responses = match runs.ends_at_processing() {
+        true => line(&|measure| runs.value_of(CONFIRMED, measure), "   (publish to confirmation)"),
+        false => line(&|measure| runs.value(measure), ""),
+    };
+    processing.into_iter().chain(responses).collect()
 }
 
 /// Returns the measures of a row with their labels. Unless `is_verbose`, it leaves out those that other lines
@@ -410,7 +435,7 @@ fn estimates(row: &Row, is_verbose: bool) -> Vec<(String, Cell)> {
         let is_brief = match stated.measure {
             Measure::SmallerSide | Measure::LargerSide | Measure::StaleReads => true,
             Measure::Gauge(_) | Measure::Conflicts => true,
-            Measure::Mean => stated.of.as_ref().is_some_and(|name| name != QUEUED),
+            Measure::Mean => stated.of.as_ref().is_some_and(|name| name != QUEUED && name != CONFIRMED),
             Measure::TimeServed | Measure::OperationsServed => true,
             Measure::LongestOutage | Measure::Refused | Measure::Errors | Measure::Unanswered => {
                 value.value() > 0.0

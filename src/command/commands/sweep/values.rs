@@ -83,7 +83,11 @@ impl Stated {
         };
 
         let estimate = if is_estimated(rows) { " (estimate)" } else { "" };
-        let served = |measure: Measure, topic| Stated::new(&(measure.label() + estimate), measure, topic);
+        let served = |measure: Measure, topic| {
+            let is_processed = measure == Measure::OperationsServed && basis(rows).ends_at_processing;
+            let label = if is_processed { "messages processed".to_string() } else { measure.label() };
+            Stated::new(&(label + estimate), measure, topic)
+        };
         let of_time = if basis(rows).has_closed_loops { Topic::Served } else { Topic::Detail };
         // Most closed forms are about the mean.
         let has_theory = !rows[0].runner.model.theory(&rows[0].runner.scenario).is_empty();
@@ -109,7 +113,14 @@ impl Stated {
             new(Measure::Syncs, Topic::Detail),
         ];
         let durations = BTreeSet::from_iter(rows.iter().flat_map(|row| row.measured.runs.durations()));
-        all.extend(durations.get(QUEUED).into_iter().flat_map(|name| Stated::of_duration(name)));
+        let is_repeated = rows.iter().all(|row| {
+            let runs = &row.measured.runs;
+            runs.ends_at_processing() || runs.value_of_processing(&Measure::P50).is_none()
+        });
+        let of_processing = durations.get(QUEUED).into_iter().flat_map(|name| Stated::of_duration(name));
+        all.extend(
+            of_processing.map(|it| if is_repeated { Stated { topic: Topic::Detail, ..it } } else { it }),
+        );
         for name in gauges(rows) {
             let gauge = Measure::Gauge(name.to_string());
             let label = format!("{} (mean)", gauge.label_in(&words));
@@ -257,8 +268,9 @@ pub(super) fn method(rows: &[Row]) -> Vec<String> {
     }
 
     let basis = basis(rows);
+    let answered = if basis.ends_at_processing { "processed" } else { "answered" };
     let mut served =
-        basis.with_deadline(if is_estimated(rows) { "any answer, even an error," } else { "answered" });
+        basis.with_deadline(if is_estimated(rows) { "any answer, even an error," } else { answered });
     if basis.is_uneven {
         served += ", depending on the row";
     }
@@ -269,18 +281,16 @@ pub(super) fn method(rows: &[Row]) -> Vec<String> {
             (false, _) => "; sides: requests answered",
         };
     }
-    let other = if all().any(|runs| runs.value_of_processing(&Measure::P50).is_some()) {
-        "other latencies"
-    } else {
-        "latency"
-    };
+    let has_two =
+        |runs: &Runs| !runs.ends_at_processing() && runs.value_of_processing(&Measure::P50).is_some();
+    let other = if all().any(has_two) { "other latencies" } else { "latency" };
 
     let mut lines = vec![format!("availability: {served}; {other}: {}", latencies.join(", or "))];
     lines.extend(basis.giving_up());
     lines.extend(basis.notes());
     if all().any(Runs::is_lower_bound) {
         lines.push(
-            "some operations outlasted the cool-down: they count as unanswered, and latencies are lower bounds".to_string(),
+            "some operations outlasted the cool-down: they count as unanswered, and the mean latency is a lower bound".to_string(),
         );
     }
     lines

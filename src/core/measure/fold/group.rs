@@ -8,6 +8,7 @@ use crate::measure::grouping::{Groups, MAX_GROUPS};
 use crate::measure::pool::{Pool, Start};
 use crate::measure::shift::first_quarter;
 use crate::measure::trend::Contrast;
+use crate::observe::metrics::measures::percentile_with_timeouts;
 use crate::observe::metrics::{Answer, Cover, Details, Metrics, Probe, Timeline, Windows};
 use std::ops::Range;
 
@@ -83,10 +84,14 @@ impl Group {
         let latencies = &mut self.whole.counted[0].latencies;
         self.contrast.get_or_insert_with(|| Contrast::of_start(latencies));
         latencies.sort_unstable();
+        self.whole.counted[0].timeouts.sort_unstable();
     }
 
-    pub(super) fn latencies(&self) -> &[u64] {
-        &self.whole.counted[0].latencies
+    /// Returns a percentile of the sorted latencies, or the time that it exceeds.
+    pub(super) fn percentile(&self, rank: f64) -> Option<u64> {
+        let whole = &self.whole.counted[0];
+        let (value, _) = percentile_with_timeouts(&whole.latencies, &whole.timeouts, rank)?;
+        Some(value)
     }
 
     pub(super) fn finish(mut self, metrics: &Metrics) -> Pool {
@@ -184,5 +189,8 @@ impl Overdue {
 
 fn cover(invoked: Time, ended: Time, answer: Answer) -> Cover {
     let client = NodeId::new(0);
-    (Probe { client, invoked, ended, outcome: None, details: Details::default(), answer }, ended)
+    (
+        Probe { client, invoked, ended, outcome: None, details: Details::default(), answer, timeout: None },
+        ended,
+    )
 }

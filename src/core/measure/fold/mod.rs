@@ -22,10 +22,10 @@ use super::runs::Runs;
 use super::trend::Trend;
 use crate::base::sorted::Map;
 use crate::base::time::{Duration, Time};
-use crate::measure::grouping::{Grouping, Groups, SIDES, STAGES};
+use crate::measure::grouping::{Grouping, Groups, SIDES};
 use crate::nodes::effect::DEFAULT_DEADLINE;
 use crate::nodes::process::Outcome;
-use crate::observe::metrics::{Deadlines, Metrics, Outcomes, Probe, percentile, settled_lapses};
+use crate::observe::metrics::{Deadlines, Metrics, Outcomes, Probe, settled_lapses};
 use backlog::Backlog;
 use candidates::Candidates;
 use frame::Frame;
@@ -72,7 +72,8 @@ impl Runs {
 struct Fold {
     frame: Frame,
     all: Stage,
-    processing: Option<Stage>,
+    /// The [other stage](Metrics::stages) of a queue.
+    other: Option<Stage>,
     durations: Map<&'static str, Stage>,
     regions: Division,
     types: Division,
@@ -93,7 +94,7 @@ impl Fold {
     fn new(frame: Frame, metrics: &Metrics) -> Fold {
         Fold {
             all: Stage::new(&frame),
-            processing: None,
+            other: None,
             durations: Map::new(),
             regions: Division::Empty,
             types: Division::Empty,
@@ -165,15 +166,15 @@ impl Fold {
 
         // This follows the divisions, which begin with a copy of the earlier operations.
         self.all.add(probe, frame, metrics);
-        if let Some(queued) = metrics.until_processed(probe) {
-            self.processing.get_or_insert_with(|| Stage::new(frame)).add(&queued, frame, metrics);
+        if let Some(queued) = metrics.of_other_stage(probe) {
+            self.other.get_or_insert_with(|| Stage::new(frame)).add(&queued, frame, metrics);
         }
     }
 
     /// Adds the rest of a run. `counts` are those of its model at the end.
     fn finish(mut self, metrics: &Metrics, counts: &[(&str, u64)]) -> Folded {
         self.add(metrics, metrics.operations().len(), Time::MAX);
-        let Fold { frame, mut all, mut processing, levels, .. } = self;
+        let Fold { frame, mut all, mut other, levels, .. } = self;
 
         let mut examples = Examples::default();
         if let Some((period, _)) = frame.wanted.examples {
@@ -183,14 +184,15 @@ impl Fold {
         }
 
         // A log without consumers has no backlog.
-        let consumed = processing.as_mut().filter(|stage| stage.backlog.has_success);
+        let consumed = other.as_mut().filter(|stage| stage.backlog.has_success);
         let trends =
             [Some(&mut all), consumed].map(|stage| stage.map(|it| it.trend(&levels)).unwrap_or_default());
         all.group.sort_latencies();
-        let percentiles = [0.5, 0.9, 0.99].map(|rank| percentile(all.group.latencies(), rank));
+        let percentiles = [0.5, 0.9, 0.99].map(|rank| all.group.percentile(rank));
 
+        let [main_name, other_name] = metrics.stages();
         let mut stages = BTreeMap::new();
-        for (name, stage) in processing.map(|stage| (STAGES[1], stage)).into_iter().chain(self.durations) {
+        for (name, stage) in other.map(|stage| (other_name, stage)).into_iter().chain(self.durations) {
             stages.insert(name.to_string(), stage.finish(name, &mut examples, &frame, metrics));
         }
         let sides = SIDES.iter().zip(self.sides).map(|(name, side)| (name.to_string(), side.finish(metrics)));
@@ -201,7 +203,7 @@ impl Fold {
             is_estimated: self.is_estimated,
             given_up_after: self.given_up_after,
             has_single_operations: !all.group.timeline.has_repeats,
-            ..Pooled::of_run(all.finish(STAGES[0], &mut examples, &frame, metrics), metrics)
+            ..Pooled::of_run(all.finish(main_name, &mut examples, &frame, metrics), metrics)
         };
         pooled.groups[Grouping::Region as usize] = self.regions.finish(metrics);
         pooled.groups[Grouping::Operation as usize] = self.types.finish(metrics);
@@ -216,7 +218,7 @@ impl Fold {
     }
 }
 
-/// All operations, their processing, or the durations of one name.
+/// All operations, their other stage in a queue, or the durations of one name.
 struct Stage {
     group: Group,
     /// Empty for durations.

@@ -11,6 +11,13 @@ use crate::nodes::timing::{Edge, Timing};
 
 /// The duration of a queue's messages from [`Mark::Queued`](crate::process::Mark::Queued) until they are processed.
 pub(crate) const PROCESSING: &str = "processing";
+/// The same until their client gets a response.
+pub(crate) const CONFIRMATION: &str = "confirmation";
+
+/// Returns the stage of a queue that latency measures, and the other one.
+pub(crate) fn stages(ends_at_processing: bool) -> [&'static str; 2] {
+    if ends_at_processing { [PROCESSING, CONFIRMATION] } else { [CONFIRMATION, PROCESSING] }
+}
 
 /// One duration.
 #[derive(Clone, Copy, Debug)]
@@ -122,10 +129,19 @@ impl Durations {
 }
 
 impl Metrics {
+    /// See [`stages`].
+    pub(crate) fn stages(&self) -> [&'static str; 2] {
+        stages(self.ends_at_processing)
+    }
+
     /// Returns the measures of each [named duration](crate::process::Context::start_duration), and for a queue those of `processing`.
     /// Their `latencies` are the durations that started after the warm-up.
     pub fn durations(&self) -> Vec<(&'static str, Measures)> {
-        let mut all = Vec::from_iter(self.measures_of_processing().map(|measures| (PROCESSING, measures)));
+        let [_, other] = self.stages();
+        let mut all = Vec::from_iter(self.measures_of_other_stage().map(|measures| (other, measures)));
+        if self.ends_at_processing {
+            all.insert(0, (PROCESSING, self.measures()));
+        }
         for (name, lapses) in self.lapses() {
             let mut window = Windows::single(self.start()..self.end(), self.end());
             self.probes_of(lapses, self.end()).for_each(|probe| window.add(&probe));
@@ -148,8 +164,12 @@ impl Metrics {
     /// Returns a copy that has the durations of one name as its operations. Those that still run are open.
     #[cfg(feature = "plot")]
     pub(crate) fn of_duration(&self, name: &str) -> Option<Metrics> {
-        let probes = if name == PROCESSING && self.details.iter().any(|details| details.is_queued) {
-            Vec::from_iter(self.probes().filter_map(|probe| self.until_processed(&probe)))
+        let [main, other] = self.stages();
+        let is_queue = self.details.iter().any(|details| details.is_queued);
+        let probes = if is_queue && name == main {
+            Vec::from_iter(self.probes())
+        } else if is_queue && name == other {
+            self.probes().filter_map(|probe| self.of_other_stage(&probe)).collect()
         } else {
             let (_, lapses) = self.lapses().find(|(own, _)| *own == name)?;
             self.probes_of(lapses, self.end()).collect()
@@ -176,6 +196,14 @@ impl Metrics {
             Answer::Ok
         };
         let details = Details { is_unfinished: end.is_none(), ..Details::default() };
-        Probe { client: node, invoked: start, ended, outcome: Some(Outcome::Ok), details, answer }
+        Probe {
+            client: node,
+            invoked: start,
+            ended,
+            outcome: Some(Outcome::Ok),
+            details,
+            answer,
+            timeout: None,
+        }
     }
 }

@@ -1,6 +1,6 @@
 //! The measures of one run, which tables, figures, tasks and the trace viewer all read. `docs/measures.md` defines them.
 
-use super::{Metrics, Windows};
+use super::{Metrics, Windows, nearest_rank};
 use crate::base::time::{Duration, Time};
 use std::ops::Range;
 
@@ -25,6 +25,31 @@ impl Fraction {
         self.whole += 1;
         self.part += u64::from(is_part);
     }
+}
+
+/// A percentile of latency.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Latency {
+    /// Its value.
+    pub time: Duration,
+    /// Whether it is that of an operation that timed out. It is then known only to exceed `time`.
+    pub is_over: bool,
+}
+
+/// Returns the percentile of sorted latencies and timeouts, and whether it is a timeout.
+pub(crate) fn percentile_with_timeouts<T: Copy + Ord>(
+    latencies: &[T],
+    timeouts: &[T],
+    rank: f64,
+) -> Option<(T, bool)> {
+    let slowest = *latencies.last()?;
+    let count = latencies.len() + timeouts.len();
+    let index = count.min(nearest_rank(rank, count as f64) as usize) - 1;
+    Some(match latencies.get(index) {
+        Some(latency) => (*latency, false),
+        None => (timeouts[index - latencies.len()].max(slowest), true),
+    })
 }
 
 /// The service that clients got in an interval of a run. See [`measures`](crate::guide::measures).
@@ -56,6 +81,8 @@ pub struct Measures {
     pub stale_reads: Fraction,
     /// The latencies of the operations that succeeded, sorted.
     pub latencies: Vec<Duration>,
+    /// For each operation that timed out, the time that its latency is known to exceed, sorted.
+    pub timeouts: Vec<Duration>,
     /// The number of clients of the run that may invoke fewer operations while they wait.
     pub closed_loops: u64,
     /// The number of [conflicting](crate::process::Mark::Conflicting) writes.
@@ -69,6 +96,13 @@ pub struct Measures {
 }
 
 impl Measures {
+    /// Returns the percentile of latency at `rank` (0 to 1), or `None` if no operation succeeded. One that timed out
+    /// is slower than all that succeeded.
+    pub fn percentile(&self, rank: f64) -> Option<Latency> {
+        let (time, is_over) = percentile_with_timeouts(&self.latencies, &self.timeouts, rank)?;
+        Some(Latency { time, is_over })
+    }
+
     /// Returns the fraction of time served if there are closed-loop clients, and else the fraction of operations served.
     pub fn availability(&self) -> Option<f64> {
         if self.closed_loops > 0 { self.time_served.value() } else { self.operations_served.value() }
@@ -106,10 +140,9 @@ impl Metrics {
         Windows::new(Time::ZERO..end, width, end).measure(&mut self.probes(), self)
     }
 
-    /// Returns the measures of a queue from publication to processing, if operations are
-    /// [marked](crate::process::Mark::Queued) for that.
-    pub(crate) fn measures_of_processing(&self) -> Option<Measures> {
-        let mut queued = self.probes().filter_map(|probe| self.until_processed(&probe)).peekable();
+    /// Returns the measures of the [other stage](Self::stages) of a queue.
+    pub(super) fn measures_of_other_stage(&self) -> Option<Measures> {
+        let mut queued = self.probes().filter_map(|probe| self.of_other_stage(&probe)).peekable();
         queued.peek()?;
         Windows::single(self.start()..self.end(), self.end()).measure(&mut queued, self).pop()
     }
@@ -118,4 +151,9 @@ impl Metrics {
 /// Leaves an idle start-up before `planned` out of the measures, and all that follows it.
 pub fn set_planned(metrics: &mut Metrics, planned: Range<Time>) {
     metrics.planned = Some(planned);
+}
+
+/// Leaves the operations that time out out of percentiles, as the saved sweeps of engine 10 do.
+pub fn ignore_timeouts(metrics: &mut Metrics) {
+    metrics.ignores_timeouts = true;
 }

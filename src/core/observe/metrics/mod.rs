@@ -30,7 +30,7 @@ pub(crate) use deadline::Attempts;
 pub use deadline::Deadlines;
 pub(crate) use gauge::GAUGE_LABELS;
 pub use gauge::{Gauge, Level};
-pub use measures::{Fraction, Measures};
+pub use measures::{Fraction, Latency, Measures};
 pub(crate) use operations::{Details, Drain};
 pub use prediction::Prediction;
 pub(crate) use probe::{Answer, Probe};
@@ -41,7 +41,9 @@ pub(crate) use windows::Windows;
 pub use words::Words;
 #[cfg(feature = "plot")]
 pub(crate) use {
-    durations::PROCESSING, durations::settled_lapses, gauge::Area, visibility::TIME_UNTIL_VISIBLE,
+    durations::{CONFIRMATION, PROCESSING, settled_lapses, stages},
+    gauge::Area,
+    visibility::TIME_UNTIL_VISIBLE,
     windows::Counted,
 };
 
@@ -130,7 +132,8 @@ pub struct Metrics {
     planned: Option<Range<Time>>,
     has_server_calls: bool,
     latency_label: Option<&'static str>,
-    pub(crate) latency_includes_processing: bool,
+    ends_at_processing: bool,
+    ignores_timeouts: bool,
     /// The time of the last record.
     last: Time,
     /// When a recorded operation last ended or was processed, also in the drain.
@@ -195,10 +198,16 @@ impl Metrics {
         Metrics { latency_label: Some(label), ..self }
     }
 
-    /// Says whether a queue confirms a message only after it is processed.
+    /// Ends each [queued](Mark::Queued) operation when it is [processed](Mark::Processed) or rejected, and not at its
+    /// response. Set it before the run.
     #[must_use]
-    pub fn with_processing_in_latency(self, latency_includes_processing: bool) -> Self {
-        Metrics { latency_includes_processing, ..self }
+    pub fn until_processed(self) -> Self {
+        Metrics { ends_at_processing: true, latency_label: Some("publish to processing"), ..self }
+    }
+
+    /// Returns whether operations are measured [until they are processed](Self::until_processed).
+    pub fn ends_at_processing(&self) -> bool {
+        self.ends_at_processing
     }
 
     /// Names the gauges that count what goes wrong, or the length of a queue. They exist even if no node sets them.
@@ -276,10 +285,14 @@ impl Metrics {
         self.synced_writes
     }
 
-    /// Returns the [queued](Mark::Queued) operations, including those of the warm-up, and how often each was [processed](Mark::Processed).
-    pub fn queued(&self) -> impl Iterator<Item = (RequestId, &Operation, u32)> {
+    /// Returns the [queued](Mark::Queued) operations, including those of the warm-up. Each has the outcome that its
+    /// client got, and how often it was [processed](Mark::Processed).
+    pub fn queued(&self) -> impl Iterator<Item = (RequestId, Option<Outcome>, u32)> {
         let queued = self.indices.iter().filter(|(_, index)| self.details[*index].is_queued);
-        queued.map(|(id, index)| (id, &self.operations[index], self.details[index].times_processed))
+        queued.map(|(id, index)| {
+            let outcome = self.response(index).map(|(_, outcome)| outcome);
+            (id, outcome, self.details[index].times_processed)
+        })
     }
 
     /// Returns all gauges by name and node; see [`Context::gauge`](crate::process::Context::gauge).

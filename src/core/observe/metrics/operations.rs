@@ -29,8 +29,8 @@ pub(crate) struct Details {
     pub is_conflicting: bool,
     /// Whether it is a named duration that still runs, or an operation whose client still waits after the drain.
     pub is_unfinished: bool,
-    /// When it was first processed, if `times_processed` is above zero.
-    pub processed: Time,
+    /// For a queued operation, the end of the stage that its latency does not measure.
+    pub(super) other_stage: Option<(Time, Outcome)>,
     pub times_processed: u32,
     /// `None` unless it is a read that has succeeded.
     pub is_stale: Option<bool>,
@@ -83,19 +83,43 @@ impl Metrics {
     #[inline(never)]
     pub(super) fn respond(&mut self, id: RequestId, outcome: Outcome, record: &Record<'_>) {
         // Only the first response counts.
-        let is_open = |index: &usize| self.operations[*index].responded.is_none();
+        let is_open = |index: &usize| self.response(*index).is_none();
         let Some(index) = self.indices.get(id).filter(is_open) else { return };
 
         // The timeout of an attempt that has been retried does not end the operation.
         if outcome == Outcome::Unknown && self.details[index].number != id.operation {
             return;
         }
-        self.operations[index].responded = Some((record.time, outcome));
+        let ending = Some((record.time, outcome));
+        let is_rejected = self.details[index].is_queued && outcome == Outcome::Failed;
+        let [response, processing] = self.endings(index);
+        *response = ending;
+        if is_rejected {
+            *processing = processing.or(ending);
+        }
         self.last_outcome = record.time;
 
         let earlier = self.staleness.reads().len();
         self.staleness.add(record);
         self.details[index].is_stale = self.staleness.reads().get(earlier).map(|read| read.stale.is_some());
+    }
+
+    /// Returns the response that the client of an operation has got.
+    #[inline]
+    pub(super) fn response(&self, index: usize) -> Option<(Time, Outcome)> {
+        let details = &self.details[index];
+        if self.ends_at_processing && details.is_queued {
+            return details.other_stage;
+        }
+        self.operations[index].responded
+    }
+
+    /// Returns the places of the response to an operation, and of its processing.
+    #[inline]
+    fn endings(&mut self, index: usize) -> [&mut Option<(Time, Outcome)>; 2] {
+        let measured = &mut self.operations[index].responded;
+        let Details { is_queued, other_stage, .. } = &mut self.details[index];
+        if self.ends_at_processing && *is_queued { [other_stage, measured] } else { [measured, other_stage] }
     }
 
     /// Lets an operation continue under the number of its retry.
@@ -117,11 +141,12 @@ impl Metrics {
             Mark::Refused => details.is_refused = true,
             Mark::Queued => details.is_queued = true,
             Mark::Processed => {
-                if details.times_processed == 0 {
-                    details.processed = time;
+                details.times_processed += 1;
+                if details.times_processed == 1 {
+                    let [_, processing] = self.endings(index);
+                    *processing = Some((time, Outcome::Ok));
                     self.last_outcome = time;
                 }
-                details.times_processed += 1;
             }
             Mark::Estimated => details.is_estimated = true,
             Mark::Conflicting => details.is_conflicting = true,
@@ -184,9 +209,8 @@ impl Metrics {
     /// Returns whether an operation waits for its outcome, or in a queue.
     #[inline]
     pub(super) fn is_unfinished(&self, index: usize) -> bool {
-        let Details { is_queued, times_processed, .. } = self.details[index];
-        let is_waiting = |(_, outcome)| is_queued && times_processed == 0 && outcome != Outcome::Failed;
-        self.operations[index].responded.is_none_or(is_waiting)
+        let Details { is_queued, other_stage, .. } = self.details[index];
+        self.operations[index].responded.is_none() || is_queued && other_stage.is_none()
     }
 
     /// Returns the index of the last unfinished one of the first `count` operations, and when a drain gives up on it.

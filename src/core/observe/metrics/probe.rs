@@ -1,8 +1,9 @@
 //! Operations as measures see them: each is a probe of the service, and has an answer.
 
+use super::deadline::default_deadline;
 use super::{Details, Metrics, Operation};
 use crate::base::node::NodeId;
-use crate::base::time::Time;
+use crate::base::time::{Time, nanoseconds_of};
 use crate::nodes::process::Outcome;
 
 /// How an operation was answered.
@@ -29,6 +30,8 @@ pub(crate) struct Probe {
     pub outcome: Option<Outcome>,
     pub details: Details,
     pub answer: Answer,
+    /// If it has timed out, the nanoseconds that its latency is known to exceed.
+    pub timeout: Option<u64>,
 }
 
 impl Probe {
@@ -56,19 +59,11 @@ impl Metrics {
         self.operations.iter().zip(&self.details).map(|(operation, details)| self.probe(operation, details))
     }
 
-    /// Returns a queued operation as one that ends when it is processed, unless the queue has rejected it.
+    /// Returns a queued operation as one that ends with its [other stage](Self::stages).
     #[inline]
-    pub(crate) fn until_processed(&self, probe: &Probe) -> Option<Probe> {
-        let &Probe { client, invoked, details, .. } = probe;
-        if !details.is_queued {
-            return None;
-        }
-        let responded = match probe.outcome {
-            _ if details.times_processed > 0 => Some((details.processed, Outcome::Ok)),
-            Some(Outcome::Failed) => Some((probe.ended, Outcome::Failed)),
-            _ => None,
-        };
-        Some(self.probe(&Operation { client, invoked, responded }, &details))
+    pub(crate) fn of_other_stage(&self, &Probe { client, invoked, details, .. }: &Probe) -> Option<Probe> {
+        let operation = Operation { client, invoked, responded: details.other_stage };
+        details.is_queued.then(|| self.probe(&operation, &details))
     }
 
     #[inline(always)]
@@ -76,14 +71,32 @@ impl Metrics {
         let Operation { client, invoked, responded } = *operation;
         // A client that has crashed or paused asks for no service.
         let is_unfinished = self.is_given_up(operation) && self.next_halt(client, invoked).is_none();
+        let answer = self.answer(operation, details);
         Probe {
             client,
             invoked,
             ended: self.end_of(operation),
             outcome: responded.map(|(_, outcome)| outcome),
             details: Details { is_unfinished, ..*details },
-            answer: self.answer(operation, details),
+            answer,
+            timeout: if answer == Answer::Missing { self.timeout(operation, details) } else { None },
         }
+    }
+
+    #[cold]
+    fn timeout(&self, operation: &Operation, details: &Details) -> Option<u64> {
+        let halt = self.next_halt(operation.client, operation.invoked);
+        let has_left = operation.responded.is_none() && halt.is_some() && !details.is_queued;
+        if has_left || self.ignores_timeouts {
+            return None;
+        }
+
+        let mut waited = self.waited(operation);
+        if operation.responded.is_none() {
+            // For how long it is observed depends on the length of the run.
+            waited = waited.min(default_deadline(details.timeout));
+        }
+        Some(nanoseconds_of(waited))
     }
 
     #[inline]

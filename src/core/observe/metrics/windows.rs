@@ -8,10 +8,11 @@ use std::ops::Range;
 /// The measures of an interval. Latencies and outages are in nanoseconds, since converting each to a `Duration` takes long.
 #[derive(Clone, Default)]
 pub(crate) struct Counted {
-    /// They lack `latencies`, `longest_outage` and `time_served`.
+    /// They lack `latencies`, `timeouts`, `longest_outage` and `time_served`.
     pub measures: Measures,
     /// In the order of invocation.
     pub latencies: Vec<u64>,
+    pub timeouts: Vec<u64>,
     pub longest_outage: u64,
     /// The time in which clients were served, and all their time. With many clients, years exceed 64 bits.
     time: [u128; 2],
@@ -27,9 +28,11 @@ impl Counted {
 
     pub(super) fn into_measures(mut self) -> Measures {
         self.latencies.sort_unstable();
+        self.timeouts.sort_unstable();
         Measures {
             time_served: self.time_served(1),
             latencies: self.latencies.into_iter().map(Duration::from_nanos).collect(),
+            timeouts: self.timeouts.into_iter().map(Duration::from_nanos).collect(),
             longest_outage: Duration::from_nanos(self.longest_outage),
             ..self.measures
         }
@@ -41,6 +44,8 @@ impl Counted {
         measures.invoked += 1;
         if let Some(latency) = probe.latency() {
             self.latencies.push(latency);
+        } else if let Some(timeout) = probe.timeout {
+            self.timeouts.push(timeout);
         }
         measures.conflicts += u64::from(probe.details.is_conflicting);
         if probe.details.is_unfinished {

@@ -1,6 +1,6 @@
 //! The lines below a figure: what it measures, and why it may mislead.
 
-use super::compare::lacks_latencies;
+use super::compare::is_hollow;
 use super::data::SweepData;
 use super::warning::Warning;
 use crate::base::units::in_words;
@@ -75,10 +75,9 @@ impl SweepData<'_> {
         let shown = Vec::from_iter(measures().filter(|it| it.is_availability()).cloned());
         let has_usual_label = it.plot.y_label.is_none() || it.kind == Kind::HeatMap;
         let is_on_axis = has_usual_label && it.y.iter().all(Measure::is_availability);
-        let has_hollow_points = it.y[0].quantity() == "latency"
-            && !it.is_over_time()
+        let has_hollow_points = !it.is_over_time()
             && !matches!(it.kind, Kind::Cdf | Kind::Points)
-            && self.settings.iter().any(|runs| lacks_latencies(runs));
+            && self.settings.iter().any(|runs| it.y.iter().any(|y| is_hollow(runs, y)));
 
         let mut parts = Vec::new();
         if let Some(noun) = it.duration() {
@@ -149,11 +148,9 @@ impl SweepData<'_> {
 
     /// Names the settings in which operations or durations that had not ended matter.
     pub(in crate::plot) fn unfinished(&self, it: &Complete) -> Option<Caption> {
-        if it.y.iter().chain([&it.x]).all(|measure| measure.quantity() != "latency") {
-            return None;
-        }
-
-        let settings = self.settings.iter().filter(|runs| runs.pooled.all.is_lower_bound());
+        let measures = || it.y.iter().chain([&it.x]);
+        let settings =
+            self.settings.iter().filter(|runs| measures().any(|it| runs.pooled.all.bounds_below(it)));
         let counts = Vec::from_iter(settings.map(|runs| {
             let all = &runs.pooled.all;
             self.with_label(format!("{} of {}", all.unfinished[0], all.whole.invoked), runs)

@@ -4,14 +4,15 @@ use super::data::{Key, SweepData};
 use super::theory;
 use crate::base::sort::ColdSort;
 use crate::base::sorted::Map;
-use crate::base::time::Duration;
 use crate::base::units::significant;
 use crate::measure::counts::estimate_cells;
 use crate::measure::grouping::STAGES;
 use crate::measure::quantity::Measure;
 use crate::measure::runs::Runs;
 use crate::plot::axis::{Keys, number, spans_decades};
-use crate::plot::chart::{Caption, Chart, Form, Mark, Point, Quantity, Series, Value, latency_text};
+use crate::plot::chart::{
+    Caption, Chart, Form, Mark, Point, Quantity, Series, Value, latency_text, over_if, sign_if_over,
+};
 use crate::plot::colour::{BLACK, GREY, PALE, line_colour, scale_colour};
 use crate::plot::drawing::PlotError;
 use crate::plot::lines::{cdf, cumulative, thinned};
@@ -20,7 +21,7 @@ use crate::plot::values::{Kind, Unit};
 use crate::tables::csv::csv_cell;
 use std::fmt::Write;
 
-/// Below this availability, in billionths, latencies are marked as unreliable: the operations that failed have none.
+/// Below this availability, in billionths, latencies that leave out the other operations are marked.
 const RELIABLE_FROM: u64 = 990_000_000;
 /// With more points than this, only the Pareto-optimal ones are named.
 const MAX_NAMES: usize = 12;
@@ -98,9 +99,25 @@ fn single(
     Ok((one.clone(), sweep.axis(it, std::slice::from_ref(one))?.1))
 }
 
-pub(super) fn lacks_latencies(runs: &Runs) -> bool {
+/// Returns whether a measure is a latency that says nothing about many of the operations.
+fn lacks_latencies(runs: &Runs, measure: &Measure) -> bool {
     // A named duration has its length even if it is late.
-    !runs.shown.is_duration && availability(runs).is_some_and(|it| it < RELIABLE_FROM)
+    if measure.quantity() != "latency" || runs.shown.is_duration {
+        return false;
+    }
+
+    // A closed loop invokes few operations during an outage.
+    let counts_all = *measure != Measure::Mean && !runs.has_closed_loops() && ranked(runs) >= 0.99;
+    !counts_all && availability(runs).is_some_and(|it| it < RELIABLE_FROM)
+}
+
+/// Returns the fraction of the operations that percentiles count.
+fn ranked(runs: &Runs) -> f64 {
+    let count = match runs.is_unpooled() {
+        true => runs.latencies().total() as f64,
+        false => runs.pooled.all.whole.latencies.total(),
+    };
+    count / runs.operations() as f64
 }
 
 /// Returns the availability of a setting, in billionths.
@@ -108,9 +125,14 @@ fn availability(runs: &Runs) -> Option<u64> {
     Some(runs.value(&Measure::Availability).or(runs.availability.over_seeds())?.billionths)
 }
 
+/// Returns whether a setting has a point for a measure that is hollow. An arrow never is.
+pub(super) fn is_hollow(runs: &Runs, measure: &Measure) -> bool {
+    lacks_latencies(runs, measure) && runs.value(measure).is_some_and(|value| !value.is_over)
+}
+
 /// Returns the meaning of the hollow points among those of these settings, if there are any: `only 62 to 97 % available`.
-fn meaning_of_hollow(settings: &[&Runs]) -> Option<String> {
-    let hollow = settings.iter().filter(|runs| lacks_latencies(runs));
+fn meaning_of_hollow(settings: &[&Runs], y: &[Measure]) -> Option<String> {
+    let hollow = settings.iter().filter(|runs| y.iter().any(|y| is_hollow(runs, y)));
     let percents = Vec::from_iter(hollow.filter_map(|runs| Some(availability(runs)? / 10_000_000)));
     let lowest = percents.iter().min()?;
     let highest = percents.iter().max()?;
@@ -157,7 +179,6 @@ pub(super) fn lines(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotError
     let (is_latency, count, mut series) =
         (it.y[0].quantity() == "latency", names.len() * y.len(), Vec::new());
     let mut curves = Vec::new();
-    let is_unreliable = |runs: &Runs| is_latency && lacks_latencies(runs);
     for index in 0..count {
         let line = index / y.len();
         let place = index % y.len();
@@ -165,9 +186,9 @@ pub(super) fn lines(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotError
             let (mut x, width) = (Value::from(x(runs)?), FILLED / count as f64);
             if it.kind == Kind::Bars {
                 let left = x.middle - FILLED / 2.0 + index as f64 * width;
-                x = Value { middle: left + width / 2.0, ends: [left, left + width] };
+                x = Value::between(left + width / 2.0, [left, left + width]);
             }
-            Some(Point { x, y: runs.value(&y[place])?.into(), is_hollow: is_unreliable(runs) })
+            Some(Point { x, y: runs.value(&y[place])?.into(), is_hollow: is_hollow(runs, &y[place]) })
         };
         let own = || settings.iter().filter(|runs| sweep.label(runs, it.along) == names[line]);
         let links =
@@ -200,7 +221,7 @@ pub(super) fn lines(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotError
     }
     let (with, without): (Vec<&Runs>, _) =
         settings.iter().partition(|runs| y.iter().any(|y| runs.value(y).is_some()));
-    let hollow = if is_latency { meaning_of_hollow(&with) } else { None };
+    let hollow = meaning_of_hollow(&with, &y);
     if it.kind == Kind::Bars {
         y_axis.form = if y_axis.form == Form::Wide { Form::Linear } else { y_axis.form };
         series.extend(hollow.map(|meaning| Series::note(format!("hollow: {meaning}"))));
@@ -286,7 +307,7 @@ fn fit_availability<'p>(axis: &mut Quantity, points: impl Iterator<Item = &'p Po
 /// Returns the room that the mark of a point takes, without its band.
 fn extent(Point { x, y: Value { middle, .. }, .. }: Point, kind: Kind) -> Point {
     match kind {
-        Kind::Bars => Point::new(x, Value { middle, ends: [0.0, middle] }),
+        Kind::Bars => Point::new(x, Value::between(middle, [0.0, middle])),
         _ => Point::new(x.middle, middle),
     }
 }
@@ -350,15 +371,15 @@ pub(super) fn heat_map(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotEr
     let mut series = vec![Series::note(label)];
     for runs in sweep.settings.iter().filter(|_| low <= high) {
         let [x, y] = [across, 1 - across].map(|key| sweep.place(runs, key) as f64 + 1.0);
-        let [x, y] = [x, y].map(|middle| Value { middle, ends: [middle - 0.5, middle + 0.5] });
+        let [x, y] = [x, y].map(|middle| Value::between(middle, [middle - 0.5, middle + 0.5]));
         let (text, colour) = value(runs).map_or(("none".to_string(), PALE), |value| {
             let range = position(high) - position(low);
             let share = if low < high { (position(value) - position(low)) / range } else { 0.5 };
-            let mut text = number(value);
+            let mut text = sign_if_over(runs.value(&measure).is_some_and(|it| it.is_over)) + &number(value);
             if runs.value(&measure).is_some_and(|it| Value::from(it).is_open()) {
                 text.push('*');
             }
-            if measure.quantity() == "latency" && lacks_latencies(runs) {
+            if is_hollow(runs, &measure) {
                 text = format!("({text})");
             }
             (text, scale_colour(0.5 + (share - 0.5) * direction(&measure)))
@@ -390,8 +411,14 @@ pub(super) fn distributions(sweep: &SweepData, it: &Complete) -> Chart {
             true => runs.pooled.all.recoveries.percentile(rank, 0.0).filter(|_| !runs.is_unpooled()),
             false => runs.value(&Measure::Percentile(100.0 * rank)),
         };
-        value.map(|value| Duration::from_nanos(value.billionths))
+        value.map(Value::from)
     };
+
+    let share_ranked = |runs: &Runs| {
+        let recovered = runs.pooled.all.recoveries.total();
+        if is_recovery { recovered / (recovered + runs.pooled.all.unrecovered as f64) } else { ranked(runs) }
+    };
+    let text = |value: Value| over_if(value.is_over, latency_text(value.middle));
 
     let is_magnified = it.plot.x_range.is_some() || it.plot.y_range.is_some() || it.plot.y_scale.is_some();
     let (mut series, count) = (Vec::new(), sweep.settings.len());
@@ -407,7 +434,7 @@ pub(super) fn distributions(sweep: &SweepData, it: &Complete) -> Chart {
             (false, true) => cumulative(runs.latencies().iter(), runs.operations(), &cells),
             (false, false) => cumulative(all.whole.latencies.counts(), runs.operations(), &cells),
         };
-        let [p50, p99] = [0.5, 0.99].map(|rank| at_rank(runs, rank).map(|it| latency_text(it.as_secs_f64())));
+        let [p50, p99] = [0.5, 0.99].map(|rank| at_rank(runs, rank).map(text));
         let name = match p50.zip(p99) {
             _ if count == 1 => sweep.label(runs, None),
             Some(_) if count > MAX_WITH_RANKS => sweep.label(runs, None),
@@ -415,14 +442,15 @@ pub(super) fn distributions(sweep: &SweepData, it: &Complete) -> Chart {
             None if is_recovery => format!("{}: no recovery", sweep.label(runs, None)),
             None => format!("{}: {}", sweep.label(runs, None), runs.why_no_latency()),
         };
-        let links = sweep.links_by_rank(runs, measure, &points);
+        let links = sweep.links_by_rank(runs, measure, &points, share_ranked(runs));
         let points = if is_magnified { points } else { thinned(points) };
         let colour = line_colour(index / patterns, count / patterns);
         series.push(Series { links, ..Series::new(name, Mark::Line(index % patterns), colour, points) });
         csv += &rows;
     }
 
-    let mut chart = cdf(series, csv, |rank| at_rank(sweep.settings[0], rank));
+    let mut chart =
+        cdf(series, csv, share_ranked(sweep.settings[0]), |rank| at_rank(sweep.settings[0], rank));
     if is_recovery {
         chart.x = Quantity::of(&[Measure::Recovery], sweep.basis(), sweep.words());
         chart.y = Quantity::share("recovered");

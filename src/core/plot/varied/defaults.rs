@@ -4,6 +4,7 @@ use super::data::{Key, SweepData};
 use super::{completed, names};
 use crate::measure::grouping::{Grouping, STAGES};
 use crate::measure::quantity::Measure;
+use crate::measure::runs::Runs;
 use crate::plot::chart::capitalized;
 use crate::plot::colour::COLOURS;
 use crate::plot::description::Plot;
@@ -110,10 +111,12 @@ impl SweepData<'_> {
 
     /// Returns whether every setting is a queue whose messages get processed.
     pub(super) fn is_queue(&self) -> bool {
-        self.settings.iter().all(|runs| runs.value_of_processing(&Measure::P50).is_some())
+        let is_processed = |runs: &Runs| runs.value_of_processing(&Measure::P50).is_some();
+        self.settings.iter().all(|runs| runs.ends_at_processing() || is_processed(runs))
     }
 
-    /// Returns a default figure if it suits the sweep. The latency of a queue then includes the waiting until a message is processed.
+    /// Returns a default figure if it suits the sweep. The latency of a queue ends at processing, also in runs that were
+    /// measured until their confirmation.
     pub fn fitted(&self, plot: Plot) -> Option<Plot> {
         let Ok(it) = completed(&plot, self.keys) else { return Some(plot) };
         let is_latency = it.grouping.is_none() && it.y[0].quantity() == "latency";

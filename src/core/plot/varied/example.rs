@@ -8,6 +8,7 @@ use crate::measure::examples::{Ending, Event, Examples, Facts, Subject, magnitud
 use crate::measure::grouping::{Grouping, LATENCY, SIDES, STAGES};
 use crate::measure::quantity::Measure;
 use crate::observe::metrics::gauge::gauge_label;
+use crate::observe::metrics::stages;
 use crate::plot::spot::Datum;
 use crate::viewer::{Explanation, Recording, Symptom};
 use std::fmt;
@@ -129,12 +130,13 @@ fn rank(subject: &Subject, datum: &Datum) -> Option<[bool; 2]> {
 
 /// Returns whether an operation is among those from which a value was computed.
 fn is_counted(facts: Facts, groups: &[String], datum: &Datum) -> bool {
+    let [main, _] = stages(datum.ends_at_processing);
     let wanted = |grouping: Grouping| match (grouping, &datum.measure, &datum.group) {
-        (Grouping::Stage, _, Some((Grouping::Stage, name))) if name == LATENCY => Some(STAGES[0]),
+        (Grouping::Stage, _, Some((Grouping::Stage, name))) if name == LATENCY => Some(main),
         (.., Some((own, name))) if *own == grouping => Some(name.as_str()),
         (Grouping::Side, Measure::SmallerSide, _) => Some(SIDES[0]),
         (Grouping::Side, Measure::LargerSide, _) => Some(SIDES[1]),
-        (Grouping::Stage, ..) => Some(STAGES[0]),
+        (Grouping::Stage, ..) => Some(main),
         _ => None,
     };
     let is_member =
@@ -148,10 +150,11 @@ fn is_counted(facts: Facts, groups: &[String], datum: &Datum) -> bool {
 }
 
 /// Returns whether an operation shows what a value says. If any operation went wrong, it must be one of these.
-fn shows(facts: Facts, Datum { measure, value, .. }: &Datum) -> bool {
+fn shows(facts: Facts, Datum { measure, value, is_over, .. }: &Datum) -> bool {
     let is_outage = !facts.is_served();
     match measure {
         Measure::Recovery | Measure::Gauge(_) | Measure::Count(_) => false,
+        _ if *is_over => facts.ending == Ending::Unanswered && !facts.is_carried,
         Measure::Latency | Measure::Mean | Measure::Percentile(_) => facts.has_latency(),
         Measure::StaleReads => facts.is_stale == Some(*value > 0),
         Measure::Refused => (facts.ending == Ending::Refused) == (*value > 0),
@@ -173,7 +176,7 @@ fn distance(value: u64, datum: &Datum) -> Option<u64> {
     // All samples within 1 % are equally good. The lowest seed then wins, so that few runs have all examples.
     let apart = value.abs_diff(datum.value).saturating_sub(datum.value / 100);
     match datum.measure {
-        Measure::Percentile(_) => (apart == 0).then_some(0),
+        Measure::Percentile(_) => (apart == 0 || datum.is_over).then_some(0),
         // No operation needs to be near a mean.
         Measure::Mean | Measure::Recovery => Some(apart),
         Measure::Gauge(_) => {

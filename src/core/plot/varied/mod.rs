@@ -144,8 +144,11 @@ impl SweepData<'_> {
             Some(name) => Some(name.to_string()),
             None if it.grouping == Some(Grouping::Stage) => (!self.is_queue()).then(|| "time".to_string()),
             None if self.settings.iter().any(|runs| runs.pooled.method.latency_includes_processing) => None,
-            None if self.is_queue() => Some(format!("time to {}", STAGES[0])),
-            None => None,
+            None => {
+                let [main, _] = self.settings.first()?.pooled.stages();
+                let is_common = self.settings.iter().all(|runs| runs.pooled.stages()[0] == main);
+                (is_common && self.is_queue()).then(|| format!("time to {main}"))
+            }
         }
     }
 

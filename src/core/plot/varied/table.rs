@@ -1,13 +1,13 @@
 //! Makes the table of a sweep's figures.
 
-use super::compare::lacks_latencies;
+use super::compare::is_hollow;
 use super::data::{Key, SweepData};
 use crate::measure::counts::OverSeeds;
 use crate::measure::grouping::Grouping;
 use crate::measure::quantity::Measure;
 use crate::measure::runs::Runs;
 use crate::plot::axis::{Keys, number};
-use crate::plot::chart::{Caption, Chart, Quantity, Value, capitalized};
+use crate::plot::chart::{Caption, Chart, Quantity, Value, capitalized, over_if};
 use crate::plot::drawing::{Drawing, PlotError};
 use crate::plot::frame::new_names;
 use crate::plot::presets::Complete;
@@ -16,7 +16,7 @@ use crate::plot::table::{Cell, Column, Table};
 use crate::plot::values::Kind;
 
 /// The meanings of the signs in cells.
-const PARTIAL: &str = "In parentheses: under 99 % available; only successful requests have a latency.";
+const PARTIAL: &str = "In parentheses: under 99 % available; the other requests are left out.";
 const OPEN: &str = "* The data gives no upper bound; run longer, or more seeds.";
 
 /// A group of operations, or `None` for all, with its runs in each setting.
@@ -218,13 +218,13 @@ fn cells((group, settings): &Part, measure: &Measure, unit: f64) -> Vec<Option<C
     };
     let cell = |(setting, runs): (usize, &&Runs)| {
         let value = runs.value(measure)?;
-        let mut text = in_unit(value.billionths);
-        let is_partial = measure.quantity() == "latency" && lacks_latencies(runs);
+        let mut text = over_if(value.is_over, in_unit(value.billionths));
+        let is_partial = is_hollow(runs, measure);
         if is_partial {
             text = format!("({text})");
         }
 
-        let with_band = match value.band {
+        let with_band = match value.band.filter(|_| !value.is_over) {
             Some((low, OverSeeds::OPEN)) => format!("{text} [{}, open]", in_unit(low)),
             Some((low, high)) => format!("{text} [{}, {}]", in_unit(low), in_unit(high)),
             None => text.clone(),
@@ -234,9 +234,7 @@ fn cells((group, settings): &Part, measure: &Measure, unit: f64) -> Vec<Option<C
             text.push('*');
         }
 
-        let types = runs.pooled.method.types.clone();
-        let datum =
-            Datum { group: group.clone(), types, ..Datum::new(setting, measure.clone(), value.billionths) };
+        let datum = Datum { group: group.clone(), ..Datum::of_runs(setting, runs, measure, value) };
         Some(Cell { text, with_band, datum, is_partial, is_open })
     };
     settings.iter().enumerate().map(cell).collect()

@@ -1,7 +1,6 @@
 //! The reasons to distrust the measures of a setting, and which of them apply to a table or to a figure.
 
 use crate::base::time::{Time, format_span};
-use crate::measure::grouping::STAGES;
 use crate::measure::pool::Pool;
 use crate::measure::quantity::Measure;
 use crate::measure::runs::Runs;
@@ -92,10 +91,9 @@ impl fmt::Display for Warning {
 
 impl Runs {
     /// Returns the reasons to distrust the measures. [`Overload`](Warning::Overload) and [`StartBias`](Warning::StartBias) are about
-    /// the mean, the median and p99 of latency, and availability. For a queue, they are also about its processing.
+    /// the mean, the median and p99 of latency, and availability. For a queue, they are about both stages.
     pub fn warnings(&self) -> Vec<Warning> {
-        let processing = self.pooled.durations().get(STAGES[1]);
-        let pools = Vec::from_iter([&self.pooled.all].into_iter().chain(processing));
+        let pools = Vec::from_iter([&self.pooled.all].into_iter().chain(self.pooled.other_stage()));
         self.warnings_with(self.unsteadiness(&pools, &MAIN_MEASURES))
     }
 
@@ -132,15 +130,14 @@ impl Runs {
 
         let random_faults = self.has_random_faults().then_some(self.pooled.faults);
         let has_outages = random_faults.is_some() || self.pooled.has_unscheduled_faults;
-        let processing = self.pooled.durations().get(STAGES[1]);
         let is_overloaded = |pool: &Pool, measure: &Measure| {
-            let is_processing = processing.is_some_and(|processing| std::ptr::eq(processing, pool));
+            let is_other_stage = self.pooled.other_stage().is_some_and(|other| std::ptr::eq(other, pool));
             let follows = match measure {
                 Measure::Gauge(name) => self.pooled.method.anomaly_gauges.contains(name),
                 Measure::Gauges => !self.pooled.method.anomaly_gauges.is_empty(),
                 _ => pool.worsens(measure, random_faults),
             };
-            follows && self.pooled.trends[usize::from(is_processing)].grows(has_outages)
+            follows && self.pooled.trends[usize::from(is_other_stage)].grows(has_outages)
         };
 
         let mut pairs = pools.iter().flat_map(|pool| measures.iter().map(move |measure| (*pool, measure)));

@@ -3,7 +3,7 @@
 use crate::commands::sweep::meanings::meaning;
 use crate::commands::sweep::plan::Plan;
 use crate::commands::sweep::row::Row;
-use crate::commands::sweep::values::{Stated, billionths, text_of};
+use crate::commands::sweep::values::{Stated, text_of};
 use crate::commands::sweep::{cell, plotted};
 use crate::results::operations::rate;
 use netsplit::internal::figures;
@@ -88,6 +88,7 @@ fn label(datum: &Datum, name: &str) -> String {
     let worst = if datum.is_worst { ", at worst" } else { "" };
     let value = match datum.measure.quantity() {
         "rate" | "conflicts" => rate(datum.value as f64 / 1e9),
+        _ if datum.is_over => format!("over {}", text_of(&datum.measure)(datum.value)),
         _ => text_of(&datum.measure)(datum.value),
     };
     format!("{name}{}{worst}: {value}", period.unwrap_or_default())
@@ -171,7 +172,8 @@ impl Points<'_> {
         }
 
         for stated in Stated::for_readers(rows).into_iter().chain(Stated::counts(rows)) {
-            if plotted.columns.iter().any(|column| column.has(&datum(0, &stated, 0))) {
+            let datum = of_duration(Datum::new(0, stated.measure.clone(), 0), &stated);
+            if plotted.columns.iter().any(|column| column.has(&datum)) {
                 continue;
             }
             let cells = Vec::from_iter((0..rows.len()).map(|row| self.cell(row, &stated)));
@@ -204,24 +206,23 @@ impl Points<'_> {
 
     fn cell(&mut self, row: usize, stated: &Stated) -> Option<Value> {
         let measured = &self.rows[row].measured;
-        let (value, with_band) = match &stated.measure {
+        let (datum, cell) = match &stated.measure {
             Measure::Count(name) => {
                 let count = measured.counts.get(name)?.saturating_mul(1_000_000_000);
-                (count, stated.text(count))
+                (Datum::new(row, stated.measure.clone(), count), cell::Cell::from(stated.text(count)))
             }
-            _ => {
+            measure => {
                 let estimate = stated.value(&measured.runs)?;
                 let cell = cell::Cell::of_estimate(estimate, |value| stated.text(value));
-                (billionths(estimate.value()), cell.to_string())
+                (Datum::of_runs(row, &measured.runs, measure, estimate), cell)
             }
         };
 
-        let point = self.add_value(&datum(row, stated, value));
-        Some(json!({"text": stated.text(value), "withBand": with_band, "point": point}))
+        let point = self.add_value(&of_duration(datum, stated));
+        Some(json!({"text": cell.without_interval(), "withBand": cell.to_string(), "point": point}))
     }
 }
 
-fn datum(row: usize, stated: &Stated, value: u64) -> Datum {
-    let datum = Datum::new(row, stated.measure.clone(), value);
+fn of_duration(datum: Datum, stated: &Stated) -> Datum {
     stated.of.iter().fold(datum, |datum, duration| datum.of(duration))
 }

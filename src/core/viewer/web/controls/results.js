@@ -1,7 +1,7 @@
 // The panel about the run as a whole: its checks, figures, and how to repeat it.
 
 import { button, copyButton, element, fill } from "../view/dom.js";
-import { duration, moment } from "../run/format.js";
+import { duration, latencies, moment, served } from "../run/format.js";
 import { atStep, atTime, changed, near } from "../view/view.js";
 import { withNames } from "../run/words.js";
 /** @import { Change } from "./legend.js" */
@@ -81,14 +81,15 @@ export function drawResults(parent, view, change, page) {
 }
 
 /** @param {import("../run/recording.js").Measures} measures */
-function measured({ invoked, availability, deadline, isOfTime, isEstimated, refused, outage, latency, median, max }) {
+function measured(measures) {
+  const { invoked, availability, deadline, isEstimated, refused, outage, latency, median } = measures;
   if (availability === null) return false;
   const sentences = [
     isEstimated && "Estimates only: the traffic is not decoded, so an error counts as a success.",
     `${invoked.toLocaleString("en")} invoked${refused ? `, ${refused.toLocaleString("en")} correctly refused` : ""}.`,
-    `Availability: ${+(availability * 100).toFixed(1)} % of ${isOfTime ? "the time with answers" : "requests answered"} ${deadline}.`,
+    `Availability: ${+(availability * 100).toFixed(1)} % of ${served(measures)} ${deadline}.`,
     outage > 0 && `Longest outage: ${duration(outage)}.`,
-    median !== null && max !== null && `Latency from ${latency}: median ${duration(median)}, max ${duration(max)}.`,
+    median !== null && `Latency from ${latency}: ${latencies(measures)}.`,
   ];
   const text = sentences.filter(Boolean).join(" ");
   return element("section", { class: "figures" }, element("h3", {}, "Operations"), element("p", {}, text));

@@ -1,6 +1,6 @@
 // What is above the lanes: faults, and the availability and latency of client operations.
 
-import { duration } from "../run/format.js";
+import { latencies, served } from "../run/format.js";
 import { OUTCOME } from "../run/operations.js";
 import { CALM, NAMES, SHARE, STRIP, rowsOf } from "./plot.js";
 import { upTo } from "../run/recording.js";
@@ -134,17 +134,16 @@ export function labelOperations({ pen, view, chart, chartHeight, left }) {
   const { run, colours } = view;
   const { measures } = run.json.recording;
   if (!chartHeight || left < NAMES || !measures || measures.availability === null) return;
-  const { availability, deadline, isOfTime, isEstimated, median, max } = measures;
+  const { availability, deadline, isEstimated, median } = measures;
   const percent = `${+(availability * 100).toFixed(1)} %`;
-  const measured = isOfTime ? "of the time with answers" : "of requests answered";
-  const basis = isEstimated ? "answered (estimate)" : measured;
+  const basis = isEstimated ? "answered (estimate)" : `of ${served(measures)}`;
   pen.text(percent, 29, chart + SHARE / 2, { color: colours.ink, size: 15, weight: 650 });
   const beside = 36 + pen.measure(percent, 15, 650);
   pen.text(basis, beside, chart + SHARE / 2 - 7, { color: colours.soft, size: 13 });
   pen.text(deadline, beside, chart + SHARE / 2 + 7, { color: colours.soft, size: 13 });
-  if (median === null || max === null || chartHeight < 2 * SHARE) return;
+  if (median === null || chartHeight < 2 * SHARE) return;
   pen.text("Latency", 29, chart + 31, { color: colours.ink, size: 14 });
-  pen.text(`median ${duration(median)}, max ${duration(max)}`, 29, chart + 49, {
+  pen.text(latencies(measures), 29, chart + 49, {
     color: colours.soft,
     size: 13,
   });

@@ -49,6 +49,24 @@ export function moment(time, unit, grain = unit.grain) {
 }
 
 /**
+ * Names what availability is a fraction of.
+ * @param {import("./recording.js").Measures} measures
+ */
+export function served({ isOfTime, isOfProcessing }) {
+  if (isOfTime) return "the time with answers";
+  return isOfProcessing ? "messages processed" : "requests answered";
+}
+
+/**
+ * Formats the median and the maximum of latency, if any operation has succeeded.
+ * @param {import("./recording.js").Measures} measures
+ */
+export function latencies({ median, max, isMedianOver, isMaxOver }) {
+  if (median === null || max === null) return "";
+  return `median ${isMedianOver ? "over " : ""}${duration(median)}, max ${isMaxOver ? "over " : ""}${duration(max)}`;
+}
+
+/**
  * Formats a length of time with up to three significant digits, such as `6.3 ms`.
  * @param {number} time in nanoseconds
  */

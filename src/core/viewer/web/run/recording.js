@@ -35,12 +35,15 @@ const CAUSED = new Set([ROW.delivered, ROW.dropped, ROW.fired, ROW.synced]);
  * @property {number | null} availability
  * @property {string} deadline such as `within 1 s`
  * @property {boolean} isOfTime whether availability is a fraction of time, and not of operations
+ * @property {boolean} isOfProcessing whether operations end when a queue has processed them
  * @property {boolean} isEstimated whether the traffic is not decoded, so that errors look like answers
  * @property {number} refused
  * @property {number} outage the longest outage
  * @property {string} latency what latency measures
  * @property {number | null} median
  * @property {number | null} max
+ * @property {boolean} isMedianOver whether it is the latency of a request that timed out, and so exceeds its value
+ * @property {boolean} isMaxOver
  * @property {number} window
  * @property {(number | null)[]} windows the availability in each window
  */
