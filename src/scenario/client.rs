@@ -30,6 +30,8 @@ pub struct DefaultClient {
     synonyms: &'static [(&'static str, &'static str)],
     /// Further defaults, as `--set` takes them.
     others: Vec<&'static str>,
+    /// See [`elected`](Self::elected).
+    pub(crate) elected: Option<&'static str>,
     pub(crate) work: Duration,
     pub(crate) syncs: usize,
     pub(crate) is_limited: bool,
@@ -41,6 +43,8 @@ enum Form {
     Table,
     /// The parameters `arrivals`, `publish_timeout` and `retries`.
     Producer,
+    /// The model keeps its timeouts and attempts.
+    Product,
 }
 
 impl DefaultClient {
@@ -55,11 +59,22 @@ impl DefaultClient {
         DefaultClient::new(Form::Producer, messages)
     }
 
+    /// Declares the parameter `arrivals` of a product. It keeps its timeouts, and its rate does not follow the delays.
+    pub fn of_product(messages: u64) -> DefaultClient {
+        DefaultClient::new(Form::Product, messages).with("arrivals={ open = { exponential = \"100ms\" } }")
+    }
+
+    /// Like [`of_product`](Self::of_product), for the parameter `interval` of a publisher.
+    pub fn of_publisher(messages: u64) -> DefaultClient {
+        DefaultClient::new(Form::Product, messages).with("interval={ exponential = \"100ms\" }")
+    }
+
     fn new(form: Form, limit: u64) -> DefaultClient {
         DefaultClient {
             form,
             synonyms: &[],
             others: Vec::new(),
+            elected: None,
             work: Duration::ZERO,
             syncs: SYNCS,
             is_limited: limit > 0,
@@ -87,17 +102,24 @@ impl DefaultClient {
         self
     }
 
-    /// Returns the keys of the arrivals, the timeout and the attempts.
-    fn keys(&self) -> [&'static str; 3] {
+    /// Names the parameter with which a run begins after the first election. It becomes true if slow timers make
+    /// that election outlast the default warm-up.
+    pub fn elected(self, parameter: &'static str) -> DefaultClient {
+        DefaultClient { elected: Some(parameter), ..self }
+    }
+
+    /// Returns the keys of the arrivals, the timeout and the attempts, if they follow the settings.
+    fn keys(&self) -> Option<[&'static str; 3]> {
         match self.form {
-            Form::Table => ["client.arrivals", "client.timeout", "client.attempts"],
-            Form::Producer => ["arrivals", "publish_timeout", "retries"],
+            Form::Table => Some(["client.arrivals", "client.timeout", "client.attempts"]),
+            Form::Producer => Some(["arrivals", "publish_timeout", "retries"]),
+            Form::Product => None,
         }
     }
 
-    /// Returns the parameters for the arrivals, the timeout and the attempts.
-    pub(crate) fn parameters(&self) -> [&'static str; 3] {
-        self.keys().map(|key| self.synonym_of(key).unwrap_or(key))
+    /// Like [`keys`](Self::keys), with their synonyms.
+    pub(crate) fn parameters(&self) -> Option<[&'static str; 3]> {
+        Some(self.keys()?.map(|key| self.synonym_of(key).unwrap_or(key)))
     }
 
     fn synonym_of(&self, key: &str) -> Option<&'static str> {
@@ -114,23 +136,29 @@ impl DefaultClient {
 
     /// Returns the key that takes the default timeout, unless the scenario has chosen one.
     pub(crate) fn free_timeout(&self, scenario: &Scenario) -> Option<&'static str> {
-        let [_, timeout, _] = self.keys();
+        let [_, timeout, _] = self.keys()?;
         self.is_free(timeout, scenario).then(|| self.synonym_of(timeout).unwrap_or(timeout))
     }
 
     /// Returns the setting for Poisson arrivals, unless the scenario has chosen its arrivals.
     pub(crate) fn arrivals(&self, interval: Duration, scenario: &Scenario) -> Option<String> {
-        let [key, ..] = self.keys();
+        let [key, ..] = self.keys()?;
         let intervals = format!("{{ exponential = \"{}\" }}", format_long(interval));
         self.is_free(key, scenario).then(|| match self.form {
             Form::Table => format!("{key}={{ open = {intervals} }}"),
-            Form::Producer => format!("{key}={intervals}"),
+            _ => format!("{key}={intervals}"),
         })
+    }
+
+    /// Returns the setting that skips the first election, unless the scenario has decided that.
+    pub(crate) fn after_election(&self, scenario: &Scenario) -> Option<Setting> {
+        let key = self.elected.filter(|key| self.is_free(key, scenario))?;
+        Some(Setting::of_following(format!("{key}=true")))
     }
 
     /// Returns the setting for attempts until the deadline, unless the scenario has chosen their number.
     fn attempts(&self, timeout: Duration, scenario: &Scenario) -> Option<String> {
-        let [.., key] = self.keys();
+        let [.., key] = self.keys()?;
         if !self.is_free(key, scenario) {
             return None;
         }
@@ -140,7 +168,7 @@ impl DefaultClient {
         let attempts = deadline.as_nanos().div_ceil(timeout.as_nanos().max(1)).clamp(1, MAX_ATTEMPTS);
         Some(match self.form {
             Form::Table => format!("{}={attempts}", self.synonym_of(key).unwrap_or(key)),
-            Form::Producer => format!("{key}={}", attempts - 1),
+            _ => format!("{key}={}", attempts - 1),
         })
     }
 
@@ -152,8 +180,7 @@ impl DefaultClient {
         let mut timeout = TIMEOUT;
         if let Some(key) = self.free_timeout(scenario) {
             settings.push(format!("{key}={}", format_long(timeout)));
-        } else {
-            let [_, key, _] = self.keys();
+        } else if let Some([_, key, _]) = self.keys() {
             let path = Vec::from_iter(key.split('.'));
             timeout = value_at(values, &path).and_then(span_of).unwrap_or(Duration::MAX);
         }

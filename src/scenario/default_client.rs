@@ -39,7 +39,7 @@ pub fn following_parameters(model: &dyn AnyModel) -> Result<Vec<&'static str>> {
     let bare = of_model(model.name(), &[])?;
     let mut names = Vec::from_iter(model.timers(&bare)?.iter().map(|timer| timer.parameter()));
     if let Some(client) = model.default_client(&bare)? {
-        names.extend(client.parameters());
+        names.extend(client.parameters().into_iter().flatten().chain(client.elected));
     }
     Ok(names)
 }

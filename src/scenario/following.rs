@@ -12,7 +12,7 @@ use crate::file::{Content, Scenario, format_long};
 use crate::model::Timer;
 use crate::models::{AnyModel, Models, Registry};
 use crate::short_forms::with_short_keys;
-use crate::warm_up::{default_warm_up, has_scheduled_faults, start_of};
+use crate::warm_up::{WARM_UP, default_warm_up, has_scheduled_faults, start_of};
 use anyhow::Result;
 use netsplit::internal::metrics::default_deadline;
 use std::collections::BTreeMap;
@@ -81,8 +81,16 @@ fn follow(
     if scale.has_default_warm_up || is_silent {
         let start = start_of(&**model, &scenario, client.as_ref(), client_factor)?;
         let warm_up = default_warm_up(&scenario.content, start, factor);
+        let earlier = times.len();
         if warm_up != scenario.content.warm_up {
             times.push(setting("warm_up", warm_up));
+        }
+        // A user who sets a long timer and a short run gets the election that they have asked for.
+        let may_skip_election = factor > Factor::ONE || has_scheduled_faults(&scenario.content);
+        if may_skip_election && start > warm_up.max(WARM_UP) {
+            times.extend(client.as_ref().and_then(|client| client.after_election(&scenario)));
+        }
+        if times.len() > earlier {
             scenario = read(&[settings, &times].concat())?;
         }
     }
@@ -156,13 +164,12 @@ impl<'s> Timers<'s> {
 
     /// Returns whether the default client decides a time.
     fn is_of_client(&self, key: &str) -> bool {
-        let Some(client) = self.client else { return false };
+        let Some([_, timeout, _]) = self.client.and_then(DefaultClient::parameters) else { return false };
         if key != DEADLINE {
             return self.client_timeout == Some(key);
         }
 
         // A timeout that the file lists in `times_follow` takes the deadline with it.
-        let [_, timeout, _] = client.parameters();
         let is_listed = self.client_timeout.is_none() && self.follows(timeout);
         self.scenario.content.deadline.is_none() && !is_listed
     }

@@ -9,7 +9,7 @@ use anyhow::Result;
 use std::time::Duration;
 
 /// The warm-up of all models with the default client, and of any model that needs one before scheduled faults.
-const WARM_UP: Duration = Duration::from_secs(1);
+pub(crate) const WARM_UP: Duration = Duration::from_secs(1);
 
 pub(crate) fn has_scheduled_faults(content: &Content) -> bool {
     !content.faults.is_empty() && !content.no_faults

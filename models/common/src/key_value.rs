@@ -68,6 +68,10 @@ pub struct StateMachine {
 struct Session(Map<u64, u64>);
 
 impl Session {
+    fn contains(&self, number: u64) -> bool {
+        self.0.range(..=number).next_back().is_some_and(|(_, last)| number <= *last)
+    }
+
     /// Adds the number of a request. Returns false if it was applied before.
     fn insert(&mut self, number: u64) -> bool {
         let mut range = (number, number);
@@ -100,6 +104,11 @@ impl StateMachine {
                 KeyValueResponse::Written
             }
         }
+    }
+
+    /// Returns whether a request was applied before.
+    pub fn has_applied(&self, request: RequestId) -> bool {
+        self.sessions.get(&request.client).is_some_and(|session| session.contains(request.operation))
     }
 
     /// Forgets which requests were applied. They are part of the state: see `raft_forgets_responses` in the zoo.

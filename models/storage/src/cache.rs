@@ -192,6 +192,8 @@ impl Process for Database {
         let Message::Query(id, operation) = message else { return };
         let response = match operation {
             KeyValueOperation::Read { key } => self.state.read(key),
+            // It is durable already. Another sync would let retries overload the disk.
+            KeyValueOperation::Write { .. } if self.state.has_applied(id) => KeyValueResponse::Written,
             KeyValueOperation::Write { .. } => {
                 ctx.append(&(id, operation));
                 ctx.sync();

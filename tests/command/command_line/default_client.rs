@@ -1,11 +1,12 @@
 //! With the default client, a plain command measures the system.
 
-use crate::support::{Output, empty_directory, netsplit_line};
+use crate::support::{Output, empty_directory, netsplit_quoted};
 use serde_json::Value as Json;
 use std::fs;
 
-const MODELS: [&str; 12] = [
+const MODELS: [&str; 13] = [
     "abd",
+    "cache",
     "dynamo",
     "multi-paxos",
     "paxos-commit",
@@ -23,7 +24,7 @@ const MODELS: [&str; 12] = [
 fn with_file(name: &str, scenario: &str, line: &str) -> Output {
     let directory = empty_directory(name);
     fs::write(directory.join("s.toml"), scenario).expect("a file");
-    netsplit_line(&directory, line)
+    netsplit_quoted(&directory, line)
 }
 
 fn rows(name: &str, scenario: &str, line: &str) -> Vec<Json> {
@@ -52,6 +53,45 @@ fn it_sends_ten_requests_per_second_and_tries_until_the_deadline() {
         assert_eq!(digest("values", "", &line), digest("values", "", &format!("{line} {stated}")), "{flags}");
         let fewer = format!("{line} --set client.attempts=2");
         assert_ne!(digest("values", "", &line), digest("values", "", &fewer), "{flags}");
+    }
+}
+
+#[test]
+fn a_product_gets_poisson_arrivals_and_keeps_its_timeouts() {
+    let interval = "interval.exponential=100ms";
+    let arrivals = "arrivals.open.exponential=100ms";
+    for (model, key) in [("kafka", arrivals), ("rabbitmq", interval), ("mqtt", interval), ("nats", interval)]
+    {
+        let line = format!("{model} --duration 3s --delay 100ms");
+        let stated = format!("{line} --set {key} --set times_follow={{}} --set warm_up=1s");
+        assert_eq!(digest("product", "", &line), digest("product", "", &stated), "{model}");
+    }
+}
+
+/// In a run of 10 s at this delay, the election would take longer than any warm-up.
+#[test]
+fn a_slow_first_election_is_in_no_measure() {
+    for model in ["raft", "multi-paxos"] {
+        let file = format!("model = '{model}'\nduration = '10s'\nnetwork.delay = '500ms'");
+        let mean = |line: &str| measure(&rows("election", &file, line)[0], "mean_ms");
+
+        let steady = mean(&format!("{model} --delay 500ms --seeds 2"));
+        // Each client may be redirected once.
+        let limit = steady + 1_000.0;
+        for fault in ["", "--fault 'slow client-0 by 1ms at 1s for 8s'"] {
+            assert!(mean(&format!("s.toml {fault}")) <= limit, "{model} {fault}");
+        }
+        let elects = mean("s.toml --set elected=false --set warm_up=0s");
+        assert!(elects > mean("s.toml --set elected=true --set warm_up=0s"), "{model}");
+    }
+}
+
+#[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
+fn a_leader_that_is_elected_before_the_run_is_safe() {
+    for model in ["raft", "multi-paxos"] {
+        let flags = "--set elected=true --nemesis all --set nemesis.every=50ms --duration 1s --seeds 100";
+        with_file("elected", "", &format!("sweep {model} {flags}")).assert_code(0);
     }
 }
 

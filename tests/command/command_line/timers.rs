@@ -93,7 +93,7 @@ fn following_timers_are_the_same_as_flags() {
 fn a_timer_that_is_set_stays_with_its_heartbeats() {
     let line =
         "raft --delay 60ms --duration 3s --set election_timeout=300ms --set client.arrivals.closed=10ms";
-    let flags = "--set client.timeout=566ms --set times_follow={}";
+    let flags = "--set client.timeout=566ms --set elected=true --set times_follow={}";
     assert_eq!(json(line)["digest"], json(&format!("{line} {flags}"))["digest"]);
 
     // The scenario lets this one follow, unless a flag repeats it.
@@ -175,8 +175,11 @@ fn a_fault_weighs_the_same_in_all_rows_and_is_named_where_it_misses() {
         )
     };
     plot("abd", "crash replica-0 replica-1 at 3s for 4s").assert_contains(", 10s with a warm-up of 1s)");
-    let output = plot("raft", "crash @leader at 600ms for 100ms");
-    output.assert_code(3).assert_contains("delay=200ms\n  undecided crash @leader at 600ms has no effect");
+
+    // The slow row begins with a leader, or its election would outlast this time.
+    plot("raft", "crash @leader at 600ms for 100ms").assert_code(0);
+    let output = plot("raft", "crash @leader at 100ms for 100ms");
+    output.assert_code(3).assert_contains("delay=20ms\n  undecided crash @leader at 100ms has no effect");
 }
 
 #[test]

@@ -44,6 +44,8 @@ netsplit_scenario::parameters! {
         workload: KeyValueOptions = KeyValueOptions::default(),
         /// index of the replica that campaigns at the start
         leader: usize = 0,
+        /// whether it is elected before the run; true if slow timers make its election outlast the warm-up
+        elected: bool = false,
         /// interval between heartbeats of the leader
         heartbeat_interval: Duration = milliseconds(50),
         /// shortest time without a heartbeat before a replica campaigns; the longest is twice that
@@ -101,7 +103,11 @@ impl Model for MultiPaxos {
                 reads_locally: parameters.mistake == Mistake::ServesReadsAlone,
                 applies_retries: parameters.mistake == Mistake::AppliesRetries,
             };
-            Replica::new(all.to_vec(), options).tuned(quorums, parameters.batch_size)
+            Replica::new(all.to_vec(), options).tuned(
+                quorums,
+                parameters.batch_size,
+                parameters.elected.then_some(first),
+            )
         });
         let replicas: Vec<NodeId> = replicas.into_iter().map(NodeId::from).collect();
         sim.add_quorum(&replicas, quorums.larger());
@@ -116,7 +122,7 @@ impl Model for MultiPaxos {
     }
 
     fn default_client(&self, parameters: &Parameters) -> Option<DefaultClient> {
-        Some(DefaultClient::of(&parameters.client))
+        Some(DefaultClient::of(&parameters.client).elected("elected"))
     }
 
     fn timers(&self, _: &Parameters) -> Vec<Timer> {

@@ -73,6 +73,8 @@ pub struct Replica {
     replicas: Vec<NodeId>,
     quorums: Quorums,
     batch_size: usize,
+    /// The replica that leads from the start, if any.
+    first_leader: Option<NodeId>,
     options: Options,
     role: Role,
     /// The highest round that it has heard of.
@@ -88,6 +90,7 @@ impl Replica {
         Replica {
             quorums: Quorums::majorities(replicas.len()),
             batch_size: 1,
+            first_leader: None,
             replicas,
             options,
             role: Role::Follower(None),
@@ -97,8 +100,8 @@ impl Replica {
         }
     }
 
-    pub(super) fn tuned(self, quorums: Quorums, batch_size: usize) -> Self {
-        Replica { quorums, batch_size, ..self }
+    pub(super) fn tuned(self, quorums: Quorums, batch_size: usize, first_leader: Option<NodeId>) -> Self {
+        Replica { quorums, batch_size, first_leader, ..self }
     }
 
     /// Returns whether its own vote chooses a command.
@@ -326,9 +329,10 @@ impl Process for Replica {
 
     fn on_start(&mut self, ctx: &mut Context<Self>) {
         self.report_leadership(ctx);
-        match self.options.campaigns_at_start {
-            true => self.campaign(ctx),
-            false => self.await_leader(ctx),
+        match self.first_leader {
+            Some(leader) => self.begin_after_election(leader, ctx),
+            None if self.options.campaigns_at_start => self.campaign(ctx),
+            None => self.await_leader(ctx),
         }
     }
 

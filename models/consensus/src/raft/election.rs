@@ -141,6 +141,17 @@ impl<S: Service> Server<S> {
         self.on_vote(ctx.id(), ctx);
     }
 
+    /// Enters the first term, in which all servers have voted for `leader`.
+    pub(super) fn begin_after_election(&mut self, leader: NodeId, ctx: &mut Context<Self>) {
+        self.current_term = 1;
+        self.vote(Some(leader), ctx);
+        if leader != ctx.id() {
+            return self.follow(Some(leader), ctx);
+        }
+        self.role = Role::Candidate(self.others(ctx).into_iter().collect());
+        self.on_vote(leader, ctx);
+    }
+
     /// "Servers retry RPCs if they do not receive a response in a timely manner."
     pub(super) fn request_votes(&mut self, ctx: &mut Context<Self>) {
         let Role::Candidate(votes) = &self.role else { return };

@@ -45,7 +45,7 @@ impl Model for Raft {
         let transfer_interval = parameters.transfer_interval;
 
         let servers = sim.add_group("replica", replicas + spares, |id, all| Server {
-            campaigns_at_start: parameters.leader.is(id, all),
+            start: parameters.start(id, all, seed),
             ..Server::new(&all[..replicas], parameters)
         });
         let servers: Vec<NodeId> = servers.into_iter().map(NodeId::from).collect();
@@ -79,7 +79,7 @@ impl Model for Raft {
     }
 
     fn default_client(&self, parameters: &Parameters) -> Option<DefaultClient> {
-        Some(DefaultClient::of(&parameters.client))
+        Some(DefaultClient::of(&parameters.client).elected("elected"))
     }
 
     fn timers(&self, parameters: &Parameters) -> Vec<Timer> {

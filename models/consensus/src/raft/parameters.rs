@@ -1,5 +1,6 @@
 //! The parameters of Raft, and its injected bugs.
 
+use super::server::Start;
 use crate::key_value;
 use netsplit::client::{ClientOptions, KeyValueOptions};
 use netsplit::distribution::Decimal;
@@ -54,13 +55,6 @@ pub enum FirstLeader {
     Index(usize),
 }
 
-impl FirstLeader {
-    /// Returns whether it is the server `id` among `servers`.
-    pub(super) fn is(self, id: NodeId, servers: &[NodeId]) -> bool {
-        matches!(self, FirstLeader::Index(index) if servers.get(index) == Some(&id))
-    }
-}
-
 /// Raft; see the [module](super).
 #[derive(Clone, Copy, Debug)]
 pub struct Raft;
@@ -110,12 +104,26 @@ netsplit_models_common::parameters! {
         batch_size: usize = 0,
         /// index of the replica that campaigns at the start, or random: the first whose election timeout expires
         leader: FirstLeader = FirstLeader::Random,
+        /// whether the first leader is elected before the run; true if slow timers make its election outlast the warm-up
+        elected: bool = false,
         /// whether a new leader appends an empty entry; if not, older entries wait for the next request, as in Figure 8 of the paper
         no_op: bool = true,
     }
 }
 
 impl Parameters {
+    /// Returns how the server `id` among `servers` begins the run with this seed.
+    pub(super) fn start(&self, id: NodeId, servers: &[NodeId], seed: u64) -> Start {
+        match self.leader {
+            FirstLeader::Index(index) if self.elected => Start::LedBy(servers[index]),
+            FirstLeader::Random if self.elected => {
+                Start::LedBy(servers[(seed % self.replicas as u64) as usize])
+            }
+            FirstLeader::Index(index) if servers[index] == id => Start::Campaigns,
+            _ => Start::Waits,
+        }
+    }
+
     /// Returns the length of a lease.
     pub(super) fn lease(&self) -> Duration {
         let nanoseconds = self.election_timeout.as_nanos() * u128::from(Decimal::ONE.millionths());

@@ -61,6 +61,15 @@ pub(super) struct Progress {
     pub(super) has_handed_over: bool,
 }
 
+/// How a server begins a run. After a crash, it always waits for a leader.
+#[derive(Clone, Copy, Debug, Hash)]
+pub(super) enum Start {
+    Waits,
+    Campaigns,
+    /// This server has won the first term before the run.
+    LedBy(NodeId),
+}
+
 /// A server.
 #[derive(Clone, Debug, Hash)]
 pub struct Server<S: Service = StateMachine> {
@@ -69,8 +78,7 @@ pub struct Server<S: Service = StateMachine> {
     pub(super) election_timeout_range: Duration,
     pub(super) pre_vote: bool,
     pub(super) check_quorum: bool,
-    /// Whether it starts an election at once. After a crash, it waits like the others.
-    pub(super) campaigns_at_start: bool,
+    pub(super) start: Start,
     /// Whether it appends an empty entry when it is elected.
     pub(super) begins_with_entry: bool,
     /// The number of new entries at which a leader sends them without waiting for more; 0 for no limit.
@@ -144,7 +152,7 @@ impl<S: Service> Server<S> {
             election_timeout_range,
             pre_vote,
             check_quorum: parameters.check_quorum && pre_vote,
-            campaigns_at_start: false,
+            start: Start::Waits,
             begins_with_entry: parameters.no_op,
             batch_size: parameters.batch_size,
             group: members.first().copied(),
@@ -294,10 +302,10 @@ impl<S: Service> Process for Server<S> {
 
     fn on_start(&mut self, ctx: &mut Context<Self>) {
         ctx.hold_off_duration(crate::TIME_WITHOUT_LEADER, self.group, false);
-        if self.campaigns_at_start {
-            self.start_election(ctx);
-        } else {
-            self.await_leader(ctx);
+        match self.start {
+            Start::Waits => self.await_leader(ctx),
+            Start::Campaigns => self.start_election(ctx),
+            Start::LedBy(leader) => self.begin_after_election(leader, ctx),
         }
     }
 
@@ -324,7 +332,8 @@ impl<S: Service> Process for Server<S> {
     /// A torn entry was never synced, so this server has neither acknowledged nor counted it. It is skipped.
     fn on_restart(&mut self, ctx: &mut Context<Self>) {
         let vote = ctx.read(VOTE).expect("the vote was written with its term");
-        (self.current_term, self.voted_for) = vote.unwrap_or_default();
+        let first_term = Term::from(matches!(self.start, Start::LedBy(_)));
+        (self.current_term, self.voted_for) = vote.unwrap_or((first_term, None));
         let snapshot = ctx.read::<Snapshot<S>>(SNAPSHOT).expect("a snapshot was written");
         let replaced = snapshot.as_ref().map_or(0, |snapshot| snapshot.last_included.1);
         for stored in stored_since(replaced, ctx) {

@@ -54,8 +54,9 @@ impl<K: Data + Ord, V: Data + Eq> Store<K, V> {
     #[track_caller]
     pub fn add(sim: &mut Engine, name: &str, parameters: &Parameters) -> Self {
         part::expect_valid(name, parameters.validate());
+        let seed = sim.seed();
         let replica = |id, all: &[NodeId]| Server {
-            campaigns_at_start: parameters.leader.is(id, all),
+            start: parameters.start(id, all, seed),
             ..Replica::<K, V>::of(Table::new(), all, parameters)
         };
         let replicas = Group::new(sim.add_part(|sim| sim.add_group(name, parameters.replicas, replica)));

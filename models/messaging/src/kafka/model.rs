@@ -11,7 +11,7 @@ use netsplit::check::Property;
 use netsplit::prelude::*;
 use netsplit::simulation::Target;
 use netsplit_models_common::transport::Sockets;
-use netsplit_scenario::model::{Model, Setup, Tolerance};
+use netsplit_scenario::model::{DefaultClient, MainMeasures, Model, Setup, Tolerance};
 use std::time::Duration;
 
 impl Parameters {
@@ -90,8 +90,16 @@ impl Model for Kafka {
         Some(Tolerance::all())
     }
 
+    fn default_client(&self, parameters: &Self::Parameters) -> Option<DefaultClient> {
+        Some(DefaultClient::of_product(parameters.records))
+    }
+
     fn warm_up(&self, parameters: &Self::Parameters) -> Option<Duration> {
         crate::warm_up(parameters.records)
+    }
+
+    fn main_measures(&self, parameters: &Self::Parameters) -> MainMeasures {
+        if parameters.consumers > 0 { MainMeasures::Processing } else { MainMeasures::Responses }
     }
 
     /// The first property holds for `acks = "all"` without unclean elections.

@@ -12,7 +12,7 @@ use netsplit::client::{Arrivals, RequestId};
 use netsplit::distribution::{Distribution, constant};
 use netsplit::prelude::*;
 use netsplit::simulation::Target;
-use netsplit_scenario::model::{Model, Setup, Tolerance};
+use netsplit_scenario::model::{DefaultClient, Model, Setup, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -195,6 +195,10 @@ impl Model for KafkaTransactions {
     /// The first property is the promise of `exactly_once_v2` to readers with `read_committed`.
     fn anomaly_gauges(&self) -> Vec<&'static str> {
         vec![super::client::COUNTED_AGAIN]
+    }
+
+    fn default_client(&self, parameters: &Parameters) -> Option<DefaultClient> {
+        Some(DefaultClient::of_product(parameters.records))
     }
 
     fn warm_up(&self, parameters: &Parameters) -> Option<Duration> {

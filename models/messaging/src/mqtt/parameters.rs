@@ -8,7 +8,7 @@ use netsplit::nemesis;
 use netsplit::prelude::*;
 use netsplit::process::sorted::LargeSet;
 use netsplit::simulation::Target;
-use netsplit_scenario::model::{Model, Setup, Tolerance};
+use netsplit_scenario::model::{DefaultClient, Model, Setup, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -122,6 +122,10 @@ impl Model for Mqtt {
             Tolerance::all()
                 .without(outages.and(delays), "without session_expiry, a session ends with its connection"),
         )
+    }
+
+    fn default_client(&self, parameters: &Self::Parameters) -> Option<DefaultClient> {
+        Some(DefaultClient::of_publisher(parameters.messages))
     }
 
     fn warm_up(&self, parameters: &Self::Parameters) -> Option<Duration> {

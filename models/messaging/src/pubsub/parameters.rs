@@ -8,7 +8,7 @@ use netsplit::nemesis;
 use netsplit::prelude::*;
 use netsplit::simulation::Target;
 use netsplit_models_common::transport::BUFFER;
-use netsplit_scenario::model::{Count, Model, Setup, Tolerance};
+use netsplit_scenario::model::{Count, DefaultClient, Model, Setup, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -280,6 +280,10 @@ impl Model for ZeroMq {
         Some(Tolerance::all())
     }
 
+    fn default_client(&self, parameters: &Self::Parameters) -> Option<DefaultClient> {
+        Some(DefaultClient::of_publisher(parameters.messages))
+    }
+
     fn warm_up(&self, parameters: &Self::Parameters) -> Option<Duration> {
         crate::warm_up(parameters.messages)
     }
@@ -351,6 +355,10 @@ impl Model for Nats {
 
     fn tolerance(&self, _: &NatsParameters) -> Option<Tolerance> {
         Some(Tolerance::all())
+    }
+
+    fn default_client(&self, parameters: &Self::Parameters) -> Option<DefaultClient> {
+        Some(DefaultClient::of_publisher(parameters.messages))
     }
 
     fn warm_up(&self, parameters: &Self::Parameters) -> Option<Duration> {
@@ -431,6 +439,10 @@ impl Model for JetStream {
             Tolerance::all()
                 .without(nemesis::crashes(), "the server acknowledges messages before it syncs them"),
         )
+    }
+
+    fn default_client(&self, parameters: &Self::Parameters) -> Option<DefaultClient> {
+        Some(DefaultClient::of_publisher(parameters.messages))
     }
 
     fn warm_up(&self, parameters: &Self::Parameters) -> Option<Duration> {

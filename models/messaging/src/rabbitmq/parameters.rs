@@ -11,7 +11,7 @@ use netsplit::client::{ClientOptions, RequestId};
 use netsplit::distribution::{Distribution, constant};
 use netsplit::prelude::*;
 use netsplit::simulation::Target;
-use netsplit_scenario::model::{Count, Model, Setup, Tolerance};
+use netsplit_scenario::model::{Count, DefaultClient, MainMeasures, Model, Setup, Tolerance};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -305,6 +305,10 @@ impl Model for RabbitMq {
         Ok(sim)
     }
 
+    fn default_client(&self, parameters: &Parameters) -> Option<DefaultClient> {
+        Some(DefaultClient::of_publisher(parameters.messages))
+    }
+
     fn warm_up(&self, parameters: &Parameters) -> Option<Duration> {
         // The first election does not wait for `election_timeout`.
         crate::warm_up(parameters.messages)
@@ -323,6 +327,10 @@ impl Model for RabbitMq {
 
     fn tolerance(&self, _: &Parameters) -> Option<Tolerance> {
         Some(Tolerance::all())
+    }
+
+    fn main_measures(&self, parameters: &Self::Parameters) -> MainMeasures {
+        if parameters.consumers > 0 { MainMeasures::Processing } else { MainMeasures::Responses }
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

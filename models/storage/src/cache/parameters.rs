@@ -8,7 +8,7 @@ use netsplit::client::{Arrivals, ClientOptions, KeyValueOptions};
 use netsplit::nemesis;
 use netsplit::prelude::*;
 use netsplit::process::sorted::Map;
-use netsplit_scenario::model::{Model, Setup, Timer, Tolerance};
+use netsplit_scenario::model::{DefaultClient, MainMeasures, Model, Setup, Timer, Tolerance};
 use std::time::Duration;
 
 const SERVED: &str = "clients are served";
@@ -97,6 +97,10 @@ impl Model for Cache {
         ]
     }
 
+    fn default_client(&self, parameters: &Parameters) -> Option<DefaultClient> {
+        Some(DefaultClient::of(&parameters.client))
+    }
+
     fn tolerance(&self, parameters: &Parameters) -> Option<Tolerance> {
         if matches!(parameters.client.arrivals, Arrivals::Closed(_)) {
             return Some(Tolerance::all());
@@ -107,6 +111,10 @@ impl Model for Cache {
         let delays = nemesis::losses().and(nemesis::slow_links()).and(nemesis::slow_disks());
         let why = "under an open loop, the retries of the frontends can keep the database overloaded";
         Some(Tolerance::all().without_for(SERVED, outages.and(delays), why))
+    }
+
+    fn main_measures(&self, _: &Self::Parameters) -> MainMeasures {
+        MainMeasures::StaleReads
     }
 
     fn properties(&self) -> Vec<Property<'static>> {

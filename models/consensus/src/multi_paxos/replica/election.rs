@@ -30,6 +30,18 @@ impl Replica {
         self.lead_if_promised(ctx);
     }
 
+    /// The lowest ballot needs no phase 1, since no acceptor can have voted before it. No campaign uses its round.
+    pub(super) fn begin_after_election(&mut self, leader: NodeId, ctx: &mut Context<Self>) {
+        let ballot = Ballot { round: 0, proposer: leader };
+        if leader != ctx.id() {
+            return self.follow(ballot, ctx);
+        }
+        let promises = self.replicas.iter().map(|replica| (*replica, Map::new())).collect();
+        self.take_role(Role::Candidate(Candidacy { ballot, promises }), ctx);
+        self.acceptor.promise(ballot, ctx);
+        self.lead_if_promised(ctx);
+    }
+
     /// Phase 1b: enabled unless a higher ballot has been promised.
     pub(super) fn on_prepare(&mut self, from: NodeId, ballot: Ballot, first: Slot, ctx: &mut Context<Self>) {
         self.follow(ballot, ctx);

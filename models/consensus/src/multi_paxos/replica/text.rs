@@ -8,7 +8,7 @@ const DISPLAYED: usize = 7;
 
 impl fmt::Debug for Replica {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Replica { replicas, quorums, batch_size, options, role, round, acceptor, learner } = self;
+        let Replica { replicas, quorums, batch_size, options, role, round, acceptor, learner, .. } = self;
         let last = acceptor.votes().iter().rev().take(DISPLAYED);
         let mut votes = Vec::from_iter(last.map(|(slot, vote)| self.describe_vote(*slot, *vote)));
         votes.reverse();
