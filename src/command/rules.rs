@@ -6,7 +6,7 @@ use netsplit_scenario::internal::file::Scenario;
 use netsplit_scenario::internal::file::overrides::Setting;
 use netsplit_scenario::internal::following::{with_default_client, with_following_times};
 use netsplit_scenario::internal::short_forms::with_short_keys_as_written;
-use netsplit_scenario::internal::stored::with_times_in_steps;
+use netsplit_scenario::internal::stored::{with_earlier_client, with_times_in_steps};
 
 /// The setting under which no time follows another.
 pub(crate) const FIXED_TIMES: &str = "times_follow={}";
@@ -29,11 +29,15 @@ impl Rules {
         settings: &[Setting],
         read: &dyn Fn(&[Setting]) -> Result<Scenario>,
     ) -> Result<Scenario> {
-        match self {
-            Rules::AsWritten => with_short_keys_as_written(models, settings, read),
+        let mut scenario = match self {
+            Rules::AsWritten => {
+                with_earlier_client(models, settings, &|all| with_short_keys_as_written(models, all, read))
+            }
             Rules::TimersInSteps => with_times_in_steps(models, settings, read),
             Rules::FixedTimers => with_default_client(models, settings, read),
             Rules::FollowingTimers => with_following_times(models, settings, read),
-        }
+        }?;
+        scenario.has_earlier_measures = matches!(self, Rules::AsWritten | Rules::TimersInSteps);
+        Ok(scenario)
     }
 }

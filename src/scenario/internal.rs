@@ -55,7 +55,7 @@ pub mod short_forms {
 
 #[cfg(feature = "plot")]
 pub mod stored {
-    pub use crate::stored::{StoredScenario, Values, with_times_in_steps};
+    pub use crate::stored::{StoredScenario, Values, with_earlier_client, with_times_in_steps};
 }
 
 pub mod trust {

@@ -15,6 +15,7 @@ use netsplit::simulation::page::Run;
 use netsplit_command::internal::Portable;
 use netsplit_scenario::internal::file::overrides::Setting;
 use netsplit_scenario::internal::file::{Matrix, Scenario};
+use netsplit_scenario::internal::following::with_following_times;
 use netsplit_scenario::internal::runner::Runner;
 use netsplit_tests::sample;
 use serde_json::{Value as Json, json};
@@ -83,7 +84,14 @@ fn in_parallel(scenarios: Vec<Portable>, each: fn(&Portable) -> Vec<String>) -> 
 fn with_section(section: &str) -> Vec<Portable> {
     let files: BTreeMap<String, &str> = netsplit_models::all().scenarios().into_iter().collect();
     let chosen = files.iter().filter(|(_, text)| text.contains(&format!("\n[[{section}]]")));
-    chosen.map(|(file, _)| shipped(file.trim_end_matches(".toml"))).collect()
+    chosen.map(|(file, _)| published(file.trim_end_matches(".toml"))).collect()
+}
+
+/// Returns a scenario as its page has it: with the default client, and the times that follow.
+fn published(name: &str) -> Portable {
+    let written = shipped(name);
+    let read = |settings: &[Setting]| parse(&written, settings);
+    Portable::of(&with_following_times(&netsplit_models::all(), &[], &read).expect("a valid scenario"))
 }
 
 fn shipped(name: &str) -> Portable {
@@ -94,9 +102,13 @@ fn shipped(name: &str) -> Portable {
     Portable { name: name.to_string(), text: text.to_string(), matrix }
 }
 
-fn runner(Portable { name, text, matrix }: &Portable, settings: &[String]) -> Result<Runner, String> {
+fn parse(Portable { name, text, matrix }: &Portable, settings: &[Setting]) -> anyhow::Result<Scenario> {
     let matrix = |file: &str| Ok(Matrix { file: file.to_string(), text: matrix.clone().unwrap_or_default() });
-    Scenario::parse(format!("{name}.toml"), name.clone(), text.clone(), &Setting::all(settings), matrix)
+    Scenario::parse(format!("{name}.toml"), name.clone(), text.clone(), settings, matrix)
+}
+
+fn runner(scenario: &Portable, settings: &[String]) -> Result<Runner, String> {
+    parse(scenario, &Setting::all(settings))
         .and_then(|scenario| Runner::new(&netsplit_models::all(), scenario))
         .map_err(|error| format!("{error:#}"))
 }

@@ -32,8 +32,8 @@ impl Header {
         bail!("{}: a part of another sweep: {cause} differs from {of}", path.display())
     }
 
-    /// Since format 0, built-in scenarios have come to state defaults that they had. That changes their
-    /// fingerprints, but not their runs.
+    /// Built-in scenarios have changed since format 0. That changes their fingerprints, but not the runs under
+    /// the rules of that time.
     fn has_built_in_scenarios_of(&self, other: &Header) -> bool {
         let is_built_in = |it: &Header| !it.scenarios.is_empty() && it.scenarios.iter().all(|it| it.built_in);
         let has_format_0 = self.format == 0 || other.format == 0;

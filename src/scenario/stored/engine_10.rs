@@ -1,17 +1,56 @@
 //! The default times of the sweeps and the kept failures of engine 10. They grow in steps, and there is no default client.
 
 use crate::file::document::{Factor, TimeScale};
-use crate::file::overrides::Setting;
+use crate::file::overrides::{Setting, path_of};
 use crate::file::{Content, Scenario};
 use crate::following::{Timers, setting};
 use crate::models::{Models, Registry};
 use crate::short_forms::with_short_keys;
 use crate::warm_up::before_faults;
 use anyhow::Result;
+use serde::Deserialize;
+use std::collections::BTreeMap;
+use std::sync::LazyLock;
 use std::time::Duration;
 
 /// The models that have got a warm-up since.
 const WITHOUT_START: [&str; 5] = ["kafka", "mqtt", "nats", "jetstream", "zeromq"];
+
+/// The settings that turn a built-in scenario back into that of engine 10.
+#[derive(Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+struct Earlier {
+    removed: Vec<String>,
+    changed: Vec<String>,
+}
+
+static EARLIER: LazyLock<BTreeMap<String, Earlier>> =
+    LazyLock::new(|| toml::from_str(include_str!("engine_10.toml")).expect("the table is valid"));
+
+/// Reads a scenario. A built-in one has the client that it had in engine 10.
+pub fn with_earlier_client(
+    models: &Models,
+    settings: &[Setting],
+    read: &dyn Fn(&[Setting]) -> Result<Scenario>,
+) -> Result<Scenario> {
+    let scenario = read(settings)?;
+    let earlier = EARLIER.get(&scenario.name).filter(|_| scenario.is_built_in());
+    let Some((earlier, model)) = earlier.zip(models.find(scenario.content.model.get_ref())) else {
+        return Ok(scenario);
+    };
+
+    let changed = earlier.changed.iter().cloned().map(Setting::of_following);
+    let removed = earlier.removed.iter().map(|text| Setting::of_default(text));
+    let mut own = Vec::from_iter(changed.chain(removed));
+
+    // Another model may have taken the place of the scenario's.
+    let known = model.parameters(None)?;
+    own.retain(|setting| match path_of(setting.key(), &Content::names())[..] {
+        ["parameters", name, ..] => known.iter().any(|parameter| parameter.name == name),
+        _ => true,
+    });
+    read(&[&own, settings].concat())
+}
 
 /// Reads a scenario with the times that its saved runs had.
 pub fn with_times_in_steps(
@@ -19,7 +58,9 @@ pub fn with_times_in_steps(
     settings: &[Setting],
     read: &dyn Fn(&[Setting]) -> Result<Scenario>,
 ) -> Result<Scenario> {
-    let read = |settings: &[Setting]| with_short_keys(models, settings, read);
+    let read = |settings: &[Setting]| {
+        with_earlier_client(models, settings, &|all| with_short_keys(models, all, read))
+    };
     let mut scenario = read(settings)?;
     let mut scale = scenario.text.time_scale.clone();
     let Some(model) = models.find(scenario.content.model.get_ref()) else { return Ok(scenario) };

@@ -10,7 +10,7 @@ fn scenarios_run_by_name_and_by_path_with_their_tables() {
     for name in ["paxos_aws", "paxos_aws.toml", "models/scenarios/paxos_aws.toml"] {
         let (status, printed) =
             netsplit_line(&folder, &format!("run {name} --set no_faults=true")).code_and_text();
-        assert!(status == 0 && printed.starts_with("paxos_aws  (multi-paxos, seed 5 "), "{name}: {printed}");
+        assert!(status == 0 && printed.starts_with("paxos_aws  (multi-paxos, seed 2 "), "{name}: {printed}");
     }
     let (status, printed) =
         netsplit_line(&folder, "run zoo/lock_no_fencing --seed 7 --no-shrink").code_and_text();
@@ -31,7 +31,7 @@ fn a_misspelt_name_is_an_error_with_the_right_one() {
 fn a_copy_of_a_scenario_is_a_file_to_change() {
     let folder = empty_directory("copy");
     let text = netsplit_line(&folder, "template paxos_aws").assert_code(0).text();
-    fs::write(folder.join("paxos_aws.toml"), text.replace("seed = 5", "seed = 11")).expect("a file");
+    fs::write(folder.join("paxos_aws.toml"), text.replace("seed = 2", "seed = 11")).expect("a file");
     let printed = netsplit_line(&folder, "run paxos_aws").assert_code(0).text();
     assert!(printed.contains("seed 11,"), "the file in this folder comes first: {printed}");
 }

@@ -299,3 +299,27 @@ fn an_earlier_sweep_of_a_built_in_scenario_opens_although_its_text_has_changed()
     });
     netsplit_line(&directory, "merge part --out merged").assert_code(0);
 }
+
+/// The numbers are those of the last release with engine 10. The second model lacks the keys of the earlier client.
+#[test]
+fn an_earlier_sweep_resumes_with_the_client_that_its_built_in_scenario_had() {
+    let directory = empty_directory("stored_client");
+    let models = ["two-phase-commit", "three-phase-commit"];
+    let header = json!({
+        "sweep": {
+            "netsplit": "0.1.6", "engine": 10, "parts": 1, "scenario": "two_phase_commit_blocking", "set": [],
+            "rules": "following_timers", "seeds": {"start": 0, "end": 1}, "together": [], "only_measures": true,
+            "vary": [{"name": "model", "values": models}],
+            "scenario_fingerprint": "4c46ee2961e5d963b68c82293900f91a",
+            "meaning_fingerprint": "f0dd81acdfeb8de2659fb4659a8d5641",
+        },
+        "part": 1, "runs": {"start": 0, "end": 2}, "finished": 0,
+    });
+    fs::create_dir(directory.join("out")).expect("a directory");
+    write(&directory.join("out/part.jsonl"), &format!("{header}\n"));
+
+    let vary = format!("--vary model={}", models.join(","));
+    let line = format!("plot two_phase_commit_blocking {vary} --seeds 0..1 --out out --resume --json");
+    let rows = netsplit_line(&directory, &line).assert_code(0).json()["rows"].take();
+    assert_eq!([0, 1].map(|row| rows[row]["metrics"]["operations"]["ok"].as_u64()), [Some(1137), Some(645)]);
+}
