@@ -64,6 +64,7 @@ impl Band {
     /// Returns the faults that began at the same time in two sorted lists, up to the first repair. If they hit
     /// different nodes, only their kind is left. Each band pairs with at most one, so the order of the lists
     /// does not matter.
+    #[cfg(feature = "plot")]
     pub(crate) fn shared(bands: &[Band], others: &[Band]) -> Vec<Band> {
         let mut shared = Vec::new();
         for at_once in bands.chunk_by(|one, next| one.from == next.from) {
@@ -181,7 +182,7 @@ impl Metrics {
     }
 }
 
-#[cfg(test)]
+#[cfg(all(test, feature = "plot"))]
 mod tests {
     use super::*;
 
