@@ -119,7 +119,7 @@ impl Change {
 /// gets as much time as the whole scenario has.
 fn later_end(finished: &Finished, case: &Case) -> Option<Time> {
     let last_fault = finished.plan.iter().map(|planned| planned.at).max();
-    let begun = finished.metrics.operations().iter().filter(|operation| operation.invoked <= finished.end);
+    let begun = finished.metrics.requests().filter(|operation| operation.invoked <= finished.end);
     let never = last_fault.unwrap_or_default() + RETRIES;
     let ends = begun.map(|operation| operation.responded.map_or(never, |(at, _)| at));
 

@@ -260,6 +260,16 @@ impl Metrics {
         &self.operations
     }
 
+    /// Like [`operations`](Self::operations), but each ends at the response to its client, also in a queue that is
+    /// measured [until processing](Self::until_processed).
+    pub fn requests(&self) -> impl Iterator<Item = Operation> {
+        let request = |(index, operation): (usize, &Operation)| Operation {
+            responded: self.response(index),
+            ..*operation
+        };
+        self.operations.iter().enumerate().map(request)
+    }
+
     /// Returns the spans of all faults, in the order in which they began.
     pub fn bands(&self) -> &[Band] {
         &self.bands
