@@ -80,6 +80,13 @@ function missedBy(read, operations) {
   return writes.filter(({ isOk, from, to }) => isOk && known <= from && to <= read.from);
 }
 
+/** Follows an operation through the retries that the history lists as new operations. */
+function lastAttempt(operation, operations) {
+  const isRetry = ({ client, from }) => client === operation.client && from === operation.to;
+  const retry = operation.isOk ? undefined : operations.find(isRetry);
+  return retry ? lastAttempt(retry, operations) : operation;
+}
+
 function nanoseconds(text) {
   const [, number, unit] = /^([\d.]+)(\D+)$/.exec(text);
   return Math.round(number * { s: 1e9, ms: 1e6, us: 1e3, µs: 1e3, ns: 1 }[unit]);
@@ -101,10 +108,12 @@ function verify({ label, text, replay }, minority = ["client-0"]) {
   if (operation.to === undefined) return operation;
 
   const value = label.split(": ").at(-1);
-  const isNear = (duration, error) => Math.abs((operation.to - operation.from) / nanoseconds(duration) - 1) <= error;
+  const last = lastAttempt(operation, operations);
+  const isNear = (duration, error) => Math.abs((last.to - operation.from) / nanoseconds(duration) - 1) <= error;
   expect(isNear(took, 0.0005), "another duration");
-  if (/\bp\d/.test(label)) expect(operation.isOk && isNear(value, 0.01), "another latency");
-  if (/availab|with answers|requests answered/.test(label) && !/missed its deadline/.test(text)) expect(operation.isOk === (value === "100.00 %"), "another outcome");
+  if (value.startsWith("over ")) expect(!last.isOk, "no timeout");
+  else if (/\bp\d/.test(label)) expect(last.isOk && isNear(value, 0.01), "another latency");
+  if (/availab|with answers|requests answered/.test(label) && !/missed its deadline/.test(text)) expect(last.isOk === (value === "100.00 %"), "another outcome");
   if (!/stale reads/.test(label)) return operation;
 
   const [write] = missedBy(operation, operations).sort((a, b) => a.to - b.to);
@@ -283,8 +292,8 @@ const tests = {
     await cell.click();
     await assertAccessible(page);
     const slow = await shown(page);
-    const [, exact] = /^Model: ABD · p99: ([\d.]+)ms$/.exec(slow.label);
-    assert.equal(await cell.textContent(), `(${Number(exact).toPrecision(3)})`, "the partition makes requests fail");
+    assert.equal(slow.label, "Model: ABD · p99: over 200ms");
+    assert.equal(await cell.textContent(), "over 200", "the partition makes requests time out");
     verify(slow);
 
     await page.getByRole("checkbox").check();
