@@ -138,6 +138,11 @@ pub struct Matrix {
 }
 
 impl Scenario {
+    /// Returns whether it comes with the command.
+    pub fn is_built_in(&self) -> bool {
+        self.directory.starts_with(shipped::DIRECTORY)
+    }
+
     /// Returns an error with the file and the line of `span`.
     pub fn error(&self, span: Range<usize>, problem: impl fmt::Display) -> anyhow::Error {
         anyhow!("{}: {problem}", self.text.place(&self.file, span.start))

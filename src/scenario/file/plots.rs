@@ -1,7 +1,7 @@
 //! The `plots` of a scenario.
 
 use super::time_scale::noted;
-use super::{Content, Scenario, format_long, inputs, shipped};
+use super::{Content, Scenario, format_long, inputs};
 use crate::did_you_mean::unknown;
 use anyhow::{Context, Result, bail};
 use netsplit::internal::figures;
@@ -173,11 +173,6 @@ impl Scenario {
     /// Returns the title of its figures.
     pub fn title(&self) -> &str {
         if self.content.description.is_empty() { &self.name } else { &self.content.description }
-    }
-
-    /// Returns whether it comes with the command.
-    pub fn is_built_in(&self) -> bool {
-        self.directory.starts_with(shipped::DIRECTORY)
     }
 
     /// Returns whether the user has asked for the listed figures, with a flag or in a file.

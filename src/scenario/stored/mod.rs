@@ -10,7 +10,9 @@ mod source;
 #[cfg(feature = "plot")]
 mod values;
 
-pub use engine_10::{with_earlier_client, with_times_in_steps};
+#[cfg(feature = "plot")]
+pub use engine_10::with_earlier_client;
+pub use engine_10::with_times_in_steps;
 #[cfg(feature = "plot")]
 pub use source::StoredScenario;
 #[cfg(feature = "plot")]
