@@ -176,7 +176,7 @@ pub trait Model: Clone + Send + Sync + 'static {
     }
 }
 
-/// What the tables and the default figures of a model measure.
+/// The measures in the tables and the default figures of a model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum MainMeasures {

@@ -24,10 +24,7 @@ fn runner(text: &str, settings: &[&str]) -> Runner {
         &settings,
         |_| unreachable!(),
     );
-    let mut scenario = scenario.expect("a scenario");
-    // Reasons explain the answer that a client gets, so the operations of a queue must end there.
-    scenario.has_earlier_measures = true;
-    Runner::new(&netsplit_models::all(), scenario).expect("a valid scenario")
+    Runner::new(&netsplit_models::all(), scenario.expect("a scenario")).expect("a valid scenario")
 }
 
 fn model(name: &str, settings: &[&str]) -> Runner {
@@ -57,7 +54,7 @@ fn reason(run: &Finished, operation: &Operation) -> Option<String> {
 }
 
 fn reasons(run: &Finished) -> Vec<String> {
-    run.metrics.operations().iter().filter_map(|operation| reason(run, operation)).collect()
+    run.metrics.requests().filter_map(|request| reason(run, &request)).collect()
 }
 
 /// Other reasons are about queues and quorums, which also exist without faults.
@@ -94,13 +91,14 @@ fn refute(runner: &Runner, seed: u64, during: &str) -> (usize, Vec<String>) {
     let mut refuted = Vec::new();
     for line in single_faults(runner.names.iter().count(), during) {
         let faulty = run(runner, seed, &line);
-        for operation in faulty.metrics.operations() {
-            let is_same = |it: &&Operation| (it.client, it.invoked) == (operation.client, operation.invoked);
-            let Some(without) = calm.metrics.operations().iter().find(is_same) else { continue };
-            let Some(reason) = reason(&faulty, operation).filter(|it| blames_fault(it)) else { continue };
+        for operation in faulty.metrics.requests() {
+            let is_same = |it: &Operation| (it.client, it.invoked) == (operation.client, operation.invoked);
+            let Some(without) = calm.metrics.requests().find(is_same) else { continue };
+            let Some(reason) = reason(&faulty, &operation).filter(|it| blames_fault(it)) else { continue };
 
             blamed += 1;
-            let is_sooner = answered(without).unwrap_or(Time::MAX) < answered(operation).unwrap_or(Time::MAX);
+            let is_sooner =
+                answered(&without).unwrap_or(Time::MAX) < answered(&operation).unwrap_or(Time::MAX);
             let succeeds_instead = without.latency().is_some() && operation.latency().is_none();
             if !is_sooner && !succeeds_instead {
                 refuted.push(format!(
@@ -218,8 +216,8 @@ fn an_explanation_has_the_nodes_of_its_reason() {
         let mut mentions = 0;
         for line in single_faults(3, "at 0.6s until 1.1s").iter().filter(|line| !line.starts_with("drop")) {
             let run = run(&runner, 0, line);
-            for operation in run.metrics.operations() {
-                let Some(Explanation { reason: Some(reason), nodes, .. }) = explain(&run, operation) else {
+            for operation in run.metrics.requests() {
+                let Some(Explanation { reason: Some(reason), nodes, .. }) = explain(&run, &operation) else {
                     continue;
                 };
                 let words = Vec::from_iter(reason.split([' ', ',', ';', '[', ']', '(', ')']));

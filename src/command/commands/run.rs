@@ -303,9 +303,12 @@ fn latencies(measures: &Measures) -> impl Iterator<Item = (&'static str, Duratio
     ranks.chain(mean.map(|mean| ("mean", Duration::from_nanos(mean as u64), false)))
 }
 
-fn latencies_json(measures: &Measures) -> serde_json::Value {
+/// Returns the JSON of named latencies, each with whether it is a timeout.
+pub(crate) fn latencies_json<'n>(
+    latencies: impl Iterator<Item = (&'n str, Duration, bool)>,
+) -> serde_json::Value {
     let mut json = json!({});
-    for (name, latency, is_over) in latencies(measures) {
+    for (name, latency, is_over) in latencies {
         json[format!("{name}_ms")] = json!(latency.as_secs_f64() * 1e3);
         if is_over {
             json[format!("{name}_is_over")] = json!(true);
@@ -354,7 +357,7 @@ pub(super) fn summary_json(
         "checks": finished.checks.iter().map(|check| check_json(finished, check)).collect::<Vec<_>>(),
         "metrics": {
             "operations": Operations::of(metrics),
-            "latency": latencies_json(&measures),
+            "latency": latencies_json(latencies(&measures)),
             "latency_is_lower_bound": runs.is_lower_bound(),
             "latency_label": metrics.latency_label(),
             "availability": {
@@ -395,9 +398,9 @@ pub(super) fn summary_json(
     }
     for (name, measures) in metrics.durations() {
         if name == QUEUED {
-            json["metrics"]["processing_latency"] = json!(latencies_json(&measures));
+            json["metrics"]["processing_latency"] = json!(latencies_json(latencies(&measures)));
         }
-        json["metrics"]["durations"][name] = json!({"count": measures.invoked, "unfinished": measures.unfinished, "length": latencies_json(&measures)});
+        json["metrics"]["durations"][name] = json!({"count": measures.invoked, "unfinished": measures.unfinished, "length": latencies_json(latencies(&measures))});
     }
     if measures.conflicts > 0 {
         json["metrics"]["conflicts"] = json!(measures.conflicts);

@@ -34,7 +34,10 @@ pub fn with_earlier_client(
     read: &dyn Fn(&[Setting]) -> Result<Scenario>,
 ) -> Result<Scenario> {
     let scenario = read(settings)?;
-    let earlier = EARLIER.get(&scenario.name).filter(|_| scenario.is_built_in());
+    if !scenario.is_built_in() {
+        return Ok(scenario);
+    }
+    let earlier = EARLIER.get(&scenario.name);
     let Some((earlier, model)) = earlier.zip(models.find(scenario.content.model.get_ref())) else {
         return Ok(scenario);
     };

@@ -104,7 +104,7 @@ fn manual() -> String {
 fn recomputed(directory: &Path, is_queue: bool) -> Numbers {
     let manual = manual();
     let script = manual.split("```").find_map(|block| block.strip_prefix("python\n")).expect("a script");
-    assert!(script.lines().count() <= 27);
+    assert!(script.lines().count() <= 26);
     let script = script.replacen(" & measured.client_stopped_ns.isna()", "", usize::from(is_queue));
 
     let python = root().join("target/tools/bin/python");

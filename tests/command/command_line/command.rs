@@ -135,11 +135,15 @@ fn set_changes_parameters_and_settings() {
         netsplit(root(), &arguments).json()
     };
     let plain = json(&[]);
-    let changed =
-        json(&["participants=2", "duration=25s", "network.loss_probability=0.2", "storage.sync_latency=0ms"]);
-    assert_ne!(plain["digest"], changed["digest"]);
-    let sent = |json: &serde_json::Value| json["metrics"]["messages"]["sent"].as_u64().expect("a number");
-    assert_ne!(sent(&changed), sent(&plain));
+    let messages = |json: &serde_json::Value, key| json["metrics"]["messages"][key].as_u64().expect(key);
+    for setting in ["participants=2", "duration=25s"] {
+        assert!(messages(&json(&[setting]), "sent") < messages(&plain, "sent"), "{setting}");
+    }
+
+    let lossy = json(&["network.loss_probability=0.2"]);
+    assert!(messages(&lossy, "dropped") > messages(&lossy, "sent") / 6);
+    assert!(messages(&plain, "dropped") < messages(&plain, "sent") / 6);
+    assert_ne!(plain["digest"], json(&["storage.sync_latency=0ms"])["digest"]);
 }
 
 #[test]
@@ -183,12 +187,12 @@ fn a_crashed_node_counts_only_in_durable_gauges() {
 
 #[test]
 fn gauges_are_summed_up() {
-    let json = netsplit(root(), &["run", BLOCKING, "--json"]).json();
+    let json = netsplit(root(), &["run", BLOCKING, "--set", "think_time=50ms", "--json"]).json();
     let in_doubt = &json["metrics"]["gauges"]["in doubt"];
     let [mean, max, above_zero] =
         ["mean", "max", "above_zero_s"].map(|key| in_doubt[key].as_f64().expect(key));
-    // Three participants have each transaction, and those of the outage arrive at once.
-    assert!(mean > 0.0 && mean <= max && (3.0..=100.0).contains(&max), "{in_doubt}");
+    // Four closed-loop clients have one transaction each, at three participants.
+    assert!(mean > 0.0 && mean <= max && (3.0..=12.0).contains(&max), "{in_doubt}");
     assert!(above_zero > 6.0 && above_zero <= 30.0, "{in_doubt}");
     let said = netsplit(root(), &["run", BLOCKING]).stdout;
     assert!(said.contains("gauges       in doubt: mean "), "{said}");

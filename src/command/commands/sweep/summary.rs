@@ -5,7 +5,7 @@ use super::row::{FailedRun, Row, models};
 use super::state::SweepResults;
 use super::values::{Stated, billionths, counted, gauges, latency, ok_per_second};
 use super::{plotted, table, verdicts};
-use crate::commands::run::{NO_MESSAGES, RANKS};
+use crate::commands::run::{NO_MESSAGES, RANKS, latencies_json};
 use crate::results::failure::say_finding;
 use crate::results::gaps;
 use crate::results::operations::{CONFIRMED, QUEUED, rate, three_digits};
@@ -66,15 +66,11 @@ pub(crate) fn json(sweep: &SweepResults) -> Json {
 }
 
 fn latency_json(runs: &Runs) -> Json {
-    let mut json = json!({});
-    for (name, rank) in RANKS {
-        let Some(latency) = runs.value(&Measure::Percentile(100.0 * rank)) else { continue };
-        json[format!("{name}_ms")] = json!(milliseconds(Duration::from_nanos(billionths(latency.value()))));
-        if latency.is_over() {
-            json[format!("{name}_is_over")] = json!(true);
-        }
-    }
-    json
+    let at_rank = |(name, rank): (&'static str, f64)| {
+        let latency = runs.value(&Measure::Percentile(100.0 * rank))?;
+        Some((name, Duration::from_nanos(billionths(latency.value())), latency.is_over()))
+    };
+    latencies_json(RANKS.into_iter().filter_map(at_rank))
 }
 
 fn row_json(sweep: &SweepResults, row: &Row, stated: &[Stated]) -> Json {

@@ -224,7 +224,8 @@ fn cells((group, settings): &Part, measure: &Measure, unit: f64) -> Vec<Option<C
             text = format!("({text})");
         }
 
-        let with_band = match value.band.filter(|_| !value.is_over) {
+        let with_band = match value.band {
+            _ if value.is_over => text.clone(),
             Some((low, OverSeeds::OPEN)) => format!("{text} [{}, open]", in_unit(low)),
             Some((low, high)) => format!("{text} [{}, {}]", in_unit(low), in_unit(high)),
             None => text.clone(),
