@@ -162,16 +162,22 @@ pub(crate) fn save(
     saved.map_err(|error| warn(&format!("{problem}: {error:#}"))).ok()
 }
 
-/// Prints a finding, with its trace unless a signal has come.
+/// Prints a finding, with its trace unless a signal has come. The verdict does not wait for that.
 pub(crate) fn tell(runner: &Runner, finding: &mut Finding, is_verbose: bool) {
+    say_document(&headline(&finding.failure()));
     if !interrupt::happened() {
         progress::during("tracing the failure", || finding.describe(&runner.experiment));
     }
-    say_finding(finding, is_verbose);
+    say_details(finding, is_verbose);
 }
 
 pub(crate) fn say_finding(finding: &Finding, is_verbose: bool) {
-    let mut document = finding.document(is_verbose);
+    say_document(&headline(&finding.failure()));
+    say_details(finding, is_verbose);
+}
+
+fn say_details(finding: &Finding, is_verbose: bool) {
+    let mut document = finding.details(is_verbose);
     if finding.shrunk.as_ref().is_some_and(|shrunk| !shrunk.is_minimal) {
         document.command("  shrinking stopped early; to continue: ", "netsplit shrink FILE --shrink-runs N");
     }

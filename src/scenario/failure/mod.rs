@@ -17,10 +17,15 @@ use netsplit::internal::experiment::Trial;
 use netsplit::internal::finding::Finding;
 use netsplit::internal::judge::{Breach, CheckKind, Checked};
 use netsplit::internal::shrink::Shrinking;
+use netsplit::plot::{Runs, Warning};
 use netsplit::simulation::page::Run;
+use netsplit::simulation::time::Time;
 
 /// Stands for the digest of a case if there was no time to run it.
 const NO_DIGEST: &str = "unknown";
+
+/// An overload needs all its requests, so shrinking would take long and find nothing.
+const OVERLOAD: &str = "the system is overloaded: without any fault, its backlog keeps growing";
 
 /// A finding with its failure file.
 #[derive(Clone)]
@@ -28,13 +33,18 @@ pub struct Counterexample {
     pub finding: Finding,
     /// With the values of secrets. `None` if no run with a digest has shown the violation.
     file: Option<FailureFile>,
+    /// Whether its run has no faults, and violates a liveness check because its backlog keeps growing.
+    is_overload: bool,
 }
 
 impl Counterexample {
     /// Describes a violation in the run of a seed, which was observed with its digest.
     pub fn of_seed(runner: &Runner, seed: u64, finished: &Finished, violated: &Checked) -> Counterexample {
+        let finding =
+            Finding::new(&runner.experiment, Some(Way::Seed), finished.case(seed), violated.clone());
         Counterexample {
-            finding: Finding::new(&runner.experiment, Some(Way::Seed), finished.case(seed), violated.clone()),
+            is_overload: finding.seed_stuck_without_faults().is_some() && is_overloaded(finished),
+            finding,
             file: Some(FailureFile::of_seed(runner, seed, finished, violated)),
         }
     }
@@ -44,12 +54,14 @@ impl Counterexample {
         Counterexample {
             finding: Finding::new(&saved.runner.experiment, None, saved.case(), violated.clone()),
             file: Some(saved.file.clone()),
+            is_overload: false,
         }
     }
 
     /// Describes a violation without running it again. It has a file once it is [confirmed](Self::confirm).
     pub fn new(runner: &Runner, way: Way, case: Case, violated: Checked) -> Counterexample {
-        Counterexample { finding: Finding::new(&runner.experiment, Some(way), case, violated), file: None }
+        let finding = Finding::new(&runner.experiment, Some(way), case, violated);
+        Counterexample { finding, file: None, is_overload: false }
     }
 
     /// Runs it again as it was found.
@@ -92,6 +104,9 @@ impl Counterexample {
         }
         // `netsplit shrink` asks for it explicitly, so the model cannot refuse.
         finding.not_shrunk = finding.way.and(runner.model.why_not_shrink(finding.check()));
+        if self.is_overload {
+            finding.not_shrunk = Some(OVERLOAD);
+        }
         if finding.not_shrunk.is_none() {
             finding.shrink(&runner.experiment, shrinking);
         }
@@ -139,4 +154,10 @@ impl Counterexample {
             None => Run { name: "Found by the search".to_string(), ..run },
         }))
     }
+}
+
+fn is_overloaded(finished: &Finished) -> bool {
+    let mut runs = Runs::new(&[], finished.end - Time::ZERO, None);
+    runs.add(&finished.metrics, None);
+    runs.warnings().contains(&Warning::Overload)
 }

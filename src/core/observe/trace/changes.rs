@@ -23,6 +23,8 @@ const LONGEST_FIELD: usize = 360;
 pub(super) struct States {
     /// With [`Detail::Whole`], each distinct state and the number of rows before it. A node that is down has no state.
     whole: VecDeque<(usize, Option<String>)>,
+    /// Whether states have been left out since the last of these.
+    has_gap: bool,
     /// With [`Detail::Fields`], the latest state, and the texts of the names and values of its fields.
     latest: String,
     fields: Map<u32, u32>,
@@ -96,6 +98,11 @@ impl Trace {
         Some([before, self.state_after(node, event)?].map(Fields::parse))
     }
 
+    /// Returns whether the states around a row are those that its nodes had.
+    pub(crate) fn has_states_at(&self, row: usize) -> bool {
+        !self.forgets_states() && self.number(row) >= self.events_without_states as u64
+    }
+
     /// Returns whether the oldest states have given way to later ones.
     pub(crate) fn forgets_states(&self) -> bool {
         matches!(self.detail, Detail::Whole { max_bytes, .. } if self.state_bytes > max_bytes)
@@ -103,6 +110,9 @@ impl Trace {
 
     pub(super) fn set_state(&mut self, node: NodeId, state: Option<&dyn Debug>, status: Option<&Status>) {
         match (&self.detail, state) {
+            (Detail::Whole { .. }, _) if (1..self.events_without_states).contains(&self.events.len()) => {
+                self.nodes[node.index()].states.has_gap = true;
+            }
             (Detail::Whole { names, .. }, _) => {
                 self.add_whole(node, state.map(|state| names.scope(|| format!("{state:?}"))));
             }
@@ -125,7 +135,13 @@ impl Trace {
     fn add_whole(&mut self, node: NodeId, state: Option<String>) {
         self.state_bytes += state.as_ref().map_or(0, String::len);
         let forgets = self.forgets_states();
-        let states = &mut self.nodes[node.index()].states.whole;
+        let States { whole: states, has_gap, .. } = &mut self.nodes[node.index()].states;
+
+        // The first state after a gap stands for all of it, so that its event does not get the changes of the others.
+        if std::mem::take(has_gap) {
+            *states = VecDeque::from([(0, state)]);
+            return;
+        }
         if states.back().is_some_and(|(_, before)| *before == state) {
             return;
         }

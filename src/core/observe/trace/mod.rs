@@ -59,6 +59,8 @@ pub(crate) struct Trace {
     pub(crate) detail: Detail,
     /// The length of all whole states so far.
     state_bytes: usize,
+    /// The number of first events whose states are not printed.
+    events_without_states: usize,
     /// The rows that sent messages, invoked operations and set timers.
     sent: Index<Address, usize>,
     invoked: Index<RequestId, usize>,
@@ -165,6 +167,11 @@ impl Trace {
     /// Creates a trace with whole texts and states, and without logs.
     pub(crate) fn whole(names: Names) -> Trace {
         Trace { ignores_logs: true, ..Trace::new(Detail::Whole { names, max_bytes: usize::MAX }) }
+    }
+
+    /// Leaves out the whole states of the first `events`, which then seem to change nothing.
+    pub(crate) fn without_states_of(self, events: usize) -> Trace {
+        Trace { events_without_states: events, ..self }
     }
 
     pub(crate) fn names(&self) -> Vec<&str> {

@@ -5,6 +5,7 @@ use crate::base::names::Names;
 use crate::observe::account::Entry;
 use crate::observe::cause::CausalHistory;
 use crate::observe::diagram::Diagram;
+use crate::observe::record::{Observer, Record};
 use crate::observe::story::Story;
 use crate::properties::judge::violation_of;
 use crate::replay::programs::account::account;
@@ -15,8 +16,10 @@ use crate::simulation::Engine;
 use crate::sweep::search::Watchdog;
 use crate::viewer::Recording;
 
-/// The max bytes of states that are compared to trace a run that is not shrunk. With a backlog, they grow quadratically.
+/// The max bytes of states that are compared to trace a run. With a backlog, they grow quadratically.
 pub(crate) const MAX_STATE_BYTES: usize = 50_000_000;
+/// This many events before a violation have their states, however large these are.
+const MIN_EVENTS_WITH_STATES: u64 = 100;
 
 /// The events that led to a violation.
 #[derive(Clone)]
@@ -57,9 +60,30 @@ impl LeadUp {
 
 /// Returns the messages and states that led to the violation.
 pub(super) fn cause(experiment: &Experiment<'_>, trial: &Trial<'_>, check: &str) -> Option<CausalHistory> {
-    let run = experiment.run(trial, &mut Engine::detach_all).ok()?;
+    let run = experiment.run(trial, &mut |sim| sim.observe_only(EventCount::default())).ok()?;
     let violated = violation_of(&run.checks, check)?;
-    Some(CausalHistory::of_trial(experiment, trial, violated))
+
+    // A run is deterministic, so the first one tells which events of the second can have their states.
+    let events = run.sim.find_observer().map_or(0, |EventCount(events)| *events);
+    let without_states = events.saturating_sub(affordable_events(&run.sim).max(MIN_EVENTS_WITH_STATES));
+    Some(CausalHistory::of_trial(experiment, trial, violated, without_states as usize))
+}
+
+#[derive(Default)]
+struct EventCount(u64);
+
+impl Observer for EventCount {
+    fn observe(&mut self, record: Record<'_>) {
+        self.0 += u64::from(record.what.is_event());
+    }
+}
+
+/// Returns for how many events states can be compared that are as large as those at the end of a run.
+fn affordable_events(sim: &Engine) -> u64 {
+    let world = sim.world();
+    // A state can be the cause of a panic.
+    let largest = caught(|| world.ids().filter_map(|node| Some(world.state(node)?.len())).max());
+    (MAX_STATE_BYTES / largest.ok().flatten().unwrap_or(0).max(1)) as u64
 }
 
 /// Returns the last events of a whole run, if following its states would take too long.
@@ -72,8 +96,7 @@ fn end_of_long_run(experiment: &Experiment<'_>, trial: &Trial<'_>, check: &str) 
     let run = watchdog.run(experiment, trial, &mut |sim| sim.observe_only(Story::default()))?;
 
     let world = run.sim.world();
-    let largest = world.ids().filter_map(|node| Some(world.state(node)?.len())).max()?;
-    if largest.saturating_mul(watchdog.events() as usize) <= MAX_STATE_BYTES {
+    if watchdog.events() <= affordable_events(&run.sim) {
         return None;
     }
 

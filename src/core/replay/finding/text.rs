@@ -21,7 +21,7 @@ impl Finding {
     }
 
     /// Returns all of that but the headline.
-    pub(crate) fn details(&self, is_verbose: bool) -> Document {
+    pub fn details(&self, is_verbose: bool) -> Document {
         let mut document = Document::default();
         match &self.trace {
             Some(LeadUp::CausalHistory(cause)) => document.append(cause.document(is_verbose)),

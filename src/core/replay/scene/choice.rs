@@ -106,12 +106,10 @@ impl Ending<'_> {
             before: trace.state_before(node, line),
             after: trace.state_after(node, line),
         };
-        let mut states = Vec::from_iter(lines.map(seen));
+        let mut states = Vec::from_iter(lines.filter(|(_, line)| trace.has_states_at(*line)).map(seen));
         states.cold_sort_by_key(|Seen { node, .. }| {
             (world.count() > MANY_NODES && !shown.contains_key(node), *node)
         });
-        // The last states that it knows are not the final ones.
-        states.retain(|_| !trace.forgets_states());
 
         let with_name = |node: &NodeId| (format!("n{}", node.index()), world.name(*node).to_string());
         names.scope(|| CausalHistory {

@@ -1,6 +1,6 @@
 //! The scene of a violation: the state of the nodes involved, and what led to it.
 //!
-//! The failing run is repeated up to the violation, with a trace that has all states.
+//! The failing run is repeated up to the violation, with a trace that has its states, or those of its end.
 //! So the drawing has the changes of each event, and folds what only repeats them, such as most heartbeats.
 
 mod choice;
@@ -46,15 +46,18 @@ impl Scene {
 }
 
 impl CausalHistory {
-    /// Repeats a run that violates `violated`, and returns what led to the violation.
+    /// Repeats a run that violates `violated`, and returns what led to the violation. `without_states` is
+    /// the number of first events whose states are left out.
     pub(crate) fn of_trial(
         experiment: &Experiment<'_>,
         trial: &Trial<'_>,
         violated: &Checked,
+        without_states: usize,
     ) -> CausalHistory {
         let started = Started::unobserved(experiment, trial);
-        let of_run =
-            |it: Started| CausalHistory::of_run(experiment, it.sim, it.healed, violated, trial.as_case());
+        let of_run = |it: Started| {
+            CausalHistory::of_run(experiment, it.sim, it.healed, violated, trial.as_case(), without_states)
+        };
         started.map(of_run).unwrap_or_default()
     }
 
@@ -65,9 +68,11 @@ impl CausalHistory {
         healed: Time,
         violated: &Checked,
         case: Option<&Case>,
+        without_states: usize,
     ) -> CausalHistory {
         let names = Names::of(sim.world());
-        let trace = sim.observe(Trace::new(Detail::Whole { names: names.clone(), max_bytes: usize::MAX }));
+        let trace = Trace::new(Detail::Whole { names: names.clone(), max_bytes: usize::MAX });
+        let trace = sim.observe(trace.without_states_of(without_states));
         sim.record_states();
         let promises = &observe_parts(experiment, &mut sim);
 
