@@ -3,6 +3,8 @@
 use netsplit_scenario::Models;
 use netsplit_scenario::internal::did_you_mean::is_same;
 use netsplit_scenario::internal::models::Registry;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Mutex, PoisonError};
 
 /// A page of `reports/`.
 pub(crate) struct Lesson {
@@ -59,8 +61,15 @@ impl Lesson {
 
     /// Returns whether it shows a run of a scenario, or figures.
     pub(crate) fn uses(&self, scenario: &str) -> bool {
+        // `netsplit list` asks each lesson about each scenario.
+        static WORDS: Mutex<BTreeMap<&str, BTreeSet<&str>>> = Mutex::new(BTreeMap::new());
+        let mut words = WORDS.lock().unwrap_or_else(PoisonError::into_inner);
+        words.entry(self.file).or_insert_with(|| self.words_of_commands()).contains(scenario)
+    }
+
+    fn words_of_commands(&self) -> BTreeSet<&'static str> {
         let starts = ["    ", "**Watch**", "`netsplit lab "];
         let commands = self.text.lines().filter(|line| starts.iter().any(|start| line.starts_with(start)));
-        commands.flat_map(|line| line.split([' ', '`'])).any(|word| word == scenario)
+        commands.flat_map(|line| line.split([' ', '`'])).collect()
     }
 }

@@ -139,7 +139,14 @@ pub(crate) struct EarlyTimers {
     now: Time,
 }
 
+/// A run that serves this many operations in a row is not watched any further.
+const HEALTHY_FROM: u64 = 200;
+
 impl EarlyTimers {
+    pub(crate) fn is_healthy(&self) -> bool {
+        self.failed == 0 && self.served >= HEALTHY_FROM
+    }
+
     /// Returns the early timers, longest first, if the run has no faults and they can explain why it went wrong.
     pub(crate) fn found(&self, is_stuck: bool) -> Vec<EarlyTimer> {
         let is_failing = self.failed * RARE > self.served || self.served == 0 && !self.open.is_empty();

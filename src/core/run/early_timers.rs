@@ -24,7 +24,8 @@ impl Experiment<'_> {
         let observed = sim.observe(EarlyTimers::default());
 
         // The run that is checked reports a panic.
-        let ran = caught(|| (0..MAX_EVENTS).take_while(|_| sim.step()).count());
+        let goes_on = |_: &usize| sim.step() && (is_stuck || !sim.observer(observed).is_healthy());
+        let ran = caught(|| (0..MAX_EVENTS).take_while(goes_on).count());
         if ran.is_err() {
             return Vec::new();
         }

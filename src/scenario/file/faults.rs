@@ -31,7 +31,7 @@ impl Scenario {
     pub(crate) fn file_faults(&self, world: &World, targets: &Targets) -> Result<Vec<FileFault>> {
         let entries = self.content.faults.iter().map(|entry| self.file_fault(entry, world, targets));
         let entries = entries.collect::<Result<Vec<_>>>()?;
-        Ok(entries.iter().map(|entry| entry.among(&entries)).collect())
+        Ok(super::file_fault::with_repairs(&entries))
     }
 
     fn file_fault(&self, entry: &Spanned<FaultEntry>, world: &World, targets: &Targets) -> Result<FileFault> {

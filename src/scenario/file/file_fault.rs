@@ -61,6 +61,13 @@ pub(crate) fn place(entries: &[FileFault], ready: Time, event_triggers: &[EventT
     entries
 }
 
+/// Gives the entries their repairs, which depend on the others.
+pub(super) fn with_repairs(entries: &[FileFault]) -> Vec<FileFault> {
+    let mut repairs = Vec::from_iter(entries.iter().filter(|it| it.kind.is_none() && it.trigger.is_none()));
+    repairs.sort_by_key(|repair| repair.at);
+    entries.iter().map(|entry| entry.among(entries, &repairs)).collect()
+}
+
 impl FileFault {
     /// Returns whether the entry has no faults, because no node fits it.
     pub(crate) fn is_empty(&self) -> bool {
@@ -76,18 +83,19 @@ impl FileFault {
     }
 
     /// Faults nest, but an entry with `restart` or `resume` ends all entries in force. So it gets their repairs, and they lose them.
-    pub(super) fn among(&self, entries: &[FileFault]) -> FileFault {
+    /// `repairs` are the entries that repair at a fixed time, in the order of that time.
+    fn among(&self, entries: &[FileFault], repairs: &[&FileFault]) -> FileFault {
         let ends = |other: &FileFault, repair: &Fault| match self.trigger.is_some() || other.trigger.is_some()
         {
             true => other.until.is_none() && other.may_need(repair),
-            false => other.early_end(repair, entries) == Some(self.at),
+            false => other.early_end(repair, repairs) == Some(self.at),
         };
         let repeated =
             |fault: &Fault| vec![fault.clone(); entries.iter().filter(|it| ends(it, fault)).count().max(1)];
 
         let mut entry = self.clone();
         entry.repairs = self.faults.iter().filter_map(Fault::repair).collect();
-        entry.repairs.retain(|repair| self.early_end(repair, entries).is_none());
+        entry.repairs.retain(|repair| self.early_end(repair, repairs).is_none());
         if self.kind.is_none() {
             entry.faults = self.faults.iter().flat_map(repeated).collect();
         }
@@ -95,12 +103,14 @@ impl FileFault {
     }
 
     /// Returns the time of the first entry that has this repair while this entry needs it.
-    fn early_end(&self, repair: &Fault, entries: &[FileFault]) -> Option<Time> {
-        let is_during = |at: &Time| self.at < *at && self.until.is_none_or(|until| *at < until);
+    fn early_end(&self, repair: &Fault, repairs: &[&FileFault]) -> Option<Time> {
+        if !self.may_need(repair) {
+            return None;
+        }
+        let later = &repairs[repairs.partition_point(|it| it.at <= self.at)..];
+        let mut during = later.iter().take_while(|it| self.until.is_none_or(|until| it.at < until));
         let is_alike = |fault: &Fault| discriminant(fault) == discriminant(repair);
-        let has_repair = |it: &&FileFault| it.faults.first().is_some_and(is_alike) && it.has_node_of(repair);
-        let repairing = entries.iter().filter(|it| it.trigger.is_none()).filter(has_repair);
-        repairing.map(|it| it.at).filter(is_during).min().filter(|_| self.may_need(repair))
+        Some(during.find(|it| it.faults.first().is_some_and(is_alike) && it.has_node_of(repair))?.at)
     }
 
     fn may_need(&self, repair: &Fault) -> bool {

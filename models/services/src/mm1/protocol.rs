@@ -54,7 +54,9 @@ impl Station {
     /// A free server takes the next job. Returns that job, or `None` if none can start.
     pub(super) fn start_next(&mut self, ctx: &mut Context<impl Node>) -> Option<RequestId> {
         let (id, work) = self.jobs.start(Duration::default)?;
-        ctx.cancel_timer(&Timer::Patience(id));
+        if self.patience.is_some() {
+            ctx.cancel_timer(&Timer::Patience(id));
+        }
         ctx.start_work(Timer::Done(id), work);
         Some(id)
     }
