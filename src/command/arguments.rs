@@ -1,13 +1,14 @@
 //! Arguments that several commands share.
 
 use crate::consent::Consent;
-use crate::resolve::{self, Named, resolve};
+use crate::resolve::{Named, resolve};
 use crate::results::failure::watch_seed;
 use crate::rules::Rules;
 use crate::settings::{Settings, contradiction, flag, warn_of_overridden, warn_of_parameters};
+use crate::source::{Source, Sources};
 use crate::system::memory;
 use crate::system::progress::preparing;
-use crate::system::terminal::{program, quoted, quoted_path, warn_once};
+use crate::system::terminal::{program, quoted, quoted_path};
 use anyhow::{Context, Result, bail, ensure};
 use netsplit::check::shrink::Options as Search;
 use netsplit::internal::Budgets;
@@ -17,6 +18,7 @@ use netsplit_scenario::internal::file::overrides::{SHORT_KEYS, Setting};
 use netsplit_scenario::internal::file::{Scenario, read_text};
 use netsplit_scenario::internal::models::Registry;
 use netsplit_scenario::internal::runner::{Observe, Runner};
+use netsplit_scenario::internal::short_forms::with_short_keys_as_written;
 use netsplit_scenario::internal::stored::StoredScenario;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -45,6 +47,12 @@ pub(crate) struct ScenarioArguments {
     /// The further settings with which a new command gives the runs of a sweep that was saved under other rules.
     #[arg(skip)]
     pub(crate) repeating: Vec<String>,
+    /// The times that a row of a sweep has settled on, as settings.
+    #[arg(skip)]
+    pub(crate) settled: Vec<String>,
+    /// All copies share them, so that each name is read once.
+    #[arg(skip)]
+    pub(crate) sources: Arc<Sources>,
 }
 
 impl ScenarioArguments {
@@ -55,14 +63,9 @@ impl ScenarioArguments {
 
     /// Like [`read`](Self::read), with further settings.
     pub(crate) fn read_with(&self, models: &Models, further: &[Setting]) -> Result<Scenario> {
-        let mut settings = Setting::all(&self.set.0);
-        settings.extend(self.varied().map(|setting| Setting::new("--vary", &setting)));
-        settings.extend_from_slice(further);
-
-        let read = |settings: &[Setting]| match &self.stored {
-            Some(stored) => self.rules.apply(models, settings, &|it| stored.scenario(models, it, &warn_once)),
-            None => resolve::read(models, &self.scenario, settings, self.rules, &self.consent, self.is_saved),
-        };
+        let settings = [self.settings(), further.to_vec()].concat();
+        let source = self.source(models)?;
+        let read = |settings: &[Setting]| source.read(models, settings, self.rules, self.is_saved);
         let mut scenario = read(&settings)?;
         scenario.drop_words_if_changed();
         check_short_keys(&scenario, &settings)?;
@@ -79,6 +82,25 @@ impl ScenarioArguments {
             memory::check_nodes(models, &scenario, &|setting| read(&[&settings[..], &[setting]].concat()))?;
         }
         Ok(scenario)
+    }
+
+    /// Reads the scenario without the defaults for which its model is asked. So the model may refuse its parameters.
+    pub(crate) fn read_as_written(&self, models: &Models) -> Result<Scenario> {
+        let source = self.source(models)?;
+        with_short_keys_as_written(models, &self.settings(), &|settings| source.scenario(models, settings))
+    }
+
+    fn source(&self, models: &Models) -> Result<Arc<Source>> {
+        match &self.stored {
+            Some(stored) => Ok(Arc::new(Source::Stored(stored.clone()))),
+            None => self.sources.open(models, &self.scenario, &self.consent),
+        }
+    }
+
+    fn settings(&self) -> Vec<Setting> {
+        let mut settings = Setting::all(&[&self.set.0[..], &self.settled].concat());
+        settings.extend(self.varied().map(|setting| Setting::new("--vary", &setting)));
+        settings
     }
 
     /// Opens the failure file, for the commands that prefer one. Returns `None` for a scenario.
@@ -120,7 +142,7 @@ impl ScenarioArguments {
 
     /// Returns the flags for its settings and the values of `--vary`, each after a space.
     pub(crate) fn flags(&self) -> String {
-        let settings = self.set.0.iter().chain(&self.repeating).cloned();
+        let settings = self.set.0.iter().chain(&self.repeating).chain(&self.settled).cloned();
         settings.chain(self.varied()).map(|setting| flag(&setting)).collect()
     }
 

@@ -2,11 +2,11 @@
 
 use crate::Arguments;
 use crate::consent::Consent;
-use crate::resolve;
 use crate::results::change::controls;
 use crate::rules::Rules;
 use crate::settings::Settings;
-use crate::system::no_terminal::ON_PROGRESS;
+use crate::source::Source;
+use crate::system::no_terminal::{ON_PROGRESS, ON_ROUND};
 use anyhow::{Context, Result, bail};
 use clap::{CommandFactory, FromArgMatches};
 use netsplit::internal::viewer::Parameter;
@@ -19,7 +19,9 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 /// Runs the command line, and returns its exit status. `on_progress` gets the number of finished runs, and that of all or else 0.
-pub fn main(models: Models, on_progress: fn(u64, u64)) -> u8 {
+/// `on_round` gets the name and the SVG of each figure after a round of `plot` that is not its last.
+pub fn main(models: Models, on_progress: fn(u64, u64), on_round: fn(&str, &str)) -> u8 {
+    _ = ON_ROUND.set(on_round);
     _ = ON_PROGRESS.set(on_progress);
     let exit = crate::main(models);
     (0..=u8::MAX).find(|status| ExitCode::from(*status) == exit).unwrap_or(u8::MAX)
@@ -38,8 +40,8 @@ pub fn parameters(models: &Models) -> Result<String> {
     let name = flags.try_get_one::<PathBuf>("scenario")?.context("expected a scenario")?;
 
     let settings = Setting::all(&Settings::from_arg_matches(flags)?.0);
-    let scenario =
-        resolve::read(models, name, &settings, Rules::FollowingTimers, &Consent::default(), false)?;
+    let source = Source::open(models, name, &Consent::default())?;
+    let scenario = source.read(models, &settings, Rules::FollowingTimers, false)?;
 
     let model = models.of(&scenario)?;
     let all = controls(&*model, &scenario)?.into_iter().chain(times_of_faults(&scenario));

@@ -22,6 +22,7 @@ mod results;
 mod rules;
 mod scenario_file;
 mod settings;
+mod source;
 mod stored;
 mod system;
 mod usage;
@@ -117,7 +118,8 @@ Example: netsplit sweep paxos_duel --seeds 0..20 --vary backoff_high=5ms,50ms,10
     Sweep(WithImages<sweep::Options>),
     /// Draw latency and availability: a sweep that only measures
     #[command(mut_args = sweep::plot::adapt, after_help = "\
-The numbers are those of `sweep` with the same seeds. Exit status: 1 only if a run panics or cannot start.
+Each row runs until its bands are narrow: --set precision=2% makes them narrower.
+Exit status: 1 only if a run panics or cannot start.
 Example: netsplit plot mm1 --vary utilization=0.1,0.3,0.5,0.7,0.9")]
     Plot(WithImages<sweep::Options>),
     /// Run a saved failure again and compare, or run a seed again

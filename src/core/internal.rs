@@ -44,10 +44,11 @@ pub mod engine {
 /// The data and the figures of a sweep.
 #[cfg(feature = "plot")]
 pub mod figures {
-    pub use crate::measure::counts::{estimate_cells, share_text};
+    pub use crate::measure::counts::{Bound, estimate_cells, share_text};
     pub use crate::measure::examples::Examples;
     pub use crate::measure::fold::{Folded, Folding, Wanted};
     pub use crate::measure::of_sweep::RunsOfSweep;
+    pub use crate::measure::settling::{Rule, Settling, Step};
     pub use crate::measure::theory::Theory;
     pub use crate::measure::windows::default_window;
     pub use crate::plot::basis::Basis;
@@ -59,7 +60,7 @@ pub mod figures {
     pub use crate::plot::spot::{Datum, Spot};
     pub use crate::plot::table::{Cell, Column, Table};
     pub use crate::plot::varied::{Example, Key, SweepData, against_key, check, divided_by, is_over_time};
-    pub use crate::plot::varied::{names, sets_load, suitable};
+    pub use crate::plot::varied::{names, sets_load, shows_counts, suitable};
     pub use crate::tables::csv::csv_cell;
 }
 
@@ -68,7 +69,7 @@ pub mod metrics {
     pub use crate::observe::metrics::deadline::default_deadline;
     pub use crate::observe::metrics::gauge::gauge_label;
     pub use crate::observe::metrics::measures::{ignore_timeouts, set_planned};
-    pub use crate::observe::metrics::scheduled::set_scheduled;
+    pub use crate::observe::metrics::scheduled::{set_scheduled, set_timeline};
 }
 
 /// The hooks through which real programs become nodes.

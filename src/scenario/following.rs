@@ -78,7 +78,8 @@ fn follow(
 
     // A file that says which times follow has chosen its warm-up, even if that is zero.
     let is_silent = !scale.is_stated && !scenario.text.states(&["warm_up"]);
-    if scale.has_default_warm_up || is_silent {
+    let has_default_warm_up = scale.has_default_warm_up || is_silent;
+    if has_default_warm_up {
         let start = start_of(&**model, &scenario, client.as_ref(), client_factor)?;
         let warm_up = default_warm_up(&scenario.content, start, factor);
         let earlier = times.len();
@@ -94,7 +95,8 @@ fn follow(
             scenario = read(&[settings, &times].concat())?;
         }
     }
-    scenario.text.time_scale = TimeScale { factor, has_lighter_load, settings: times, ..scale };
+    scenario.text.time_scale =
+        TimeScale { factor, has_lighter_load, has_default_warm_up, settings: times, ..scale };
     Ok(scenario)
 }
 

@@ -49,6 +49,11 @@ pub mod runner {
     pub use crate::runner::{Finished, Observe, Runner, names, optional_promises, or_aborted, reason};
 }
 
+#[cfg(feature = "plot")]
+pub mod settling {
+    pub use crate::settling::{rule, settings};
+}
+
 pub mod short_forms {
     pub use crate::short_forms::{of_model, with_short_keys, with_short_keys_as_written};
 }

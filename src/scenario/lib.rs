@@ -37,6 +37,8 @@ mod names;
 mod page;
 #[allow(missing_docs, missing_debug_implementations, reason = "internal")]
 mod runner;
+#[cfg(feature = "plot")]
+mod settling;
 mod setup;
 mod short_forms;
 mod stored;

@@ -2,14 +2,11 @@
 
 use crate::file::nodes::PROGRAMS;
 use crate::file::overrides::{KnownModels, SHORT_KEYS, Setting};
-use crate::file::{Scenario, shipped};
+use crate::file::{DEFAULT_DURATION, Scenario, ScenarioFile};
 use crate::models::{Models, Registry};
 use anyhow::Result;
 use std::path::Path;
 use std::sync::Arc;
-
-/// The length of the run of a model without a scenario.
-const DURATION: &str = "10s";
 
 /// Reads a scenario with settings that can have [short keys](SHORT_KEYS). Each changes only the effective value that it names.
 pub fn with_short_keys(
@@ -53,13 +50,8 @@ pub fn with_short_keys_as_written(
 pub fn of_model(model: &str, settings: &[Setting]) -> Result<Scenario> {
     // Its settings name the nodes, whose files are in the working directory.
     if model == PROGRAMS && !settings.is_empty() {
-        let text = Scenario::text_with(model, format!("duration = \"{DURATION}\"\n"), settings)?;
+        let text = Scenario::text_with(model, format!("duration = \"{DEFAULT_DURATION:?}\"\n"), settings)?;
         return Scenario::of_text(Path::new(&format!("{model}.toml")), model.to_string(), text);
     }
-
-    let text = format!(
-        "model = \"{model}\"\nduration = \"{DURATION}\"\ntimes_follow = [\"duration\", \"warm_up\"]\n"
-    );
-    let text = Scenario::text_with(model, text, settings)?;
-    Scenario::of_text(&Path::new(shipped::DIRECTORY).join(format!("{model}.toml")), model.to_string(), text)
+    ScenarioFile::of_model(model)?.scenario(settings)
 }

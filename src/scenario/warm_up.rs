@@ -15,6 +15,20 @@ pub(crate) fn has_scheduled_faults(content: &Content) -> bool {
     !content.faults.is_empty() && !content.no_faults
 }
 
+/// Returns whether a scenario changes after its warm-up: by faults that are not random, by recorded requests, or because its
+/// clients end.
+pub(crate) fn has_timeline(model: &dyn AnyModel, scenario: &Scenario) -> bool {
+    let content = &scenario.content;
+    // The runner reports invalid parameters.
+    let has_limited_load = matches!(model.warm_up(scenario), Ok(None))
+        || matches!(model.default_client(scenario), Ok(Some(client)) if client.is_limited);
+
+    has_limited_load
+        || model.runs_programs()
+        || scenario.count_recorded_failures() != [0; 3]
+        || fixed_times(content).iter().any(|interval| interval.end > content.warm_up)
+}
+
 /// Returns how long the start of a run is not typical. It is zero if a warm-up could hide all operations.
 pub(crate) fn start_of(
     model: &dyn AnyModel,

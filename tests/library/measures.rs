@@ -225,10 +225,11 @@ fn a_panic_after_the_end_of_a_run_fails_its_sweep() {
 #[test]
 fn an_empty_start_is_reported_for_the_measures_that_it_moves() {
     let sweep = Sweep::over("load", [(85, 60_000)]).run_parallel(0..300, milliseconds(500), queue);
-    assert_eq!(sweep.settings[0].warnings(), [Warning::StartBias]);
-    let warns =
-        |plot: &str| sweep.draw(&plot.parse().expect("a plot")).expect("a figure").svg().contains("warm_up");
-    assert_eq!(["y=mean", "y=availability"].map(warns), [true, false]);
+    assert_eq!(sweep.settings[0].warnings(), [Warning::NotSettled]);
+    let warns = |plot: &str| {
+        sweep.draw(&plot.parse().expect("a plot")).expect("a figure").svg().contains("not settled")
+    };
+    assert_eq!(["y=mean", "y=throughput"].map(warns), [true, false]);
 }
 
 #[test]

@@ -5,7 +5,7 @@ import { argumentsOf, firstCommand, quoted, withWord } from "./command.js";
 import { byId, copyButton, element, fill } from "./dom.js";
 import { acceptFiles, showFiles } from "./files.js";
 import { Parameters } from "./parameters.js";
-import { figure, showResults } from "./results.js";
+import { figure, showPreview, showResults } from "./results.js";
 import { loadModule, simulate } from "./simulator.js";
 import { say, sayEnding, showProgress, showRunning } from "./status.js";
 /** @import { Link } from "./address.js" */
@@ -167,6 +167,7 @@ async function run(maxSeconds = Infinity) {
     say("Running…");
     const ending = await simulate({ entry: "command", commands, files }, signal, (report) => {
       byId("terminal").append(report.text);
+      if (report.previews.size > 0) showPreview(report.previews, input.figure);
       say(showProgress(report) + (limit ? ` A link stops after ${maxSeconds} s, unless you keep it running.` : ""));
     });
 

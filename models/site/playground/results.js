@@ -51,6 +51,16 @@ export function showResults(written, wanted, onChoice) {
   fill(byId("downloads"), ...[...written].map(([path, bytes]) => element("li", {}, downloadLink(path, bytes))));
 }
 
+/**
+ * Shows a figure from the runs so far: the one with the name `wanted`, or else the first.
+ * @param {Map<string, string>} previews
+ * @param {string} wanted
+ */
+export function showPreview(previews, wanted) {
+  const [name, svg] = [...previews].find(([name]) => name === wanted.replace(/\.png$/, ".svg")) ?? [...previews][0];
+  fill(byId("view"), viewOf(name, svg));
+}
+
 /** @param {string} name */
 function labelOf(name) {
   if (name === "index.html") return "Explore the runs";

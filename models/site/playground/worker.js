@@ -12,8 +12,9 @@ import { MemoryDirectory } from "./memory.js";
  */
 
 /**
- * The text since the last report, and the numbers of runs. `all` is 0 if it is unknown.
- * @typedef {{text: string, finished: number, all: number}} Report
+ * The text since the last report, and the numbers of runs. `all` is 0 if it is unknown. `previews` has the
+ * SVG of the figures that were drawn from the runs so far, by the names of their files.
+ * @typedef {{text: string, finished: number, all: number, previews: Map<string, string>}} Report
  */
 
 /**
@@ -30,13 +31,14 @@ const MILLISECONDS_PER_REPORT = 100;
 const MAX_TEXT = 500_000;
 
 /** @type {Report} */
-const report = { text: "", finished: 0, all: 0 };
+const report = { text: "", finished: 0, all: 0, previews: new Map() };
 let reportedAt = -Infinity;
 let printed = 0;
 
 function sendReport() {
   postMessage(report);
   report.text = "";
+  report.previews.clear();
   reportedAt = performance.now();
 }
 
@@ -54,7 +56,7 @@ function print(text) {
  */
 function progress(finished, all) {
   Object.assign(report, { finished, all });
-  if (finished === all || performance.now() - reportedAt > MILLISECONDS_PER_REPORT) sendReport();
+  if (finished === all || report.previews.size > 0 || performance.now() - reportedAt > MILLISECONDS_PER_REPORT) sendReport();
 }
 
 /** A standard stream. Unlike that of the shim, it is no terminal, so the text is as in a pipe. */
@@ -86,8 +88,14 @@ async function run({ module, entry }, words, directory) {
   const stderr = new Stream();
   const system = new WASI(["netsplit", ...words], [], [new Stream(), stdout, stderr, directory], { debug: false });
   const imports = { ...system.wasiImport, args_sizes_get: sizesOfArguments(system) };
-  const { exports } = await WebAssembly.instantiate(module, { wasi_snapshot_preview1: imports, playground: { progress } });
+  const textAt = (/** @type {number} */ start, /** @type {number} */ length) => new TextDecoder().decode(new Uint8Array(memory.buffer, start >>> 0, length));
+  /** @type {(name: number, nameLength: number, svg: number, svgLength: number) => void} */
+  const preview = (name, nameLength, svg, svgLength) => {
+    report.previews.set(`${textAt(name, nameLength)}.svg`, textAt(svg, svgLength));
+  };
+  const { exports } = await WebAssembly.instantiate(module, { wasi_snapshot_preview1: imports, playground: { progress, preview } });
 
+  /** @type {WebAssembly.Memory} */
   const memory = /** @type {WebAssembly.Memory} */ (exports.memory);
   const main = /** @type {() => number} */ (exports[entry]);
   try {

@@ -22,7 +22,7 @@ fn percent(rows: &[Row], condition: impl Fn(&Row) -> bool) -> f64 {
 /// Prints a table of coverage, and returns whether bands hold often enough, with few false warnings.
 fn covers(name: &str, case: &Case, seeds: u64) -> bool {
     let rows = sweeps(name, case, seeds);
-    let warns = |row: &Row| row.warns_of("overload") || row.warns_of("start-bias");
+    let warns = |row: &Row| row.warns_of("overload") || row.warns_of("not-settled");
     let warned = percent(&rows, warns);
 
     let mut passes = warned <= 5.0 || !case.is_steady;

@@ -440,7 +440,7 @@ fn quorum_loss(sampler: &mut Sampler) -> Case {
 }
 
 /// A read needs a majority of the replicas to be up.
-fn quorum_failures(sampler: &mut Sampler) -> Case {
+pub fn quorum_failures(sampler: &mut Sampler) -> Case {
     let (replicas, down) = (sampler.integer(3, 5), sampler.real(0.2, 0.3));
     let quorum = replicas / 2 + 1;
     let failures = format!("[{{ crash = 'replica', down_probability = {down}, mttr = '100ms' }}]");

@@ -6,6 +6,7 @@ mod forms;
 mod load;
 #[path = "../queues/theory.rs"]
 mod queueing;
+mod settling;
 mod station;
 #[path = "../../../tests/command/support/mod.rs"]
 mod support;

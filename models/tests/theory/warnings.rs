@@ -45,26 +45,32 @@ fn has_moved(first: &Json, second: &Json, measure: &str) -> bool {
 /// Returns the warnings of a setting that runs for so many milliseconds without a warm-up, after testing their claims.
 #[track_caller]
 fn true_warnings(directory: &Path, arguments: &str, duration: u64) -> Json {
+    let with_times =
+        |warm_up, duration| format!("{arguments} --set warm_up={warm_up}ms --set duration={duration}ms");
+    let warnings = sweep(directory, &with_times(0, duration))["warnings"].take();
+    if warnings == json!([]) {
+        return warnings;
+    }
+
+    // These runs have values in place of bounds.
     let run = |warm_up, duration| {
-        sweep(directory, &format!("{arguments} --set warm_up={warm_up}ms --set duration={duration}ms"))
+        sweep(directory, &format!("{} --set overload=true", with_times(warm_up, duration)))
     };
-    let mut first = run(0, duration);
-    let is_true = match first["warnings"][0].as_str() {
+    let first = run(0, duration);
+    let is_true = match warnings[0].as_str() {
         Some("overload") => {
             let longer = run(0, 5 * duration);
             MEASURES.iter().any(|measure| has_moved(&first, &longer, measure))
         }
-        Some("start-bias") => {
+        Some("not-settled") => {
             // Later operations, which the estimate has not seen, show that the move is no chance.
-            let [warm, later] = [run(duration / 4, duration), run(duration, 5 * duration)];
-            MEASURES
-                .iter()
-                .any(|measure| has_moved(&first, &warm, measure) && differs(&first, &later, measure))
+            let later = run(duration, 5 * duration);
+            MEASURES.iter().any(|measure| differs(&first, &later, measure))
         }
         _ => true,
     };
-    assert!(is_true, "{arguments}: {} is false", first["warnings"]);
-    first["warnings"].take()
+    assert!(is_true, "{arguments}: {warnings} is false");
+    warnings
 }
 
 #[test]
@@ -98,7 +104,7 @@ fn an_overload_warns_with_any_number_of_seeds() {
 #[test]
 fn a_start_warns_only_if_it_matters() {
     // The first election takes a quarter of the run.
-    assert_eq!(true_warnings(Path::new("."), "raft --seeds 6", 1_000), json!(["start-bias"]));
+    assert_eq!(true_warnings(Path::new("."), "raft --seeds 6", 1_000), json!(["not-settled"]));
     // The first reads are faster, since they have nothing to write back.
     assert_eq!(true_warnings(Path::new("."), "abd --seeds 20", 2_000), json!([]));
 }

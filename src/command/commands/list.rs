@@ -75,7 +75,7 @@ pub(crate) fn list(models: &Models, options: &Options) -> Result<Exit> {
     } else if is_failure(Path::new(name)) {
         say_failure(name)?;
     } else if let Some(file) =
-        shipped::resolve(Path::new(name)).ok().filter(|file| file.is_file() || shipped::text(file).is_some())
+        shipped::find(Path::new(name)).filter(|file| file.is_file() || shipped::text(file).is_some())
     {
         say_scenario(models, &Listed { name: name.clone(), ..read(&file) });
         let name = quoted_path(name);

@@ -57,9 +57,9 @@ pub(crate) fn merge(models: &Models, options: &Options) -> Result<Exit> {
     for (path, part) in parts.values() {
         // Only now are the values of the sample known, if its file has none.
         part.check_same(path, &sample, &first.display().to_string())?;
-        part.add_runs(path, &mut results.rows)?;
+        results.add_runs(part, path)?;
     }
-    figures::check_windows(&results.plan, &results.rows, &report.plots)?;
+    figures::check_runs(&results.plan, &results.rows, &report.plots)?;
 
     let numbers = 1..=sample.part().of;
     results.missing =
@@ -125,9 +125,10 @@ fn redraw(models: &Models, directory: &Path, mut finished: Header, options: &Opt
     let path = directory.join(FINISHED);
     inputs::record(&path);
     let plots = PlotOptions { earlier: finished.plots.clone(), ..options.plots.clone() };
-    let SweepResults { plan, rows, .. } = &mut restore(models, &path, &mut finished, consent, &plots)?;
-    finished.add_runs(&path, rows)?;
-    figures::check_windows(plan, rows, &plots)?;
+    let mut results = restore(models, &path, &mut finished, consent, &plots)?;
+    results.add_runs(&finished, &path)?;
+    let SweepResults { plan, rows, .. } = &mut results;
+    figures::check_runs(plan, rows, &plots)?;
 
     let target = options.out.as_deref().unwrap_or(directory);
     let mut out = figures::prepare(target, &[], plan, rows)?;

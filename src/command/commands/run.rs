@@ -190,7 +190,7 @@ pub(crate) fn run(models: &Models, options: &Options) -> Result<Exit> {
         gaps::print_errors(&verdicts.gaps, "");
     }
     gaps::warn_of_unused_keys(&[(&runner, &finished.tally)]);
-    runs.warnings().iter().for_each(|warning| warn(&gaps::with_advice(warning, &warning.to_string())));
+    runs.warnings().iter().for_each(|warning| warn(&warning.to_string()));
     let summary = summary_json(&runner, seed, &finished, &runs);
     if options.json {
         let mut summary = summary.clone();

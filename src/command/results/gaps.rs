@@ -2,7 +2,6 @@
 
 use crate::system::terminal::{say_aside, say_fitted, warn};
 use netsplit::internal::tally::{Gap, Status, Tally};
-use netsplit::plot::Warning;
 use netsplit_scenario::internal::runner::Runner;
 
 /// Returns the gap, and the way to allow it.
@@ -19,12 +18,6 @@ pub(crate) fn advice(gap: &Gap<'_>) -> String {
         return format!(". If this is intended, add --set \"allow=['{}']\"", allowed.name());
     }
     format!(". If this is intended, add allow = [\"{}\"] at the top of the scenario", allowed.name())
-}
-
-/// Returns the `text` of a warning about measures, and the way to accept it.
-pub(crate) fn with_advice(warning: &Warning, text: &str) -> String {
-    let advice = if *warning == Warning::Overload { ". If this is intended, set overload=true" } else { "" };
-    format!("{text}{advice}")
 }
 
 /// Returns its line among the verdicts.

@@ -64,6 +64,19 @@ pub(crate) struct Command {
     pub(crate) together: Vec<String>,
     #[serde(default)]
     pub(crate) only_measures: bool,
+    #[serde(default)]
+    pub(crate) chooses: Chooses,
+}
+
+/// The settings that a sweep chooses for each row, as far as its scenario allows.
+#[derive(Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Chooses {
+    #[default]
+    Nothing,
+    Times,
+    /// Only the start of its `seeds` counts.
+    TimesAndSeeds,
 }
 
 #[derive(Clone, PartialEq, Serialize, Deserialize)]

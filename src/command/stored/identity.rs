@@ -109,6 +109,10 @@ impl Identity {
             self.command.only_measures == other.command.only_measures,
             "{path}: the runs of `netsplit plot` are not checked, so they cannot be mixed with those of `netsplit sweep`"
         );
+        ensure!(
+            self.command.chooses == other.command.chooses,
+            "{path}: a part of another sweep: only one of it and {of} chooses the seeds or the duration of each row"
+        );
         Ok(())
     }
 }

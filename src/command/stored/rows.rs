@@ -28,11 +28,11 @@ pub(crate) fn convert(line: &mut Json, sweep: &Identity, scenario: &Scenario, fl
 }
 
 /// Calls `flaw` for the measures that no conversion can correct. `tally` and `runs` were read from `line`.
-pub(crate) fn find_flaws(line: &Json, sweep: &Identity, tally: &Tally, runs: &Runs, flaw: &dyn Fn(&str)) {
+pub(crate) fn find_flaws(line: &Json, tally: &Tally, runs: &Runs, flaw: &dyn Fn(&str)) {
     if runs.has_other_availability() {
         flaw("whose availability can hide outages; sweep again to correct it");
-    } else if sweep.engine < 10 && line["operations"]["ok"] != 0 {
-        flaw("so the warning start-bias cannot appear; sweep again to check the warm-up");
+    } else if line["runs"]["pooled"]["all"]["drift"].is_null() && line["operations"]["ok"] != 0 {
+        flaw("so the warning not-settled cannot appear; sweep again to check the warm-up");
     }
 
     // None of the releases in which a crashed node kept its gauges counted `fault_free`.

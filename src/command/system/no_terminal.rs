@@ -6,6 +6,9 @@ use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 /// Gets the number of finished runs, and that of all runs or else 0.
 pub(crate) static ON_PROGRESS: OnceLock<fn(u64, u64)> = OnceLock::new();
 
+/// Gets the name and the SVG of a figure that further runs will refine.
+pub(crate) static ON_ROUND: OnceLock<fn(&str, &str)> = OnceLock::new();
+
 pub(crate) struct ProgressBar {
     position: AtomicU64,
     length: Option<u64>,

@@ -77,7 +77,42 @@ pub struct OverSeeds {
     pub(crate) billionths: u64,
     /// The interval in billionths. Its upper end can be [`OPEN`](Self::OPEN).
     pub(crate) band: Option<(u64, u64)>,
-    pub(crate) is_over: bool,
+    pub(crate) bound: Option<Bound>,
+}
+
+/// The reason why a value is only a bound of the true one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Bound {
+    /// It is a percentile among the operations that timed out.
+    TimedOut,
+    /// It has not settled, and longer runs would have a larger one.
+    Rising,
+    /// It has not settled, and longer runs would have a smaller one.
+    Falling,
+}
+
+impl Bound {
+    pub(crate) fn of_timeout(is_timeout: bool) -> Option<Bound> {
+        is_timeout.then_some(Bound::TimedOut)
+    }
+
+    /// Puts "over" or "under" before the text of a value that is a bound.
+    pub fn before(bound: Option<Bound>, text: String) -> String {
+        match bound {
+            None => text,
+            Some(Bound::TimedOut | Bound::Rising) => format!("over {text}"),
+            Some(Bound::Falling) => format!("under {text}"),
+        }
+    }
+
+    /// Returns the sign that does the same in the little room of a bar or a cell.
+    pub(crate) fn sign(bound: Option<Bound>) -> &'static str {
+        match bound {
+            None => "",
+            Some(Bound::TimedOut | Bound::Rising) => ">",
+            Some(Bound::Falling) => "<",
+        }
+    }
 }
 
 /// The smallest number of seeds for which there is a confidence interval.
@@ -88,12 +123,18 @@ impl OverSeeds {
     pub(crate) const OPEN: u64 = u64::MAX;
 
     pub(crate) const fn new(billionths: u64, band: Option<(u64, u64)>) -> OverSeeds {
-        OverSeeds { billionths, band, is_over: false }
+        OverSeeds { billionths, band, bound: None }
     }
 
-    /// Returns whether it is a percentile among the operations that timed out. It then exceeds its [`value`](Self::value).
+    /// Returns whether the true value exceeds its [`value`](Self::value): it is a percentile among the operations that
+    /// timed out, or it has not settled and still rises.
     pub fn is_over(self) -> bool {
-        self.is_over
+        matches!(self.bound, Some(Bound::TimedOut | Bound::Rising))
+    }
+
+    /// Returns whether the true value is below its [`value`](Self::value), because it has not settled and still falls.
+    pub fn is_under(self) -> bool {
+        self.bound == Some(Bound::Falling)
     }
 
     /// Returns the estimate: a fraction from 0 to 1, a rate per second, a count, or a duration in seconds.
@@ -289,8 +330,11 @@ pub fn estimate_cells(value: Option<OverSeeds>, scale: f64) -> String {
         band.map(|band| band.1).filter(|end| *end != OverSeeds::OPEN),
     ];
     let mut cells = cells.map(cell);
-    if value.is_some_and(OverSeeds::is_over) {
+    if value.is_some_and(|value| value.is_over() && value.band.is_none_or(|band| band.1 == OverSeeds::OPEN)) {
         cells[2] = "inf".to_string();
+    }
+    if value.is_some_and(OverSeeds::is_under) {
+        cells[1] = "0".to_string();
     }
     cells.join(",")
 }

@@ -3,11 +3,10 @@
 //! The fraction of values up to a given one is a [`Ratio`]. The band of a percentile has the values for which the band of that
 //! fraction includes the percentile's rank.
 
-use super::counts::{Counts, OverSeeds, merge_sorted};
+use super::counts::{Bound, Counts, OverSeeds, merge_sorted};
 use super::ratio::{Ratio, unseen};
 use crate::base::number::parse_rows;
 use crate::observe::metrics::nearest_rank;
-use std::array;
 use std::collections::BTreeMap;
 
 /// Fewer values give their mean no upper bound: they can easily miss a tail of 10 %, such as operations that are retried.
@@ -16,15 +15,11 @@ const BOUNDED_FROM: f64 = 30.0;
 /// This is added to a timeout in [`Steps`], so that it comes after all latencies.
 const TIMED_OUT: u64 = 1 << 63;
 
-/// The number of sums in each of the [`Steps`]. Only bands need more than the first.
-pub(super) const WITH_BANDS: usize = 3;
-pub(super) const WITHOUT_BANDS: usize = 1;
-
 /// Sums over runs, where a run has `n` values in nanoseconds, of which `c` are at most a given one.
 #[derive(Clone, Debug, Default, PartialEq)]
 #[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
-pub(crate) struct Durations<const SUMS: usize = WITH_BANDS> {
-    pub(super) steps: Steps<SUMS>,
+pub(crate) struct Durations {
+    pub(super) steps: Steps,
     /// It leaves out timeouts.
     pub mean: Ratio,
 }
@@ -32,39 +27,35 @@ pub(crate) struct Durations<const SUMS: usize = WITH_BANDS> {
 /// Each rounded value in ascending order, and by how much the sums of `c`, `c²` and `c n` rise there.
 ///
 /// They are most of a sweep, in memory and in its file. As one string of numbers, they are written several times faster than as
-/// lists. A sum that is not kept is written as 0.
+/// lists.
 #[derive(Clone, Debug, Default, PartialEq)]
 #[cfg_attr(feature = "data", derive(serde::Deserialize), serde(try_from = "String"))]
-pub(super) struct Steps<const SUMS: usize>(pub Vec<(u64, [u64; SUMS])>);
+pub(super) struct Steps(pub Vec<(u64, [u64; 3])>);
 
 // serde's `into` would clone megabytes first.
 #[cfg(feature = "data")]
-impl<const SUMS: usize> serde::Serialize for Steps<SUMS> {
+impl serde::Serialize for Steps {
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let rows = self.0.iter().map(|&(value, rise)| {
-            let [count, squares, products] = resized(rise);
-            [value, count, squares, products]
-        });
+        let rows =
+            self.0.iter().map(|&(value, [count, squares, products])| [value, count, squares, products]);
         serializer.serialize_str(&crate::base::number::rows_text(rows))
     }
 }
 
-impl<const SUMS: usize> TryFrom<String> for Steps<SUMS> {
+impl TryFrom<String> for Steps {
     type Error = &'static str;
 
     fn try_from(text: String) -> Result<Self, Self::Error> {
         let rows = parse_rows::<4>(&text).ok_or("expected latencies as groups of four numbers")?;
-        Ok(Steps(rows.into_iter().map(|[value, rise @ ..]| (value, resized(rise))).collect()))
+        Ok(Steps(rows.into_iter().map(|[value, rise @ ..]| (value, rise)).collect()))
     }
 }
 
-/// Drops the last sums, or adds zeros.
-#[inline]
-fn resized<const FROM: usize, const TO: usize>(sums: [u64; FROM]) -> [u64; TO] {
-    array::from_fn(|place| if place < FROM { sums[place] } else { 0 })
+fn sum_at(steps: &[(u64, [u64; 3])], place: usize) -> u128 {
+    steps.iter().map(|(_, rise)| u128::from(rise[place])).sum()
 }
 
-impl<const SUMS: usize> Durations<SUMS> {
+impl Durations {
     /// Returns the sums of a run with these nanoseconds.
     pub(crate) fn of_run(mut values: Vec<u64>, mut timeouts: Vec<u64>, round: impl Fn(u64) -> u64) -> Self {
         let sum: u128 = values.iter().copied().map(u128::from).sum();
@@ -81,7 +72,7 @@ impl<const SUMS: usize> Durations<SUMS> {
         let mut below = 0;
         for equal in values.chunk_by(|one, next| one == next) {
             let count = equal.len() as u64;
-            steps.push((equal[0], resized([count, count * (2 * below + count), count * all])));
+            steps.push((equal[0], [count, count * (2 * below + count), count * all]));
             below += count;
         }
         Durations { steps: Steps(steps), mean }
@@ -129,33 +120,6 @@ impl<const SUMS: usize> Durations<SUMS> {
         Some((step - TIMED_OUT).max(*slowest))
     }
 
-    /// Returns the percentile at `rank` without the values of `part`, which must be among its own.
-    pub(crate) fn percentile_without(&self, part: &Durations<WITHOUT_BANDS>, rank: f64) -> Option<u64> {
-        let wanted = nearest_rank(rank, self.total() - part.total());
-        let mut left_out = &part.steps.0[..];
-        let mut below = 0;
-        for (value, count) in self.steps.0.iter().map(|(value, rise)| (*value, rise[0])) {
-            if let [(other, [same]), rest @ ..] = left_out
-                && *other == value
-            {
-                below += count.saturating_sub(*same);
-                left_out = rest;
-            } else {
-                below += count;
-            }
-            if below >= wanted {
-                return self.value_at(value);
-            }
-        }
-        None
-    }
-}
-
-fn sum_at(steps: &[(u64, [u64; WITH_BANDS])], place: usize) -> u128 {
-    steps.iter().map(|(_, rise)| u128::from(rise[place])).sum()
-}
-
-impl Durations {
     /// Returns the sums of so many `runs`, without their mean.
     pub(crate) fn of_steps(steps: Vec<(u64, [u64; 3])>, runs: u64) -> Durations {
         let mean = Ratio([runs.into(), 0, sum_at(&steps, 0), 0, 0, sum_at(&steps, 1)]);
@@ -202,7 +166,11 @@ impl Durations {
         let steps = &self.steps.0;
         let band = |fraction: &Fraction| fraction.ratio().fraction_band(unseen);
         let (step, _) = steps[index];
-        let value = OverSeeds { billionths: self.value_at(step)?, band: None, is_over: step >= TIMED_OUT };
+        let value = OverSeeds {
+            billionths: self.value_at(step)?,
+            band: None,
+            bound: Bound::of_timeout(step >= TIMED_OUT),
+        };
         if band(&fraction).is_none() {
             return Some(value);
         }

@@ -2,7 +2,9 @@
 //!
 //! `fold` turns each run into sums, and [`Runs`](runs::Runs) adds up those of a setting. `observe/metrics` measures a single run.
 
+mod contrast;
 pub(crate) mod counts;
+mod drift;
 mod durations;
 pub(crate) mod examples;
 pub(crate) mod fold;
@@ -14,8 +16,10 @@ mod pooled;
 pub(crate) mod quantity;
 mod ratio;
 pub(crate) mod runs;
-mod shift;
+#[allow(missing_docs, reason = "internal")]
+pub(crate) mod settling;
 pub(crate) mod theory;
-mod trend;
+pub(crate) mod trend;
 mod unpooled;
+mod unsettled;
 pub(crate) mod windows;

@@ -1,9 +1,9 @@
 //! The measures of many runs, added up: over the measured interval, and in each window of time.
 
 use super::counts::{OverSeeds, coarse, rounded};
-use super::durations::{Durations, WITH_BANDS, WITHOUT_BANDS};
+use super::drift::Drift;
+use super::durations::Durations;
 use super::ratio::{Ratio, unseen};
-use super::trend::Contrast;
 use crate::base::time::{Duration, Time, nanoseconds_of, seconds};
 use crate::measure::quantity::Measure;
 use crate::observe::metrics::{Counted, Measures};
@@ -31,18 +31,18 @@ struct Doubt {
 /// The sums of one interval of time.
 #[derive(Clone, Debug, Default, PartialEq)]
 #[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
-pub(crate) struct Sums<const SUMS: usize = WITH_BANDS> {
+pub(crate) struct Sums {
     ratios: [Ratio; RATIOS.len()],
-    pub latencies: Durations<SUMS>,
+    pub latencies: Durations,
     pub invoked: u64,
     probes: u64,
     pub closed_loops: u64,
 }
 
-impl<const SUMS: usize> Sums<SUMS> {
-    /// Counts the time served in a `unit` of so many nanoseconds.
-    fn of_run(counted: Counted, unit: u128, round: impl Fn(u64) -> u64) -> Self {
-        let run = &Measures { time_served: counted.time_served(unit), ..counted.measures.clone() };
+impl Sums {
+    fn of_run(counted: Counted, round: impl Fn(u64) -> u64) -> Self {
+        let run =
+            &Measures { time_served: counted.time_served(unit_of(&counted)), ..counted.measures.clone() };
 
         let terms = RATIOS.map(|measure| measure.terms(run).unwrap_or_default());
         Sums {
@@ -82,23 +82,6 @@ impl<const SUMS: usize> Sums<SUMS> {
         }
     }
 
-    /// Returns a measure in billionths, without a `part` of the interval.
-    pub(crate) fn value_without(&self, part: &Sums<WITHOUT_BANDS>, measure: &Measure) -> Option<u64> {
-        let scale = match measure {
-            Measure::Latency => return self.latencies.percentile_without(&part.latencies, 0.5),
-            Measure::Percentile(rank) => {
-                return self.latencies.percentile_without(&part.latencies, rank / 100.0);
-            }
-            Measure::Mean => 1.0,
-            Measure::Load | Measure::Throughput => 1e18,
-            _ => 1e9,
-        };
-        let rest = self.ratio(measure)?.value_without(part.ratio(measure)?)?;
-        Some((rest * scale).round() as u64)
-    }
-}
-
-impl Sums {
     /// Estimates a measure in billionths.
     fn value(&self, measure: &Measure, doubt: Doubt) -> Option<OverSeeds> {
         let (ratio, Doubt { cluster_size, random_faults, miscount }) = (self.ratio(measure)?, doubt);
@@ -132,7 +115,7 @@ fn unit_of(counted: &Counted) -> u128 {
 pub(crate) struct Pool {
     pub whole: Sums,
     #[cfg_attr(feature = "data", serde(default))]
-    pub(super) start: Start,
+    pub(super) drift: Drift,
     windows: Vec<Sums>,
     /// The longest outage of each run.
     outages: Ratio,
@@ -151,49 +134,25 @@ pub(crate) struct Pool {
     pub late_answers: [u64; 2],
 }
 
-/// The start of the measured time.
-#[derive(Clone, Debug, Default, PartialEq)]
-#[cfg_attr(feature = "data", derive(serde::Serialize, serde::Deserialize))]
-pub(super) struct Start {
-    pub quarter: Sums<WITHOUT_BANDS>,
-    /// The first latencies against the later ones.
-    pub latency: Contrast,
-    /// Whether a fault begins or ends in the measured time of any run. Then its start is expected to differ from the rest.
-    pub has_faults: bool,
-}
-
-impl Start {
-    pub(super) fn merge(&mut self, others: &Start) {
-        self.quarter.merge(&others.quarter);
-        self.latency.0.merge(&others.latency.0);
-        self.has_faults |= others.has_faults;
-    }
-}
-
 impl Pool {
-    /// Returns the sums of a run, given its measured interval and the first quarter of that.
+    /// Returns the sums of a run, given its measured interval and its windows.
     pub(super) fn of_run(
-        [whole, quarter]: [Counted; 2],
+        whole: Counted,
         windows: Vec<Counted>,
         recoveries: &[Recovery],
-        start: Start,
+        drift: Drift,
     ) -> Pool {
         let results = Vec::from_iter(recoveries.iter().map(|(_, result)| *result));
         let recovered = Vec::from_iter(results.iter().flatten().copied().map(nanoseconds_of));
         let downtime: Duration = results.iter().map(|(Ok(time) | Err(time))| *time).sum();
 
-        let unit = unit_of(&whole);
         let measures = whole.measures.clone();
         let outages = Ratio::of_run(whole.longest_outage, u64::from(measures.probes > 0));
         let unfinished_time = u64::try_from(measures.unfinished_time.as_nanos()).unwrap_or(u64::MAX);
-        let window_sums = |window: Counted| {
-            let unit = unit_of(&window);
-            Sums::of_run(window, unit, coarse)
-        };
         Pool {
-            whole: Sums::of_run(whole, unit, rounded),
-            start: Start { quarter: Sums::of_run(quarter, unit, rounded), ..start },
-            windows: windows.into_iter().map(window_sums).collect(),
+            whole: Sums::of_run(whole, rounded),
+            windows: windows.into_iter().map(|window| Sums::of_run(window, coarse)).collect(),
+            drift,
             outages,
             unrecovered: (results.len() - recovered.len()) as u64,
             recoveries: Durations::of_run(recovered, Vec::new(), rounded),
@@ -206,7 +165,7 @@ impl Pool {
 
     pub(crate) fn merge(&mut self, others: &Pool) {
         self.whole.merge(&others.whole);
-        self.start.merge(&others.start);
+        self.drift.merge(&others.drift);
         self.windows.resize(self.windows.len().max(others.windows.len()), Sums::default());
         self.windows.iter_mut().zip(&others.windows).for_each(|(sums, others)| sums.merge(others));
         self.outages.merge(&others.outages);
@@ -239,7 +198,6 @@ impl Pool {
     /// Lets the rates of a group count the time of `all` runs, also of those in which the group has no operation.
     pub(crate) fn spread_over(&mut self, all: &Pool) {
         self.whole.spread_over(&all.whole);
-        self.start.quarter.spread_over(&all.start.quarter);
         self.windows.iter_mut().zip(&all.windows).for_each(|(sums, all)| sums.spread_over(all));
     }
 
@@ -266,11 +224,6 @@ impl Pool {
 
     /// Estimates a measure over the measured interval, in billionths.
     pub(crate) fn value(&self, measure: &Measure, random_faults: Option<u64>) -> Option<OverSeeds> {
-        Some(self.with_small_bias(measure, self.estimate(measure, random_faults)?))
-    }
-
-    /// Like [`value`](Self::value), with a band that allows only for chance.
-    pub(crate) fn estimate(&self, measure: &Measure, random_faults: Option<u64>) -> Option<OverSeeds> {
         match measure {
             Measure::LongestOutage => self.outages.mean(),
             Measure::Recovery if self.unrecovered > 0 => {

@@ -159,6 +159,16 @@ impl Pooled {
         self.durations().get(other)
     }
 
+    /// Returns the trend of some operations or named durations. It is that of their `stage`, unless their own
+    /// latency is steady, as that of a class with priority.
+    pub(super) fn trend_of(&self, stage: &str, pool: &Pool) -> Trend {
+        let [_, other] = self.stages();
+        if pool.drift.is_steady() && !std::ptr::eq(pool, &self.all) {
+            return Trend::default();
+        }
+        self.trends[usize::from(stage == other)].clone()
+    }
+
     /// Returns the sums of each named duration.
     pub(crate) fn durations(&self) -> &Groups {
         &self.groups[Grouping::Stage as usize]
@@ -202,6 +212,7 @@ impl Pooled {
             method.types = None;
         }
 
+        let trend = self.trend_of(if group.stage().is_some() { group.name } else { LATENCY }, group.pool);
         let has_clients = !matches!(group.stage(), Some(Stage::Processing | Stage::NamedDuration));
         Pooled {
             runs: self.runs,
@@ -209,6 +220,8 @@ impl Pooled {
             method,
             all,
             faults: self.faults,
+            trends: [trend, Trend::default()],
+            has_unscheduled_faults: self.has_unscheduled_faults,
             given_up_after: if has_clients { self.given_up_after } else { None },
             attempts: self.attempts,
             ..Pooled::default()

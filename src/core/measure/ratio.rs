@@ -68,12 +68,6 @@ impl Ratio {
         (self.whole() > 0.0).then(|| self.0[1] as f64 / self.whole())
     }
 
-    /// Returns the value without the events of `part`, which must be among its own.
-    pub(crate) fn value_without(self, part: Ratio) -> Option<f64> {
-        let [y, x] = [1, 2].map(|place| self.0[place].saturating_sub(part.0[place]));
-        (x > 0).then(|| y as f64 / x as f64)
-    }
-
     /// Returns the variance of the value, by linearization. It needs two runs, and sums that have not overflowed.
     pub(crate) fn variance(self) -> Option<f64> {
         let ratio = self.value().filter(|_| self.runs() > 1 && !self.0.contains(&u128::MAX))?;

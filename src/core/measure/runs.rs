@@ -1,6 +1,6 @@
 //! The runs of one setting, summarized as sums and value counts, so that memory does not grow with operations or seeds.
 
-use super::counts::{BAND_FROM, Counts, OverSeeds, billionths, rounded};
+use super::counts::{BAND_FROM, Bound, Counts, OverSeeds, billionths, rounded};
 use super::durations::Spread;
 use super::levels::{Total, time_windows};
 use super::pooled::Pooled;
@@ -286,7 +286,7 @@ impl Runs {
         let median = |counts: &Counts| {
             let OverSeeds { billionths, band, .. } = counts.over_seeds()?;
             let band = band.map(|(low, high)| (low, if is_over(high) { OverSeeds::OPEN } else { high }));
-            Some(OverSeeds { billionths, band, is_over: is_over(billionths) })
+            Some(OverSeeds { billionths, band, bound: Bound::of_timeout(is_over(billionths)) })
         };
         self.percentiles.each_ref().map(median)
     }
@@ -337,6 +337,11 @@ impl Runs {
 
     /// Returns a measure of all runs together, as tables and figures show it.
     pub fn value(&self, measure: &Measure) -> Option<OverSeeds> {
+        Some(self.bounded(self.estimate(measure)?, measure, &self.pooled.trends[0]))
+    }
+
+    /// Like [`value`](Self::value), as if the runs had settled.
+    fn estimate(&self, measure: &Measure) -> Option<OverSeeds> {
         match measure {
             Measure::Gauge(name) if self.is_unset(name) => Some(ZERO),
             Measure::Gauge(name) => Ratio::mean_of(&self.gauges.get(name)?.mean, self.count).mean(),
@@ -368,7 +373,8 @@ impl Runs {
             return self.value(measure);
         }
         let pool = self.pooled.durations().get(duration).filter(|_| !self.is_unpooled())?;
-        pool.value(measure, self.has_random_faults().then_some(self.pooled.faults))
+        let value = pool.value(measure, self.has_random_faults().then_some(self.pooled.faults))?;
+        Some(self.bounded(value, measure, &self.pooled.trend_of(duration, pool)))
     }
 
     /// Returns the names of the durations that the runs have reported, sorted. Queues have `processing`.

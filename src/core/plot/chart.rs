@@ -9,7 +9,7 @@ use crate::base::sorted::Map;
 use crate::base::time::Time;
 use crate::base::units::{TimeUnit, significant};
 use crate::base::variables::Variables;
-use crate::measure::counts::OverSeeds;
+use crate::measure::counts::{Bound, OverSeeds};
 use crate::measure::quantity::Measure;
 use crate::observe::metrics::{Band, BandKind, Words};
 
@@ -21,14 +21,14 @@ pub(super) const LINE: i32 = 3;
 pub(super) struct Value {
     pub middle: f64,
     pub ends: [f64; 2],
-    /// See [`OverSeeds::is_over`]. Such a value has an arrow in place of a band.
-    pub is_over: bool,
+    /// Such a value has an arrow in place of a band.
+    pub bound: Option<Bound>,
 }
 
 impl From<OverSeeds> for Value {
     fn from(value: OverSeeds) -> Value {
-        if value.is_over {
-            return Value { is_over: true, ..value.value().into() };
+        if value.bound.is_some() {
+            return Value { bound: value.bound, ..value.value().into() };
         }
         let end = |end| if end == OverSeeds::OPEN { f64::INFINITY } else { end as f64 / 1e9 };
         let (low, high) = value.range();
@@ -38,7 +38,7 @@ impl From<OverSeeds> for Value {
 
 impl Value {
     pub(super) fn between(middle: f64, ends: [f64; 2]) -> Value {
-        Value { middle, ends, is_over: false }
+        Value { middle, ends, bound: None }
     }
 
     pub(super) fn without_band(self) -> Value {
@@ -52,7 +52,11 @@ impl Value {
     /// Returns the values that an axis must include. An open band or an arrow gets some room.
     pub(super) fn extent(self) -> [f64; 2] {
         let [low, high] = self.ends;
-        let high = if self.is_open() || self.is_over { 1.25 * self.middle } else { high };
+        let (low, high) = match self.bound {
+            Some(Bound::Falling) => (0.8 * low, high),
+            None if !self.is_open() => (low, high),
+            _ => (low, 1.25 * self.middle),
+        };
         // A band that reaches down to zero must not rule out a logarithmic axis.
         [if low == 0.0 { self.middle } else { low }, high]
     }
@@ -77,8 +81,8 @@ impl Point {
         Point { x: x.into(), y: y.into(), is_hollow: false }
     }
 
-    pub(super) fn is_over(&self) -> bool {
-        self.x.is_over || self.y.is_over
+    pub(super) fn bound(&self) -> Option<Bound> {
+        self.y.bound.or(self.x.bound)
     }
 }
 
@@ -109,8 +113,8 @@ pub(super) enum Mark {
     Cross,
     Stroke,
     Triangle,
-    /// The sample for values that are [over](Value::is_over) their point.
-    Arrow,
+    /// The sample for values that are only bounds.
+    Arrow(Bound),
 }
 
 impl Mark {
@@ -395,14 +399,4 @@ pub(super) fn capitalized(text: &str) -> String {
 pub(super) fn latency_text(latency: f64) -> String {
     let unit = TimeUnit::of_duration(latency);
     format!("{} {}", significant(latency / unit.seconds, 3), unit.symbol)
-}
-
-/// Puts "over" before the text of a value that is only known to exceed it.
-pub(super) fn over_if(is_over: bool, text: String) -> String {
-    if is_over { format!("over {text}") } else { text }
-}
-
-/// Like [`over_if`], for the little room of a bar or a cell.
-pub(super) fn sign_if_over(is_over: bool) -> String {
-    if is_over { ">".to_string() } else { String::new() }
 }

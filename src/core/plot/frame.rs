@@ -13,6 +13,7 @@ use super::legend::Legend;
 use super::text::EM;
 use super::values::{Names, Size};
 use crate::base::sorted::Set;
+use crate::measure::counts::Bound;
 use crate::tables::Reading;
 
 /// The plot gets at least this fraction of the figure's height.
@@ -174,11 +175,14 @@ fn apply_bands(chart: &mut Chart, plot: &Plot) {
     chart.series.extend(has_band.then(|| Series::new("95 % confidence", Mark::Band, GREY, Vec::new())));
 }
 
-/// Explains the arrows of percentiles among the requests that timed out. Bars and cells have a sign instead.
+/// Explains the arrows of values that are only bounds. Bars and cells have a sign instead.
 fn name_arrows(chart: &mut Chart) {
     let with_arrows = chart.series.iter().filter(|series| series.mark != Mark::Bar);
-    if with_arrows.flat_map(|series| &series.points).any(Point::is_over) {
-        chart.series.push(Series::new("over this: timed out", Mark::Arrow, GREY, Vec::new()));
+    let bounds = Set::from_iter(with_arrows.flat_map(|series| &series.points).filter_map(Point::bound));
+    for bound in bounds {
+        let why = if bound == Bound::TimedOut { "timed out" } else { "not settled" };
+        let name = Bound::before(Some(bound), format!("this: {why}"));
+        chart.series.push(Series::new(name, Mark::Arrow(bound), GREY, Vec::new()));
     }
 }
 

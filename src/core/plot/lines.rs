@@ -1,9 +1,10 @@
 //! The lines that the charts of a run and of a sweep have in common: distributions, and measures over time.
 
-use super::chart::{Caption, Chart, Mark, Point, Quantity, Series, Value, latency_text, over_if};
+use super::chart::{Caption, Chart, Mark, Point, Quantity, Series, Value, latency_text};
 use super::colour::BLACK;
 use super::drawing::PlotError;
 use crate::base::time::{Duration, format_span};
+use crate::measure::counts::Bound;
 use crate::measure::quantity::Measure;
 use std::fmt::Write;
 
@@ -54,8 +55,8 @@ pub(super) fn cdf(
     if series.len() == 1 {
         series.extend([50.0, 99.0].into_iter().filter_map(|rank| {
             let latency = at_rank(rank / 100.0)?;
-            let name = format!("p{rank} {}", over_if(latency.is_over, latency_text(latency.middle)));
-            if latency.is_over {
+            let name = format!("p{rank} {}", Bound::before(latency.bound, latency_text(latency.middle)));
+            if latency.bound.is_some() {
                 return Some(Series::note(name));
             }
             let point = Point::new(latency.middle, rank / 100.0 * ranked);

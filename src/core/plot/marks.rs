@@ -2,13 +2,14 @@
 
 use super::axis::{Axis, number};
 use super::canvas::{Anchor, Canvas, Pixel, Position, Shape, position};
-use super::chart::{LINE, Mark, Point, Series, sign_if_over};
+use super::chart::{LINE, Mark, Point, Series};
 use super::colour::{BLACK, Colour, GREY, WHITE, is_light};
 use super::labels::{self, Rect};
 use super::spot::Spot;
 use super::text::{EM, shorten, text_width};
 use crate::base::sort::ColdSort;
 use crate::base::sorted::Map;
+use crate::measure::counts::Bound;
 
 /// The opacity of confidence bands.
 const BAND: f32 = 0.2;
@@ -135,7 +136,7 @@ impl Area<'_> {
         for series in all.iter().filter(|series| series.mark.is_line()) {
             // A band with an open end would cover the plot.
             let lacks_band =
-                |point: &Point| self.height(point).is_nan() || point.y.is_open() || point.is_over();
+                |point: &Point| self.height(point).is_nan() || point.y.is_open() || point.bound().is_some();
             let parts = series.points.split(lacks_band);
             for part in parts.filter(|part| part.iter().any(|point| point.y.ends[0] != point.y.ends[1])) {
                 let [low, high] = [0, 1].map(|end| self.reduced(&self.path(part, |point| point.y.ends[end])));
@@ -174,17 +175,17 @@ impl Area<'_> {
         }
     }
 
-    /// Draws an arrow at each point that is over its value, as far as there is room.
+    /// Draws an arrow at each point that is only a bound, as far as there is room.
     fn draw_arrows(&self, canvas: &mut Canvas, series: &Series) {
         let mut previous: Option<Pixel> = None;
-        for point in series.points.iter().filter(|point| point.is_over()) {
-            let Some(at) = self.place(point) else { continue };
+        for point in &series.points {
+            let Some((bound, at)) = point.bound().zip(self.place(point)) else { continue };
             if previous.is_some_and(|(x, y)| (at.0 - x).abs().max((at.1 - y).abs()) < ARROW_PITCH) {
                 continue;
             }
             previous = Some(at);
 
-            let corners = ARROW.map(|(x, y)| if point.y.is_over { (x, y) } else { (-y, x) });
+            let corners = arrow(bound).map(|(x, y)| if point.y.bound.is_some() { (x, y) } else { (-y, x) });
             canvas.draw(Shape::Polygon(moved(&corners, position(at))), series.colour);
         }
     }
@@ -281,10 +282,12 @@ impl Area<'_> {
                     true => ((x + 8, y - EM + 2), Anchor::Start, right - x - 8),
                     false => ((x, high.min(y) - EM + 2), Anchor::Middle, right - left),
                 };
-                let text = sign_if_over(point.y.is_over) + &number(point.y.middle / self.y.unit);
+                let text = Bound::sign(point.y.bound).to_string() + &number(point.y.middle / self.y.unit);
                 match fitting(&text, room, i32::MAX) {
                     Some(size) => canvas.write(&text, size, at, anchor),
-                    None if point.y.is_over => canvas.write(&sign_if_over(true), 10, at, anchor),
+                    None if point.y.bound.is_some() => {
+                        canvas.write(Bound::sign(point.y.bound), 10, at, anchor)
+                    }
                     None if point.y.is_open() => {}
                     None => canvas.write(&text, 10, at, anchor),
                 }
@@ -296,7 +299,7 @@ impl Area<'_> {
                     canvas.draw(text, if is_light(series.colour) { BLACK } else { WHITE });
                 }
             }
-            _ if point.is_over() => {}
+            _ if point.bound().is_some() => {}
             Mark::Named => {
                 canvas.draw(Shape::Disc(centre, 7), series.colour);
                 let bars = [((left, y), (right, y)), ((x, low), (x, high))];
@@ -312,6 +315,11 @@ impl Area<'_> {
         }
         Vec::new()
     }
+}
+
+/// Returns the corners of the arrow at a vertical bound.
+fn arrow(bound: Bound) -> [Pixel; 7] {
+    ARROW.map(|(x, y)| if bound == Bound::Falling { (x, -y) } else { (x, y) })
 }
 
 fn nearest((x, y): Position) -> Pixel {
@@ -397,7 +405,10 @@ fn symbol(canvas: &mut Canvas, mark: Mark, colour: Colour, (x, y): Position, is_
         Mark::Cross => Shape::Line(moved(&[(-5, -5), (5, 5), (0, 0), (-5, 5), (5, -5)]), 2),
         Mark::Stroke => Shape::Line(moved(&[(0, -6), (0, 6)]), 2),
         Mark::Triangle => Shape::Polygon(moved(&[(0, -6), (5, 4), (-5, 4)])),
-        Mark::Arrow => Shape::Polygon(moved(&ARROW.map(|(x, y)| (x, y + 8)))),
+        Mark::Arrow(bound) => {
+            let middle = if bound == Bound::Falling { 8 } else { -8 };
+            Shape::Polygon(moved(&arrow(bound).map(|(x, y)| (x, y - middle))))
+        }
     };
     canvas.draw(shape, colour);
     if is_hollow {

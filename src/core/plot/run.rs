@@ -13,6 +13,7 @@ use super::varied::SweepData;
 use crate::base::time::{Duration, Time, format_span, nanoseconds_of};
 use crate::base::units::significant;
 use crate::base::variables::Variables;
+use crate::measure::counts::Bound;
 use crate::measure::of_sweep::RunsOfSweep;
 use crate::measure::quantity::Measure;
 use crate::measure::runs::Runs;
@@ -166,7 +167,7 @@ fn distribution(metrics: &Metrics) -> Chart {
     let ranked = (measures.latencies.len() + measures.timeouts.len()) as f64 / measures.invoked as f64;
     let at_rank = |rank| {
         let latency = measures.percentile(rank)?;
-        Some(Value { is_over: latency.is_over, ..latency.time.as_secs_f64().into() })
+        Some(Value { bound: Bound::of_timeout(latency.is_over), ..latency.time.as_secs_f64().into() })
     };
     cdf(series, format!("latency_ms,share\n{rows}"), ranked, at_rank)
 }
@@ -295,7 +296,7 @@ fn by_window(metrics: &Metrics, y: &[Measure], end: Time, window: Duration, basi
     let mut series = Vec::new();
     for (index, WindowLine { name, values, .. }) in lines.iter().enumerate() {
         let step = |&(start, value, is_over): &(Time, f64, bool)| {
-            (start, (start + window).min(end), Value { is_over, ..value.into() })
+            (start, (start + window).min(end), Value { bound: Bound::of_timeout(is_over), ..value.into() })
         };
         let points = steps(values.iter().map(step));
         series.push(Series::new(name, Mark::Line(0), line_colour(index, lines.len()), points));

@@ -1,7 +1,7 @@
 //! The points of a sweep's figure, with the values that they stand for. The page of the sweep links them to runs.
 
 use crate::base::time::Time;
-use crate::measure::counts::OverSeeds;
+use crate::measure::counts::{Bound, OverSeeds};
 use crate::measure::grouping::Grouping;
 use crate::measure::quantity::Measure;
 use crate::measure::runs::Runs;
@@ -27,8 +27,8 @@ pub struct Datum {
     pub(super) group: Option<(Grouping, String)>,
     /// The types of operation that it is about, unless it is about all.
     pub(super) types: Option<Vec<String>>,
-    /// See [`OverSeeds::is_over`].
-    pub is_over: bool,
+    /// The reason why the value is only a bound.
+    pub bound: Option<Bound>,
     /// See [`Runs::ends_at_processing`].
     pub(super) ends_at_processing: bool,
 }
@@ -45,7 +45,7 @@ impl Datum {
             is_on_line: false,
             group: None,
             types: None,
-            is_over: false,
+            bound: None,
             ends_at_processing: false,
         }
     }
@@ -54,7 +54,7 @@ impl Datum {
     pub fn of_runs(setting: usize, runs: &Runs, measure: &Measure, value: OverSeeds) -> Datum {
         Datum {
             types: runs.pooled.method.types.clone(),
-            is_over: value.is_over,
+            bound: value.bound,
             ends_at_processing: runs.ends_at_processing(),
             ..Datum::new(setting, measure.clone(), value.billionths)
         }

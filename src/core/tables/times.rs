@@ -21,7 +21,7 @@ const AMBIGUOUS: &str = "the dates can be month/day or day/month: write them lik
 const UNIX_TIMES: std::ops::Range<i128> = 1_000_000_000 * SECOND..253_402_300_800 * SECOND;
 
 /// The times of one column, or the starts and ends of intervals.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Times {
     origin: TimeZero,
     /// Row by row. Only an end can be missing.

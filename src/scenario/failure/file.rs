@@ -30,6 +30,7 @@ use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::Read;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 const VERSION: u64 = 3;
 const FORMAT: &str = "netsplit failure";
@@ -312,7 +313,7 @@ impl FailureFile {
             self.scenario.clone(),
             text,
             Box::new(matrix),
-            &table,
+            &|named, what| table(named, what).map(Arc::new),
             None,
         )?;
         scenario.table_files = table_files.take();

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use toml::Value;
 
 /// The keys that say how a system is measured and shown. They leave it the same system.
-const OF_MEASURING: [&str; 12] = [
+const OF_MEASURING: [&str; 13] = [
     "allow",
     "availability_window",
     "checks",
@@ -16,6 +16,7 @@ const OF_MEASURING: [&str; 12] = [
     "figures",
     "overload",
     "plots",
+    "precision",
     "seed",
     "times_follow",
     "warm_up",

@@ -64,7 +64,7 @@ section! {
         /// The name of a model from `netsplit list`. Required unless the scenario has `nodes`.
         #[serde(default = "no_model")]
         pub model: Spanned<String>,
-        /// The length of the run in simulated time, such as `"60s"`. Required.
+        /// The length of the run in simulated time, such as `"60s"`. Default: `"10s"`, which `netsplit plot` lengthens until the measures settle. Required with `nodes`, `requests` or recorded failures.
         #[serde(with = "span")]
         pub duration: Duration,
         /// The title of figures and pages.
@@ -93,6 +93,8 @@ section! {
         /// The first part of `duration`, which measures leave out. Default: the start of the model, such as its first election, unless the file has `times_follow`.
         #[serde(default, with = "span")]
         pub warm_up: Duration,
+        /// `netsplit plot` adds seeds until each band is within this fraction of its value, or a tenth of it for fractions. Half of it takes four times as long. Default: `"10%"`.
+        pub precision: Option<Probability>,
         /// The keys of this file that follow slower settings, as the model's default timers do: `["duration", "client.timeout"]`. Or a parameter and its default, `{ service_time = "10ms" }`: if a flag changes its mean, `duration`, `warm_up` and `availability_window` change in proportion. With `{}`, no time follows.
         pub(super) times_follow: Option<toml::Value>,
         /// `true` also measures the calls of nodes that are not clients.

@@ -8,6 +8,7 @@ pub mod changes;
 mod command_line;
 mod content;
 pub mod credentials;
+mod default_duration;
 pub(crate) mod document;
 pub mod dotenv;
 mod entries;
@@ -54,6 +55,7 @@ pub mod volumes;
 pub mod withheld;
 
 pub use content::{Content, SECTIONS};
+pub(crate) use default_duration::DEFAULT_DURATION;
 pub use document::Document;
 pub(crate) use document::Node;
 pub(crate) use fault_line::FaultLine;

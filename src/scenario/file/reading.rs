@@ -1,5 +1,6 @@
 //! Makes a scenario of a document: deserializes it, reads the files that it names, and checks it.
 
+use super::document::Memo;
 use super::overrides::Setting;
 use super::{Content, Document, Matrix, Scenario, ScenarioFile, nodes, read_text, secrets, shipped};
 use crate::setup::Setup;
@@ -8,9 +9,13 @@ use netsplit::simulation::time::format_span;
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+/// A smaller `precision` would give a row a budget of days.
+const MIN_PRECISION: f64 = 0.001;
 
 /// Reads a file that a scenario names. The second argument describes its content in errors.
-pub(super) type ReadTable<'r> = &'r dyn Fn(&str, &str) -> Result<Matrix>;
+pub(super) type ReadTable<'r> = &'r dyn Fn(&str, &str) -> Result<Arc<Matrix>>;
 
 /// Reads the file of `topology.round_trip_times`. Without the box, each caller would compile it again.
 type ReadMatrix<'r> = Box<dyn FnOnce(&str) -> Result<Matrix> + 'r>;
@@ -39,12 +44,12 @@ impl Scenario {
         check_placeholders(&document, &file)?;
 
         let directory = path.parent().unwrap_or(Path::new(""));
-        let files = NamedFiles { directory, recorded: RefCell::default() };
+        let files = NamedFiles { directory, memo: document.memo.clone(), recorded: RefCell::default() };
         let mut scenario = Scenario::parse_with_tables(
             file,
             name,
             document,
-            Box::new(|named| files.read(named, "the round-trip times")),
+            Box::new(|named| Ok(Matrix::clone(&*files.read(named, "the round-trip times")?))),
             &|named, what| files.read(named, what),
             Some(directory),
         )?;
@@ -52,7 +57,7 @@ impl Scenario {
 
         #[cfg(feature = "plot")]
         {
-            scenario.plots.read_files(&|named| Ok(files.read(named, "the reference curve")?.text))?;
+            scenario.plots.read_files(&|named| Ok(files.read(named, "the reference curve")?.text.clone()))?;
             scenario.plots.locate_fonts(directory)?;
         }
         scenario.read_secrets(&[]);
@@ -140,6 +145,12 @@ impl Scenario {
             return Err(self.setting_error(&["warm_up"], &problem));
         }
 
+        if self.content.precision.is_some_and(|precision| f64::from(precision) < MIN_PRECISION) {
+            return Err(
+                self.setting_error(&["precision"], "precision is too small: expected from 0.1% to 100%")
+            );
+        }
+
         for (key, time) in [("availability_window", availability_window), ("deadline", deadline)] {
             if time.is_some_and(|time| time.is_zero()) {
                 let problem = format!("{key} is 0: expected a duration such as \"1s\"");
@@ -153,20 +164,21 @@ impl Scenario {
 /// Reads the files that a scenario names, and records their names and paths.
 struct NamedFiles<'d> {
     directory: &'d Path,
+    memo: Arc<Memo>,
     recorded: RefCell<Vec<(String, PathBuf)>>,
 }
 
 impl NamedFiles<'_> {
-    fn read(&self, named: &str, what: &str) -> Result<Matrix> {
+    fn read(&self, named: &str, what: &str) -> Result<Arc<Matrix>> {
         let path = shipped::table(self.directory, named);
-        let text = read_text(&path, what)?;
         let file = path.display().to_string();
+        let table = self.memo.get(file.clone(), || Ok(Matrix { file, text: read_text(&path, what)? }))?;
         self.recorded.borrow_mut().push((named.to_string(), path));
-        Ok(Matrix { file, text })
+        Ok(table)
     }
 }
 
-fn refuse_table(named: &str, _what: &str) -> Result<Matrix> {
+fn refuse_table(named: &str, _what: &str) -> Result<Arc<Matrix>> {
     bail!("cannot read {named} here; `times` can also contain the lines of the file")
 }
 
@@ -220,7 +232,7 @@ mod tests {
     use crate::file::TEMPLATE;
 
     fn parse(text: String, settings: &[Setting]) -> Scenario {
-        let no_matrix = |named: &str| refuse_table(named, "");
+        let no_matrix = |named: &str| bail!("no file {named}");
         Scenario::parse(String::new(), String::new(), text, settings, no_matrix).expect("a scenario")
     }
 

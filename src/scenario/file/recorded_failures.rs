@@ -2,7 +2,7 @@
 
 use super::failures::FailuresEntry;
 use super::tables::{LastColumn, MissingEnd, common_keys, in_quotes, line_end, located};
-use super::{Matrix, ReadTable, Scenario, format_long};
+use super::{ReadTable, Scenario, format_long};
 use crate::did_you_mean::unknown;
 use anyhow::Result;
 use netsplit::fault::{Fault, FaultPlan};
@@ -16,6 +16,7 @@ use std::ops::Range;
 const COLUMNS: [&str; 3] = ["node", "start", "end"];
 
 /// The table of an entry, before the start of the run is known.
+#[derive(Clone)]
 pub(super) struct Parsed {
     /// The index of the entry.
     index: usize,
@@ -173,11 +174,15 @@ impl Scenario {
         let mut tables = Vec::new();
         for (index, entry) in self.content.failures.iter().map(toml::Spanned::get_ref).enumerate() {
             let Some(times) = &entry.times else { continue };
-            let Matrix { file, text } = self.table(times, "failures", read)?;
+            let table = self.table(times, "failures", read)?;
 
-            let mut reading = Reading::new(&file);
-            let (rows, times) = located(entry.parse(&text, &mut reading), &reading)?;
-            tables.push(Parsed { index, rows, times, reading });
+            let parse = || {
+                let mut reading = Reading::new(&table.file);
+                let (rows, times) = located(entry.parse(&table.text, &mut reading), &reading)?;
+                Ok(Parsed { index, rows, times, reading })
+            };
+            let key = format!("{index} {}", self.keys_of_table(&["failures", &index.to_string()]));
+            tables.push(Parsed::clone(&*self.text.memo.get(key, parse)?));
         }
         Ok(tables)
     }

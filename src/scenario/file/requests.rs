@@ -2,13 +2,14 @@
 
 use super::keys::{Scalar, section};
 use super::tables::{Conditions, Unit, common_keys, in_quotes, line_end, located};
-use super::{Matrix, ReadTable, Scenario};
+use super::{ReadTable, Scenario};
 use anyhow::{Result, bail};
 use netsplit::internal::tables::times::{Clock, Times};
 use netsplit::internal::tables::{Flaw, Reading, Table, names, times};
 use netsplit::process::fingerprint;
 use netsplit::simulation::time::format_span;
 use netsplit::simulation::{NodeId, World};
+use std::sync::Arc;
 use toml::Spanned;
 
 section! {
@@ -90,29 +91,40 @@ impl RequestsEntry {
 }
 
 impl Scenario {
-    pub(super) fn parse_requests(&self, read: ReadTable<'_>) -> Result<Option<(Times, Reading)>> {
+    pub(super) fn parse_requests(&self, read: ReadTable<'_>) -> Result<Option<Arc<(Times, Reading)>>> {
         let Some(entry) = &self.content.requests else { return Ok(None) };
-        let Matrix { file, text } = self.table(&entry.times, "requests", read)?;
+        let table = self.table(&entry.times, "requests", read)?;
 
-        let mut reading = Reading::new(&file);
-        let times = located(entry.parse(&text, &mut reading), &reading)?;
-        Ok(Some((times, reading)))
+        let parse = || {
+            let mut reading = Reading::new(&table.file);
+            let times = located(entry.parse(&table.text, &mut reading), &reading)?;
+            Ok((times, reading))
+        };
+        self.text.memo.get(self.keys_of_table(&["requests"]), parse).map(Some)
     }
 
     /// Keeps the requests that are within the run.
-    pub(super) fn add_requests(&mut self, times: &Times, clock: &Clock, mut reading: Reading) -> Result<()> {
-        let mut requests = located(times.sorted(clock, &mut reading), &reading)?;
+    pub(super) fn add_requests(&mut self, (times, reading): &(Times, Reading), clock: &Clock) -> Result<()> {
+        let sort = || {
+            let mut reading = reading.clone();
+            let all = located(times.sorted(clock, &mut reading), &reading)?;
+            Ok((all, reading))
+        };
+        let key = format!("{clock:?} {}", self.keys_of_table(&["requests"]));
+        let (all, reading) = &*self.text.memo.get(key, sort)?;
 
-        let file = &reading.file;
         let end = self.content.duration;
-        let late = requests.split_off(requests.partition_point(|time| *time < end));
+        let (requests, late) = all.split_at(all.partition_point(|time| *time < end));
         if requests.is_empty() {
             let [first, end] = [late[0], end].map(format_span);
-            bail!("{file}: no request before the end of the run, at {end}; the first one is at {first}");
+            bail!(
+                "{}: no request before the end of the run, at {end}; the first one is at {first}",
+                reading.file
+            );
         }
-        self.requests = requests;
+        self.requests = requests.to_vec();
         self.late_requests = late.len();
-        self.tables.push(reading);
+        self.tables.push(reading.clone());
         Ok(())
     }
 

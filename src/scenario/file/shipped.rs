@@ -23,28 +23,30 @@ fn all() -> MutexGuard<'static, Vec<(String, &'static str)>> {
     SCENARIOS.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Returns the file that `path` names. For `NAME`, this is also `NAME.toml`, here or in `models/scenarios`.
+/// Like [`find`], with an error that suggests a name.
 pub fn resolve(path: &Path) -> Result<PathBuf> {
+    if let Some(file) = find(path) {
+        return Ok(file);
+    }
+    let all = all();
+    let known: Vec<&str> = all.iter().filter_map(|(name, _)| name.strip_suffix(".toml")).collect();
+    bail!("{}\n`netsplit list --all` shows all", unknown("scenario", &path.display().to_string(), &known))
+}
+
+/// Returns the file that `path` names. For `NAME`, this is also `NAME.toml`, here or in `models/scenarios`.
+pub fn find(path: &Path) -> Option<PathBuf> {
     // A directory of results can have the name of its scenario.
     if path.exists() && !path.is_dir() {
-        return Ok(path.to_path_buf());
+        return Some(path.to_path_buf());
     }
     let inside = Path::new(DIRECTORY).join(path.strip_prefix(DIRECTORY).unwrap_or(path));
     let with_ending = |path: &Path| path.extension().is_none().then(|| path.with_extension("toml"));
     let [here, there] = [with_ending(path), with_ending(&inside)];
     let is_known = |path: &PathBuf| path.is_file() || text(path).is_some();
     match [Some(inside), here, there].into_iter().flatten().find(is_known) {
-        Some(file) => Ok(file),
         // The error of reading it names the path.
-        None if path.exists() || path.extension().is_some() => Ok(path.to_path_buf()),
-        None => {
-            let all = all();
-            let known: Vec<&str> = all.iter().filter_map(|(name, _)| name.strip_suffix(".toml")).collect();
-            bail!(
-                "{}\n`netsplit list --all` shows all",
-                unknown("scenario", &path.display().to_string(), &known)
-            )
-        }
+        None if path.exists() || path.extension().is_some() => Some(path.to_path_buf()),
+        file => file,
     }
 }
 

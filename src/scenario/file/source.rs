@@ -1,7 +1,9 @@
 //! Reads a file that stands for a scenario, and tells whether it needs Compose.
 
 use super::overrides::Setting;
-use super::{Document, Scenario, read_scenario, shipped, time_scale, variables};
+use super::{
+    DEFAULT_DURATION, Document, Scenario, default_duration, read_scenario, shipped, time_scale, variables,
+};
 use anyhow::{Result, bail};
 use std::path::{Path, PathBuf};
 
@@ -35,6 +37,15 @@ impl ScenarioFile {
             bail!("{file}:1: expected a scenario in TOML, not JSON");
         }
         Ok(ScenarioFile { path, is_compose_file: false, document: parsed? })
+    }
+
+    /// Returns the file that a model with its defaults stands for.
+    pub fn of_model(model: &str) -> Result<ScenarioFile> {
+        let times =
+            format!("duration = \"{DEFAULT_DURATION:?}\"\ntimes_follow = [\"duration\", \"warm_up\"]");
+        let document = parse(model, &format!("model = \"{model}\"\n{times}\n"))?;
+        let path = Path::new(shipped::DIRECTORY).join(format!("{model}.toml"));
+        Ok(ScenarioFile { path, is_compose_file: false, document })
     }
 
     /// Returns whether it is a compose file or names one. Only `netsplit-compose` makes a scenario of those.
@@ -72,11 +83,13 @@ fn parse(file: &str, text: &str) -> Result<Document> {
     Document::parse(file, text)
 }
 
-/// Applies the settings, the variables and `times_follow`.
+/// Applies the settings, the variables, the default duration and `times_follow`.
 fn resolve(mut document: Document, file: &str, settings: &[Setting]) -> Result<Document> {
     document.is_changed = !settings.iter().all(Setting::is_derived);
     variables::apply(&mut document, file, settings)?;
+    let had_no_duration = default_duration::apply(&mut document, file)?;
     time_scale::apply(&mut document, file)?;
+    document.time_scale.has_default_duration |= had_no_duration && !document.time_scale.is_off;
     Ok(document)
 }
 

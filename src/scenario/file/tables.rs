@@ -7,6 +7,7 @@ use netsplit::internal::tables::times::Clock;
 use netsplit::internal::tables::{Condition, Flaw, Keys, Reading};
 use netsplit::simulation::time::{Duration, seconds};
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use toml::Spanned;
 
 /// The key `where`: the texts that a row may have in each of some columns.
@@ -116,14 +117,24 @@ impl Unit {
 
 impl Scenario {
     /// Returns the table of a key `times`, which has its lines or the name of its file. `key` names it in errors.
-    pub(super) fn table(&self, times: &Spanned<String>, key: &str, read: ReadTable<'_>) -> Result<Matrix> {
+    pub(super) fn table(
+        &self,
+        times: &Spanned<String>,
+        key: &str,
+        read: ReadTable<'_>,
+    ) -> Result<Arc<Matrix>> {
         let place = self.text.place(&self.file, times.span().start);
         match times.get_ref() {
             lines if lines.contains('\n') => {
-                Ok(Matrix { file: format!("{place}: {key}.times"), text: lines.clone() })
+                Ok(Arc::new(Matrix { file: format!("{place}: {key}.times"), text: lines.clone() }))
             }
             named => read(named, &format!("the times of the {key}")).context(place),
         }
+    }
+
+    /// Returns the keys of the section at `path` as text, which decide how its table is parsed.
+    pub(super) fn keys_of_table(&self, path: &[&str]) -> String {
+        self.text.get(path).map(|section| section.to_value().to_string()).unwrap_or_default()
     }
 
     /// Reads the recorded requests and failures. The start of the run is known only when all of them are parsed.
@@ -132,14 +143,14 @@ impl Scenario {
         let failures = self.parse_failures(read)?;
 
         let outages = Vec::from_iter(failures.iter().map(|table| &table.times));
-        let clock = Clock::new(requests.as_ref().map(|(times, _)| times), &outages, self.content.duration);
+        let clock = Clock::new(requests.as_deref().map(|(times, _)| times), &outages, self.content.duration);
         #[cfg(feature = "plot")]
         {
             self.plots.clock = clock;
         }
 
-        if let Some((times, reading)) = requests {
-            self.add_requests(&times, &clock, reading)?;
+        if let Some(parsed) = requests {
+            self.add_requests(&parsed, &clock)?;
         }
         failures.into_iter().try_for_each(|table| self.add_failures(table, &clock))
     }

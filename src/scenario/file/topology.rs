@@ -23,10 +23,14 @@ impl Scenario {
     /// Adds the topology and the regions of the roles to the setup.
     pub(super) fn read_topology(&mut self) -> Result<()> {
         let (Some(entry), Some(matrix)) = (&self.content.topology, &self.matrix) else { return Ok(()) };
-        let mut reading = Reading::new(&matrix.file);
-        let text = composed(&matrix.text);
-        let parsed = read_topology(&text, entry.columns.as_ref(), &entry.keys(), &mut reading);
-        let mut topology = tables::located(parsed, &reading)?;
+        let parse = || {
+            let mut reading = Reading::new(&matrix.file);
+            let text = composed(&matrix.text);
+            let parsed = read_topology(&text, entry.columns.as_ref(), &entry.keys(), &mut reading);
+            Ok((tables::located(parsed, &reading)?, reading))
+        };
+        let key = format!("{} {:?} {:?}", matrix.file, entry.columns, entry.keys());
+        let (mut topology, reading) = Clone::clone(&*self.text.memo.get(key, parse)?);
 
         // The wrong columns can be the cause of a missing region or time.
         let source = format!("{reading}; the key `columns` chooses those of a list");

@@ -19,6 +19,7 @@ use crate::model::{Count, Ended};
 use crate::models::{AnyModel, MakeSimulation, Models, Registry};
 #[cfg(not(feature = "plot"))]
 use crate::unfolded::{Folded, Folding, Wanted};
+use crate::warm_up::has_timeline;
 use anyhow::{Result, anyhow, bail, ensure};
 use checks::Checks;
 use netsplit::check::Property;
@@ -157,6 +158,15 @@ impl Runner {
         let withheld = Withheld::of(scenario, &reads);
         withheld.hide(scenario, &Vec::from_iter(runner.names.iter()));
         Ok(Runner { withheld, others, added_checks, ..runner })
+    }
+
+    /// Removes and returns the properties that a Rust test has added.
+    #[cfg(feature = "plot")]
+    pub(crate) fn take_added_properties(&mut self) -> Vec<Property<'static>> {
+        self.experiment
+            .properties
+            .extract_if(.., |property| self.added_checks.contains(&property.name))
+            .collect()
     }
 
     /// Returns a runner with the same measures, and only the built-in checks, such as that for panics.
@@ -550,6 +560,9 @@ fn blank_metrics(model: &dyn AnyModel, scenario: &Scenario) -> Metrics {
         ignore_timeouts(&mut metrics);
     } else if model.main_measures(scenario) == MainMeasures::Processing {
         metrics = metrics.until_processed();
+    }
+    if has_timeline(model, scenario) {
+        metrics::set_timeline(&mut metrics);
     }
     if let Some(deadline) = content.deadline {
         metrics = metrics.with_deadline(deadline);

@@ -7,6 +7,7 @@ use crate::models::{Models, Registry};
 use anyhow::{Context, Result, ensure};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 /// The number of bytes of the largest table. A sweep writes its file again and again.
 const LARGEST_TABLE: u64 = 1_000_000;
@@ -71,7 +72,7 @@ impl StoredScenario {
         ensure!(document.get(&["nodes"]).is_none(), only_models());
 
         let matrix = Box::new(|name: &str| self.table(name));
-        let table = |name: &str, _: &str| self.table(name);
+        let table = |name: &str, _: &str| self.table(name).map(Arc::new);
         let mut scenario =
             Scenario::parse_with_tables(file.clone(), self.name.clone(), document, matrix, &table, None)?;
         ensure!(!models.of(&scenario)?.runs_programs(), only_models());

@@ -94,7 +94,7 @@ impl Scenario {
         self.set("nemesis.kinds", Vec::from_iter(kinds.split(',').map(str::trim)))
     }
 
-    /// Sets the seeds. The default is `0..100`, but `0..20` for measures, and for a script that no faults follow.
+    /// Sets the seeds. The default is `0..100`, but `0..20` for a script that no faults follow. Measures take as many as they need.
     pub fn seeds(self, seeds: Range<u64>) -> Self {
         Scenario { seeds: Some(seeds), ..self }
     }

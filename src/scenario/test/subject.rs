@@ -2,7 +2,7 @@
 
 use crate::did_you_mean::unknown;
 use crate::file::overrides::Setting;
-use crate::file::{Scenario, shipped};
+use crate::file::{Scenario, ScenarioFile, shipped};
 use crate::following::with_following_times;
 use crate::function::Protocol;
 use crate::model::Model;
@@ -86,13 +86,14 @@ impl Named {
         shipped::provide(scenarios.clone());
 
         // The command finds this subject in its lesson, which a test does not have.
-        let file = shipped::resolve(Path::new(name));
-        let file = if name == "cap" { file.or(shipped::resolve(Path::new("store_partition"))) } else { file };
+        let file = shipped::find(Path::new(name));
+        let file = if name == "cap" { file.or(shipped::find(Path::new("store_partition"))) } else { file };
         if *may_be_file
-            && let Ok(file) = file
+            && let Some(file) = file
             && !file.is_dir()
         {
-            return with_defaults(models, settings, &|settings| Scenario::read(&file, settings));
+            let file = ScenarioFile::read(&file)?;
+            return with_defaults(models, settings, &|settings| file.scenario(settings));
         }
         if let Some(model) = models.find(name) {
             return with_defaults(models, settings, &|settings| of_model(model.name(), settings));

@@ -136,7 +136,7 @@ fn set_changes_parameters_and_settings() {
     };
     let plain = json(&[]);
     let messages = |json: &serde_json::Value, key| json["metrics"]["messages"][key].as_u64().expect(key);
-    for setting in ["participants=2", "duration=25s"] {
+    for setting in ["clients=2", "duration=25s"] {
         assert!(messages(&json(&[setting]), "sent") < messages(&plain, "sent"), "{setting}");
     }
 

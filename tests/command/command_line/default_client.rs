@@ -104,7 +104,7 @@ fn a_file_and_a_template_measure_like_their_model() {
         };
         let template = with_file("same", "", &format!("template {model}")).stdout;
         let expected = measures("", model);
-        assert_eq!(measures(&format!("model = '{model}'\nduration = '10s'"), "s.toml"), expected, "{model}");
+        assert_eq!(measures(&format!("model = '{model}'"), "s.toml"), expected, "{model}");
         assert_eq!(measures(&template, "s.toml"), expected, "{model}");
     }
 }
@@ -144,7 +144,7 @@ fn the_deadline_follows_the_delay_although_the_timeout_is_set() {
 
 #[test]
 fn all_models_get_the_same_load() {
-    let line = "abd --seeds 1 --set storage.sync_latency=20ms --set clients=20 --vary model=abd,dynamo,raft";
+    let line = "abd --seeds 1 --duration 10s --set storage.sync_latency=20ms --set clients=20 --vary model=abd,dynamo,raft";
     let rows = rows("load", "", line);
     let loads = Vec::from_iter(rows.iter().map(|row| measure(row, "invocations_per_s")));
     assert_eq!(loads, [loads[0]; 3]);
@@ -269,12 +269,17 @@ fn forty_first_commands_are_accepted_and_no_client_gives_up() {
     ];
 
     let mut count = 0;
+    let mut warned = Vec::new();
     for (model, own) in commands {
         for values in [&[DELAY, LOSS], own].concat() {
             let output = with_file("forty", "", &format!("plot {model} --vary {values}"));
             assert!(!output.assert_code(0).text().contains("give up"), "{output:?}");
             count += 1;
+            if output.stderr.contains("warning") {
+                warned.push(format!("{model} {values}"));
+            }
         }
     }
     assert_eq!(count, 40);
+    assert!(warned.len() <= 4, "{warned:?}");
 }

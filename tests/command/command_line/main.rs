@@ -55,6 +55,7 @@ mod replay;
 mod roles;
 mod same_findings;
 mod same_in_rust;
+mod settling;
 mod shipped;
 mod slides;
 mod space_time;

@@ -107,14 +107,14 @@ fn earlier_availability_is_not_pooled_in_silence() {
 }
 
 #[test]
-fn a_merge_says_that_earlier_runs_cannot_show_a_start_bias() {
+fn a_merge_says_that_earlier_runs_cannot_show_whether_they_have_settled() {
     let directory = copy("start").join("a8c4ee81");
     let merge = |parts| netsplit_line(&directory, &format!("merge {parts} --no-shrink --search-states 0"));
-    merge("part-1 part-2").assert_contains("start-bias cannot appear");
+    merge("part-1 part-2").assert_contains("not-settled cannot appear");
 
     netsplit_line(&directory, "plot mm1 --duration 12s --seeds 2 --out new").assert_code(0);
     let current = merge("new");
-    assert!(!current.assert_code(0).stderr.contains("start-bias"), "{current:?}");
+    assert!(!current.assert_code(0).stderr.contains("cannot appear"), "{current:?}");
 }
 
 #[test]

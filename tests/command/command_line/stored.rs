@@ -5,7 +5,7 @@
 mod schema;
 
 use crate::support::{empty_directory, netsplit_line};
-use netsplit::internal::figures::Examples;
+use netsplit::internal::figures::{Examples, Settling};
 use netsplit::internal::tally::Tally;
 use netsplit::plot::Runs;
 use serde_json::{Value, json};
@@ -262,6 +262,7 @@ fn a_saved_sweep_has_the_keys_and_types_of_its_format() {
     let mut lines = BTreeSet::new();
     schema::trace::<Tally>(&mut lines);
     schema::trace::<Runs>(&mut lines);
+    schema::trace::<Settling>(&mut lines);
     let examples = schema::trace::<Examples>(&mut lines);
     lines.insert(format!("Examples: {examples}"));
 

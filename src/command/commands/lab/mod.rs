@@ -81,7 +81,7 @@ fn site_of(lab: &Lab<'_>, name: Option<&Path>) -> Result<Site> {
     }
 
     // A directory of results can have the name of a lesson.
-    let is_scenario = shipped::resolve(name).is_ok_and(|file| !file.is_dir());
+    let is_scenario = shipped::find(name).is_some_and(|file| !file.is_dir());
     match Lesson::find(lab.models, &name.to_string_lossy()) {
         Some(lesson) if !is_scenario => Ok(built_in::lesson(lab, &lesson)),
         _ if resolve(lab.models, name).is_ok() => built_in::scenario(lab, name),

@@ -2,12 +2,12 @@
 
 use super::exercises::{exercise, exercise_page};
 use crate::consent::Consent;
-use crate::resolve;
 use crate::results::markdown::playground;
 use crate::results::slider::Slider;
 use crate::results::text::manual_page;
 use crate::results::{change, url};
 use crate::rules::Rules;
+use crate::source::Source;
 use anyhow::{Context, Result};
 use netsplit::internal::viewer::LabPage;
 use netsplit_scenario::Models;
@@ -105,9 +105,8 @@ impl Lab<'_> {
     /// Reads the scenario of a run with the settings of a reader.
     pub(super) fn scenario(&self, run: &Run, changed: &[String]) -> Result<Scenario> {
         let read = |name: &Path, own: &[String]| {
-            let read = |settings: &[Setting], rules| {
-                resolve::read(self.models, name, settings, rules, self.consent, false)
-            };
+            let source = Source::open(self.models, name, self.consent)?;
+            let read = |settings: &[Setting], rules| source.read(self.models, settings, rules, false);
             let settings = Setting::all(&[own, self.settings].concat());
             let mut scenario = read(&settings, Rules::FollowingTimers)?;
             if changed.is_empty() {

@@ -28,8 +28,9 @@ impl Cell {
     pub(super) fn of_estimate(estimate: OverSeeds, format: impl Fn(u64) -> String) -> Cell {
         let text =
             |value: f64| if value.is_finite() { format(billionths(value)) } else { "open".to_string() };
-        if estimate.is_over() {
-            return Cell::from(format!("over {}", text(estimate.value())));
+        if estimate.is_over() || estimate.is_under() {
+            let side = if estimate.is_over() { "over" } else { "under" };
+            return Cell::from(format!("{side} {}", text(estimate.value())));
         }
         let interval = match estimate.band() {
             None => Interval::None,

@@ -1,6 +1,6 @@
 //! The file to which `netsplit sweep` saves its runs, so that it can be resumed or merged.
 
-use super::row::Row;
+use super::row::{Builder, Row};
 use crate::stored::ANY_PART;
 use crate::stored::header::Header;
 use crate::system::output::PartialFile;
@@ -30,7 +30,13 @@ enum Content {
 
 impl Checkpoint {
     /// Opens the file of a part in the directory `out`. With `resume`, continues from its runs.
-    pub(super) fn open(out: &Path, mut header: Header, rows: &mut [Row], resume: bool) -> Result<Checkpoint> {
+    pub(super) fn open(
+        out: &Path,
+        mut header: Header,
+        rows: &mut [Row],
+        builder: &mut Builder,
+        resume: bool,
+    ) -> Result<Checkpoint> {
         let mut path = match header.part() {
             Part { of: 1, .. } => out.join("part.jsonl"),
             Part { number, of } => out.join(format!("part-{number}-of-{of}.jsonl")),
@@ -51,7 +57,7 @@ impl Checkpoint {
                 let same = earlier.check_same(&path, &header, "this command");
                 same.map_err(|error| anyhow!("{error}; leave out --resume to start again"))?;
                 earlier.warn_of_engine(&path);
-                earlier.add_runs(&path, rows)?;
+                earlier.add_runs(&path, rows, builder)?;
                 header.finished = earlier.finished;
                 Content::Own
             }

@@ -71,8 +71,7 @@ pub(super) fn added(plan: &Plan, scenario: &Scenario, keys: &[Key]) -> Vec<(Stri
 
 /// Returns the figures of the main measures that the models declare beside latency and availability, if
 /// `netsplit plot` or a sweep chooses the figures.
-pub(super) fn declared(plan: &Plan, runners: &[&Runner]) -> Vec<(String, Plot)> {
-    let scenario = &runners[0].scenario;
+pub(super) fn declared(plan: &Plan, scenario: &Scenario, runners: &[&Runner]) -> Vec<(String, Plot)> {
     if scenario.plots.is_chosen || !scenario.plots.listed.is_empty() {
         return Vec::new();
     }

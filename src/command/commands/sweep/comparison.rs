@@ -56,9 +56,7 @@ fn remove_foreign_keys(models: &Models, inputs: &mut [ScenarioArguments]) -> Res
     let mut owners: BTreeMap<String, BTreeSet<&str>> = BTreeMap::new();
     let mut others: BTreeMap<String, Vec<(usize, &str)>> = BTreeMap::new();
     for (index, row) in inputs.iter().enumerate() {
-        // Defaults would ask the model, which refuses the parameter.
-        let fixed = ScenarioArguments { rules: Rules::AsWritten, ..row.clone() };
-        let scenario = fixed.read(models)?;
+        let scenario = row.read_as_written(models)?;
         let model = models.of(&scenario)?;
         let known = model.parameters(None)?;
 

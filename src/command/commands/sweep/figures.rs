@@ -1,11 +1,12 @@
 //! The figures of a sweep, which `netsplit merge` can also draw again from its saved runs.
 
-use super::choice;
 use super::plan::Plan;
-use super::row::{Row, words_of};
+use super::row::{Row, planned_runs, words_of};
 use super::values::counted;
+use super::{choice, settling};
 use crate::arguments::PlotOptions;
 use crate::results::undrawn::Undrawn;
+use crate::stored::header::Chooses;
 use crate::system::output::Directory;
 use crate::system::terminal::{program, quoted, report};
 use anyhow::{Context, Result, ensure};
@@ -30,8 +31,8 @@ pub(crate) fn prepare(out: &Path, files: &[&str], plan: &Plan, rows: &[Row]) -> 
     Directory::prepare(out, files, &Vec::from_iter(names.iter().map(String::as_str).chain(presets)))
 }
 
-/// Fails with the command to run if a figure needs values over time, and the saved runs have none.
-pub(crate) fn check_windows(plan: &Plan, rows: &[Row], plots: &PlotOptions) -> Result<()> {
+/// Fails with the command to run if the saved runs lack what a figure needs: values over time, or the same runs in each row.
+pub(crate) fn check_runs(plan: &Plan, rows: &[Row], plots: &PlotOptions) -> Result<()> {
     let is_needed =
         plan.only_measures && choice::may_be_over_time(plan, &rows[0].runner.scenario, &plan.free_keys());
     let is_style = |flag: &&String| flag.parse().is_ok_and(|plot: Plot| plot.is_style());
@@ -40,6 +41,13 @@ pub(crate) fn check_windows(plan: &Plan, rows: &[Row], plots: &PlotOptions) -> R
     ensure!(
         !is_needed || rows.iter().all(|row| row.measured.runs.has_windows()),
         "the saved runs have no values over time, since their figures needed none; this command has them:\n  {}{flags}",
+        plan.plot_line(&program())
+    );
+
+    let runs = BTreeSet::from_iter(rows.iter().map(|row| (row.tally.seeds, &row.input.settled)));
+    ensure!(
+        plan.chooses == Chooses::Nothing || runs.len() == 1 || !settling::shows_counts(plan, rows),
+        "counts are totals, but each saved row has its own seeds and duration; this command gives them the same:\n  {}{flags}",
         plan.plot_line(&program())
     );
     Ok(())
@@ -163,18 +171,22 @@ pub(super) fn with_changes(rows: &[Row], title: &str) -> String {
 }
 
 fn declared(plan: &Plan, rows: &[Row]) -> Vec<(String, Plot)> {
-    choice::declared(plan, &Vec::from_iter(rows.iter().map(|row| row.runner)))
+    choice::declared(plan, &rows[0].runner.scenario, &Vec::from_iter(rows.iter().map(|row| row.runner)))
 }
 
 /// Says below a figure if runs are missing.
 fn marked_if_partial(plot: &Plot, plan: &Plan, rows: &[Row]) -> Plot {
     let finished: u64 = rows.iter().map(|row| row.tally.seeds).sum();
-    let planned = plan.runs(rows.len());
+    let planned = planned_runs(plan, rows);
     if finished >= planned {
         return plot.clone();
     }
 
-    let of_all = if plan.is_endless() { String::new() } else { format!(" of {planned}") };
+    let of_all = if plan.is_endless() || plan.chooses != Chooses::Nothing {
+        String::new()
+    } else {
+        format!(" of {planned}")
+    };
     figures::before_note(
         plot.clone(),
         &format!("Partial results: only {finished}{of_all} runs have finished."),

@@ -20,6 +20,8 @@ pub(crate) mod part;
 pub(crate) mod plan;
 pub(crate) mod plot;
 mod plotted;
+#[cfg(target_family = "wasm")]
+mod preview;
 pub(crate) mod question;
 pub(crate) mod restore;
 pub(crate) mod results;
@@ -27,6 +29,7 @@ pub(crate) mod row;
 mod row_input;
 mod row_run;
 pub(crate) mod running;
+mod settling;
 pub(crate) mod state;
 mod summary;
 mod table;
@@ -35,7 +38,7 @@ mod values;
 mod verdicts;
 
 use crate::Exit;
-use crate::stored::header::Header;
+use crate::stored::header::{Chooses, Header};
 use crate::system::interrupt;
 use crate::system::output::SharedDirectory;
 use crate::system::progress::preparing;
@@ -111,8 +114,12 @@ fn prepare(models: &Models, mut plan: Plan, options: &Options) -> Result<SweepRe
         }
         plan.input.rules = begun.sweep.command.rules;
         plan.input.is_saved = true;
+        if begun.sweep.command.chooses == Chooses::Nothing {
+            plan.chooses = Chooses::Nothing;
+        }
     }
     let mut results = SweepResults::new(models, plan, figures, plots)?;
+    settling::restrict(&mut results);
     if let Some(mut begun) = begun
         && let Some(plan) = restore::saved_plan(models, &mut begun, &results)?
     {
@@ -138,14 +145,15 @@ fn run(options: &Options, mut results: SweepResults, time: Option<TimeLimit>) ->
         report.directory(plan, &results.rows)?
     };
 
+    settling::begin(&mut results);
     let mut turns = 0..plan.runs(results.rows.len());
     if let Some(out) = &report.out {
         let header = results.header(part.unwrap_or(Part::WHOLE));
-        let checkpoint = Checkpoint::open(out, header, &mut results.rows, *resume)?;
+        let checkpoint = Checkpoint::open(out, header, &mut results.rows, &mut results.builder, *resume)?;
         turns = checkpoint.header.left();
         results.checkpoint = Some(checkpoint);
     }
-    figures::check_windows(plan, &results.rows, &report.plots)?;
+    figures::check_runs(plan, &results.rows, &report.plots)?;
 
     let mut driver = Driver { turns, time, ..report.driver() };
     if part.is_some() {
@@ -163,7 +171,10 @@ fn run(options: &Options, mut results: SweepResults, time: Option<TimeLimit>) ->
     let shared = Shared::new(results);
     let page = OnceLock::new();
     let work = || {
-        running::run(&shared, &driver, &plan.seeds)?;
+        match plan.chooses {
+            Chooses::Nothing => running::run(&shared, &driver, &plan.seeds)?,
+            Chooses::Times | Chooses::TimesAndSeeds => running::settle(&shared, &driver)?,
+        }
 
         // Only all runs together show that a key has no effect.
         let is_whole = shared.lock().extent() == Extent::Whole;

@@ -6,7 +6,7 @@
 
 use super::measured::Measured;
 use super::plan::Plan;
-use super::row::Row;
+use super::row::{Builder, Row};
 use crate::stored::fingerprints::Fingerprints;
 use crate::stored::header::{FORMAT, Header, Identity, invalid};
 use crate::stored::rows;
@@ -15,7 +15,7 @@ use crate::system::terminal::{is_new, note, warn};
 use anyhow::{Context, Result, ensure};
 use netsplit::ENGINE;
 use netsplit::check::seeds::Part;
-use netsplit::internal::figures::Examples;
+use netsplit::internal::figures::{Examples, Settling};
 use netsplit::internal::mask::masked;
 use netsplit::internal::tally::Tally;
 use netsplit_scenario::internal::stored::{StoredScenario, Values};
@@ -35,6 +35,8 @@ struct Line<'r> {
     tally: &'r Tally,
     #[serde(flatten)]
     measured: &'r Measured,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    settling: Option<&'r Settling>,
     /// A finished sweep has none.
     #[serde(skip_serializing_if = "Option::is_none")]
     examples: Option<&'r Examples>,
@@ -85,7 +87,7 @@ impl Header {
     }
 
     /// Adds the runs that are saved in the file of this part to the rows.
-    pub(crate) fn add_runs(&self, path: &Path, rows: &mut [Row]) -> Result<()> {
+    pub(super) fn add_runs(&self, path: &Path, rows: &mut [Row], builder: &mut Builder) -> Result<()> {
         let name = path.display();
         let file = File::open(path).with_context(|| name.to_string())?;
         let mut lines = BufReader::new(file).lines().skip(1);
@@ -96,6 +98,14 @@ impl Header {
             let line = serde_json::from_str(&line).map_err(|error| invalid(path, &error))?;
             check_values(path, index, &line, &Plan::free_values(&keys, index))?;
 
+            let settling =
+                Option::<Settling>::deserialize(&line["settling"]).map_err(|error| invalid(path, &error))?;
+            if let Some(settling) = settling {
+                if settling.duration.or(settling.warm_up).is_some() {
+                    builder.set_times(index, row, &settling)?;
+                }
+                row.settling = Some(settling);
+            }
             self.add_line(path, line, row).map_err(|error| invalid(path, &error))?;
         }
 
@@ -112,7 +122,7 @@ impl Header {
         rows::convert(&mut line, &self.sweep, &row.runner.scenario, &|why| note_flaw(path, why));
         let mut tally = Tally::deserialize(&line)?;
         let measured = Measured::deserialize(&line)?;
-        rows::find_flaws(&line, &self.sweep, &tally, &measured.runs, &|why| note_flaw(path, why));
+        rows::find_flaws(&line, &tally, &measured.runs, &|why| note_flaw(path, why));
 
         unmask_names(&mut tally, &row.tally);
         row.merge(&tally, &measured);
@@ -131,7 +141,8 @@ impl Header {
         serde_json::to_writer(&mut *writer, self)?;
         for row in rows {
             // `to_writer` would escape the long strings in this crate, which is not optimized.
-            let line = Line { tally: &row.tally, measured: &row.measured, examples: row.examples.as_ref() };
+            let Row { tally, measured, settling, examples, .. } = row;
+            let line = Line { tally, measured, settling: settling.as_ref(), examples: examples.as_ref() };
             let line = serde_json::to_value(line)?;
             write!(writer, "\n{}", masked(&line.to_string()))?;
         }

@@ -4,7 +4,7 @@ use super::row_input::Values;
 use crate::arguments::{ScenarioArguments, command_line};
 use crate::consent::Consent;
 use crate::settings::Settings;
-use crate::stored::header::{Command, Header, Varied};
+use crate::stored::header::{Chooses, Command, Header, Varied};
 use crate::system::terminal::{quoted, quoted_path, warn_once};
 use crate::varied::{EXPECTED_VALUES, vary};
 use anyhow::{Context, Result, bail, ensure};
@@ -20,6 +20,7 @@ use std::sync::Arc;
 
 /// The seeds of a sweep that only `--time` ends.
 const ENDLESS: &str = "0..1000000000000";
+pub(super) const ENDLESS_SEEDS: u64 = 1_000_000_000_000;
 
 /// The max number of combinations. Each is prepared before the first run, and stays in memory.
 const MAX_ROWS: u128 = 100_000;
@@ -45,6 +46,8 @@ pub(crate) struct Plan {
     /// Whether it is that of `netsplit plot`.
     #[arg(skip)]
     pub(crate) only_measures: bool,
+    #[arg(skip)]
+    pub(crate) chooses: Chooses,
     /// The sweep whose scenarios and values take the place of today's.
     #[arg(skip)]
     pub(crate) saved: Option<Arc<Header>>,
@@ -53,7 +56,8 @@ pub(crate) struct Plan {
 impl Plan {
     /// Returns the plan of a saved sweep. A file cannot give consent.
     pub(crate) fn of_stored(command: &Command) -> Plan {
-        let Command { scenario, set, rules, others, seeds, vary, together, only_measures } = command.clone();
+        let Command { scenario, set, rules, others, seeds, vary, together, only_measures, chooses } =
+            command.clone();
         let input = ScenarioArguments {
             scenario,
             set: Settings(set),
@@ -63,13 +67,15 @@ impl Plan {
             rules,
             stored: None,
             repeating: Vec::new(),
+            settled: Vec::new(),
+            sources: Arc::default(),
         };
         let vary = vary.into_iter().map(|Varied { name, values }| Key { name, values }).collect();
-        Plan { input, others, seeds, vary, together, only_measures, saved: None }
+        Plan { input, others, seeds, vary, together, only_measures, chooses, saved: None }
     }
 
     pub(super) fn to_stored(&self) -> Command {
-        let Plan { input, others, seeds, vary, together, only_measures, saved: _ } = self.clone();
+        let Plan { input, others, seeds, vary, together, only_measures, chooses, saved: _ } = self.clone();
         Command {
             scenario: portable(input.scenario),
             set: input.set.0,
@@ -79,6 +85,7 @@ impl Plan {
             vary: vary.into_iter().map(|Key { name, values }| Varied { name, values }).collect(),
             together,
             only_measures,
+            chooses,
         }
     }
 
@@ -130,7 +137,7 @@ impl Plan {
 
     /// Returns whether only `--time` limits the seeds.
     pub(super) fn is_endless(&self) -> bool {
-        seeds(ENDLESS).as_ref() == Ok(&self.seeds)
+        self.count() == ENDLESS_SEEDS
     }
 
     /// Returns the varied keys. The last of them is `scenario` if there are several.
@@ -262,7 +269,9 @@ impl Plan {
     /// Returns the command that measures all its runs again.
     pub(super) fn plot_line(&self, program: &str) -> String {
         let mut flags = Vec::from_iter(self.others.iter().map(quoted_path));
-        flags.push(format!("--seeds {:?}{}", self.seeds, self.input.flags()));
+        let end =
+            if self.chooses == Chooses::TimesAndSeeds { String::new() } else { self.seeds.end.to_string() };
+        flags.push(format!("--seeds {}..{end}{}", self.seeds.start, self.input.flags()));
         for Key { name, values } in &self.vary {
             // Names that no list can express, such as `a, b`, come from a `--vary` without values.
             let list = format!("{name}={}", values.join(","));

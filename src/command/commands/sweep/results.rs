@@ -119,7 +119,7 @@ impl ReportOptions {
         if self.json || self.out.is_some() || summary::has_measures(results, self.verbose) {
             let settings = results.rows.iter().map(|row| &row.measured.runs).collect();
             let sweep = SweepData { title: "", keys: &results.plan.free_keys(), settings };
-            sweep.warnings().iter().for_each(|(warning, text)| warn(&gaps::with_advice(warning, text)));
+            sweep.warnings().iter().for_each(|(_, text)| warn(text));
         }
 
         report(self.junit.as_deref().map(|path| junit::write(path, &cases::suites(results))).transpose());

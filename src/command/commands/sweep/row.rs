@@ -9,11 +9,13 @@ mod failures;
 mod tests;
 mod words;
 
+pub(super) use builder::Builder;
 pub(crate) use builder::Figures;
 pub(super) use failures::FailedRun;
 pub(super) use words::words_of;
 
 use super::measured::Measured;
+use super::plan::Plan;
 use super::row_input::Values;
 use super::row_run::{Needs, RowRun};
 use crate::arguments::ScenarioArguments;
@@ -22,7 +24,7 @@ use anyhow::Result;
 use netsplit::check::shrink::{Case, Origin};
 use netsplit::check::{Way, When};
 use netsplit::internal::driver::{Event, Remark};
-use netsplit::internal::figures::{Examples, Theory, Wanted};
+use netsplit::internal::figures::{Examples, Settling, Theory, Wanted};
 use netsplit::internal::judge::{Breach, Checked};
 use netsplit::internal::search::Found;
 use netsplit::internal::tally::Tally;
@@ -41,6 +43,8 @@ pub(crate) struct Row {
     pub(crate) runner: &'static Runner,
     pub(crate) tally: Tally,
     pub(crate) measured: Measured,
+    /// `None` if the plan has chosen its runs.
+    pub(super) settling: Option<Settling>,
     /// The runs that the page leads to. `None` without `--out`.
     pub(super) examples: Option<Examples>,
     first_seed: u64,
@@ -63,6 +67,16 @@ pub(crate) struct Row {
 impl Row {
     pub(super) fn has_checks(&self) -> bool {
         !self.tally.checks.is_empty()
+    }
+
+    /// Returns the number of seeds that it has planned so far.
+    pub(super) fn planned_seeds(&self, plan: &Plan) -> u64 {
+        self.settling.as_ref().map_or(plan.count(), |settling| settling.seeds)
+    }
+
+    /// Returns whether it may plan further runs.
+    pub(super) fn is_settling(&self) -> bool {
+        self.settling.as_ref().is_some_and(|settling| !settling.is_done)
     }
 
     /// Returns the runs of the operations that figures show.
@@ -107,6 +121,9 @@ impl Row {
         self.pending.remove(&seed);
         self.tally.merge(&run.tally);
         self.measured.merge(&run.measured);
+        if let Some(settling) = &mut self.settling {
+            settling.add(run.events);
+        }
 
         if let Some(examples) = &mut self.examples {
             examples.merge(run.examples);
@@ -166,6 +183,11 @@ impl Row {
 fn known_only_by_seed(check: &str) -> Checked {
     let how = "a part has this violation; if another engine ran it, replay the failure file beside that part";
     Checked::violated(check, When::Always, Breach::new(Origin::default(), how.to_string(), Time::ZERO))
+}
+
+/// Returns the number of runs that the rows have planned so far.
+pub(super) fn planned_runs(plan: &Plan, rows: &[Row]) -> u64 {
+    rows.iter().map(|row| row.planned_seeds(plan)).sum()
 }
 
 /// Returns the distinct models of the rows.

@@ -14,6 +14,7 @@ pub(super) struct RowRun {
     /// It is large, and the driver moves a run many times.
     pub(super) measured: Box<Measured>,
     pub(super) examples: Examples,
+    pub(super) events: u64,
     /// A warning for each type of operation that figures select, and this run lacks.
     pub(super) absent_types: Vec<String>,
     pub(super) violations: Vec<(Case, Checked)>,
@@ -37,6 +38,7 @@ impl RowRun {
             violations: violated.map(|check| (run.case(seed), check.clone())).collect(),
             first_violated: run.violated().cloned(),
             absent_types: needs.scenario.absent_types(&run.metrics),
+            events: run.folded.events,
             tally: take(&mut run.tally),
             examples: take(&mut run.folded.examples),
             measured: Box::new(Measured::of_run(run, needs.wanted, selection)),

@@ -3,6 +3,7 @@
 use super::checkpoint::Checkpoint;
 use super::row::Row;
 use super::row_run::RowRun;
+use super::settling;
 use super::state::{Shared, SweepResults};
 use crate::system::interrupt;
 use crate::system::terminal::{program, progress_bar, report, runs_bar, say_aside, warn};
@@ -31,18 +32,38 @@ pub(crate) fn run(shared: &Shared, driver: &Driver<'_>, seeds: &Range<u64>) -> R
         .search_flags
         .insert(0, format!("--seeds {seeds:?} --search-states {}", driver.search_states));
 
-    let runners = shared.runners();
-    let lowest: Vec<_> = shared.lock().rows.iter().map(|row| row.tally.lowest_failing()).collect();
-    let jobs = runners.iter().zip(lowest).map(|(runner, lowest_failing)| Job {
-        lowest_failing,
-        ..Job::new(&runner.experiment, seeds.clone())
-    });
-    let jobs: Vec<Job<'_>> = jobs.collect();
+    let is_known = driver.time.is_none() && !driver.turns.is_empty();
+    let runs = is_known.then(|| driver.turns.end - driver.turns.start);
+    watch(shared, driver, runs, &|driver, count| run_round(shared, driver, &|_| seeds.clone(), count))
+}
 
-    let bar = match driver.time {
-        None if !driver.turns.is_empty() => runs_bar(driver.turns.end - driver.turns.start),
-        _ => progress_bar(None, "{spinner} {pos} runs, {elapsed}{msg}"),
+/// Runs the rounds that the rows plan, until all have settled.
+pub(super) fn settle(shared: &Shared, driver: &Driver<'_>) -> Result<()> {
+    let plan = shared.lock().plan.clone();
+    let left = |row: &Row| plan.seeds.start + row.tally.seeds..plan.seeds.start + row.planned_seeds(&plan);
+
+    let rounds = |driver: &Driver<'_>, count: &Count<'_>| loop {
+        let ending = run_round(shared, &Driver { turns: 0..u64::MAX, ..driver.clone() }, &left, count)?;
+        if ending != Ending::Finished || !settling::advance(&mut shared.lock())? {
+            return Ok(ending);
+        }
+        #[cfg(target_family = "wasm")]
+        super::preview::show(&mut shared.lock());
     };
+    watch(shared, driver, None, &rounds)
+}
+
+/// Counts a finished run.
+type Count<'c> = dyn Fn() + Sync + 'c;
+
+/// Shows the progress of `work`, and records its end. `runs` is their number, if that is known.
+fn watch(
+    shared: &Shared,
+    driver: &Driver<'_>,
+    runs: Option<u64>,
+    work: &dyn Fn(&Driver<'_>, &Count<'_>) -> Result<Ending>,
+) -> Result<()> {
+    let bar = runs.map_or_else(|| progress_bar(None, "{spinner} {pos} runs, {elapsed}{msg}"), runs_bar);
     let is_searching = AtomicBool::new(false);
     let progress = &|phase| is_searching.store(phase == Phase::Search, Relaxed);
     let saved_runs = shared.lock().runs();
@@ -55,6 +76,27 @@ pub(crate) fn run(shared: &Shared, driver: &Driver<'_>, seeds: &Range<u64>) -> R
         watcher.tick(&mut results, &doing);
         bar.set_message(doing);
     };
+
+    let ending = interrupt::ticking(tick, || work(&Driver { progress, ..driver.clone() }, &|| bar.inc(1)));
+    bar.finish_and_clear();
+
+    end(&mut shared.lock(), ending?);
+    Ok(())
+}
+
+/// Runs the seeds that each row is given.
+fn run_round(
+    shared: &Shared,
+    driver: &Driver<'_>,
+    seeds: &dyn Fn(&Row) -> Range<u64>,
+    count: &Count<'_>,
+) -> Result<Ending> {
+    let runners = shared.runners();
+    let job = |row: &Row| Job {
+        lowest_failing: row.tally.lowest_failing(),
+        ..Job::new(&row.runner.experiment, seeds(row))
+    };
+    let jobs = Vec::from_iter(shared.lock().rows.iter().map(job));
 
     let needs = Vec::from_iter(shared.lock().rows.iter().map(Row::needs));
     let run = |row: usize, trial: &Trial<'_>| {
@@ -70,15 +112,12 @@ pub(crate) fn run(shared: &Shared, driver: &Driver<'_>, seeds: &Range<u64>) -> R
         finished.map(|finished| RowRun::new(finished, trial.seed, &needs[row]))
     };
     let mut add = |row: usize, event: Event<RowRun>| {
-        bar.inc(matches!(event, Event::Ran { .. }).into());
+        if matches!(event, Event::Ran { .. }) {
+            count();
+        }
         shared.lock().rows[row].add(event);
     };
-    let ending =
-        interrupt::ticking(tick, || Driver { progress, ..driver.clone() }.run(&jobs, &run, &mut add));
-    bar.finish_and_clear();
-
-    end(&mut shared.lock(), ending?);
-    Ok(())
+    driver.run(&jobs, &run, &mut add)
 }
 
 /// Returns the end of a line of progress.
@@ -87,11 +126,14 @@ fn doing(results: &SweepResults) -> String {
         return SEARCHING.to_string();
     }
 
+    let rows = results.rows.iter().filter(|row| row.is_settling()).count();
+    let settling =
+        if rows == 0 { String::new() } else { format!("; {rows} of {} rows need more", results.rows.len()) };
+
     // Once each row has a run, their count shows the pace.
     let row = results.rows.iter().find(|row| row.tally.seeds == 0);
-    row.and_then(|row| row.runner.progress())
-        .map(|reached| format!("; a run is {reached}"))
-        .unwrap_or_default()
+    let reached = row.and_then(|row| row.runner.progress()).map(|reached| format!("; a run is {reached}"));
+    reached.unwrap_or(settling)
 }
 
 /// Records the end of the driver. A time limit decides how many seeds the sweep has.
@@ -139,7 +181,7 @@ impl Watcher {
             self.has_announced = true;
         }
 
-        if self.log.seconds() >= self.save_at && runs > self.saved_runs {
+        if self.log.seconds() >= self.save_at && runs != self.saved_runs {
             report(results.save());
             let bytes = results.checkpoint.as_ref().map_or(0, Checkpoint::bytes);
             self.save_at = self.log.seconds() + SAVE_EVERY.max(bytes / SAVED_BYTES_PER_SECOND);

@@ -2,9 +2,9 @@
 
 use super::checkpoint::Checkpoint;
 use super::plan::Plan;
-use super::row::{FailedRun, Figures, Row};
+use super::row::{Builder, FailedRun, Figures, Row, planned_runs};
 use crate::arguments::{PlotOptions, command_line};
-use crate::stored::header::{Header, Identity};
+use crate::stored::header::{Chooses, Header, Identity};
 use crate::system::interrupt;
 use crate::system::output::{Directory, SharedDirectory};
 use crate::system::terminal::program;
@@ -15,6 +15,7 @@ use netsplit::internal::tally::{Extent, Status, Verdicts};
 use netsplit_scenario::Models;
 use netsplit_scenario::internal::runner::Runner;
 use std::cell::OnceCell;
+use std::path::Path;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 pub(crate) struct SweepResults {
@@ -34,6 +35,7 @@ pub(crate) struct SweepResults {
     pub(super) checkpoint: Option<Checkpoint>,
     /// The header of all parts together. Only a sweep with files needs it.
     whole: OnceCell<Header>,
+    pub(super) builder: Builder,
 }
 
 /// The directory of `--out`.
@@ -72,8 +74,10 @@ impl Shared {
 impl SweepResults {
     /// Prepares the rows of a plan, without runs.
     pub(crate) fn new(models: &Models, plan: Plan, figures: Figures, plots: &PlotOptions) -> Result<Self> {
+        let mut builder = Builder::new(models, &plan, figures, plots);
         Ok(SweepResults {
-            rows: plan.rows(models, figures, plots)?,
+            rows: builder.rows()?,
+            builder,
             plan,
             missing: String::new(),
             ending: None,
@@ -85,12 +89,28 @@ impl SweepResults {
         })
     }
 
+    /// Adds the runs in the file of a part.
+    pub(crate) fn add_runs(&mut self, part: &Header, path: &Path) -> Result<()> {
+        // A sweep is recognized by the times that it begins with, which these runs can replace.
+        self.whole();
+        part.add_runs(path, &mut self.rows, &mut self.builder)
+    }
+
+    fn whole(&self) -> &Header {
+        self.whole.get_or_init(|| Header::new(&self.plan, &self.rows))
+    }
+
     /// Returns the first line of the file of a part, without runs.
     pub(crate) fn header(&self, part: Part) -> Header {
-        let whole = self.whole.get_or_init(|| Header::new(&self.plan, &self.rows)).clone();
+        let whole = self.whole().clone();
         // `--time` can shorten the seeds of the plan after the first call.
         let sweep = Identity { parts: part.of, command: self.plan.to_stored(), ..whole.sweep };
-        Header { sweep, part: part.number, runs: part.share(0..self.plan.runs(self.rows.len())), ..whole }
+        Header {
+            sweep,
+            part: part.number,
+            runs: part.share(0..planned_runs(&self.plan, &self.rows)),
+            ..whole
+        }
     }
 
     /// Returns the command that finds a failure of a row without its file: the run of its seed, or else the same search.
@@ -126,8 +146,8 @@ impl SweepResults {
     }
 
     pub(super) fn extent(&self) -> Extent {
-        let is_complete =
-            self.missing.is_empty() && self.rows.iter().all(|row| row.tally.seeds >= self.plan.count());
+        let is_finished = |row: &Row| row.tally.seeds >= row.planned_seeds(&self.plan) && !row.is_settling();
+        let is_complete = self.missing.is_empty() && self.rows.iter().all(is_finished);
         match self.ending {
             None | Some(Ending::Cancelled) if interrupt::happened() => Extent::Interrupted,
             Some(_) if is_complete => Extent::Whole,
@@ -148,7 +168,7 @@ impl SweepResults {
     pub(super) fn shortfall(&self) -> Option<String> {
         let from = self.plan.seeds.start;
         let done = self.runs();
-        let all = self.plan.runs(self.rows.len());
+        let all = planned_runs(&self.plan, &self.rows);
         let why = match self.extent() {
             Extent::Whole => return None,
             _ if !self.missing.is_empty() => {
@@ -168,7 +188,8 @@ impl SweepResults {
             Extent::Interrupted => "interrupted",
         };
 
-        let of_all = if self.plan.is_endless() { String::new() } else { format!(" of {all}") };
+        let is_open = self.plan.is_endless() || self.plan.chooses != Chooses::Nothing;
+        let of_all = if is_open { String::new() } else { format!(" of {all}") };
         Some(match self.rows.len() {
             1 => format!("{why}: finished {done}{of_all} seeds, {from}..{}", from + done),
             _ => format!("{why}: finished {done}{of_all} runs"),
@@ -192,6 +213,10 @@ impl SweepResults {
 
     /// Saves the runs so far, if there is a directory for them.
     pub(super) fn save(&mut self) -> Result<()> {
-        self.checkpoint.as_mut().map_or(Ok(()), |checkpoint| checkpoint.save(&self.rows))
+        let Some(checkpoint) = &mut self.checkpoint else { return Ok(()) };
+        if self.plan.chooses != Chooses::Nothing {
+            checkpoint.header.runs.end = planned_runs(&self.plan, &self.rows);
+        }
+        checkpoint.save(&self.rows)
     }
 }

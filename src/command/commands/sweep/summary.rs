@@ -37,6 +37,9 @@ fn estimate_json(name: &str, estimate: Option<OverSeeds>, unit: f64) -> Json {
     if estimate.is_over() {
         json["is_over"] = json!(true);
     }
+    if estimate.is_under() {
+        json["is_under"] = json!(true);
+    }
     json
 }
 
@@ -52,7 +55,7 @@ pub(crate) fn json(sweep: &SweepResults) -> Json {
         "models": models(&sweep.rows),
         "scenario": first.name,
         "engine": netsplit::ENGINE,
-        "seeds": { "from": sweep.plan.seeds.start, "to": sweep.plan.seeds.end },
+        "seeds": { "from": sweep.plan.seeds.start, "to": sweep.plan.seeds.start + seed_counts(sweep).1 },
         "interrupted": sweep.extent() != Extent::Whole,
         "rows": sweep.rows.iter().map(|row| row_json(sweep, row, &stated)).collect::<Vec<_>>(),
     });
@@ -63,6 +66,12 @@ pub(crate) fn json(sweep: &SweepResults) -> Json {
         json["missing_parts"] = json!(sweep.missing);
     }
     json
+}
+
+/// Returns the smallest and the largest number of seeds that a row has planned.
+fn seed_counts(sweep: &SweepResults) -> (u64, u64) {
+    let counts = sweep.rows.iter().map(|row| row.planned_seeds(&sweep.plan));
+    (counts.clone().min().unwrap_or(0), counts.max().unwrap_or(0))
 }
 
 fn latency_json(runs: &Runs) -> Json {
@@ -100,6 +109,8 @@ fn row_json(sweep: &SweepResults, row: &Row, stated: &[Stated]) -> Json {
     let mut json = json!({
         "settings": values.collect::<Map<String, Json>>(),
         "seeds": tally.seeds,
+        "duration_ms": milliseconds(row.runner.scenario.content.duration),
+        "warm_up_ms": milliseconds(row.runner.scenario.content.warm_up),
         "failing_seeds": tally.failing,
         "inert_faults": Vec::from_iter(inert),
         "undecided": gaps::undecided(&gaps),
@@ -233,6 +244,10 @@ pub(crate) fn csv(rows: &[Row]) -> String {
     let stated = Stated::all(rows);
     let pooled = |row: &Row| pooled_cells(&stated, &row.measured.runs).into_iter();
     head.extend(pooled(&rows[0]).map(|(name, _)| csv_cell(&name)));
+    let has_times = rows[0].settling.is_some();
+    if has_times {
+        head.extend(["duration_ms", "warm_up_ms"].map(String::from));
+    }
     let mut text = head.join(",") + "\n";
     for row in rows {
         let Row { tally, measured, .. } = row;
@@ -275,6 +290,10 @@ pub(crate) fn csv(rows: &[Row]) -> String {
         let of_row = |(node, kind): &(&str, &str)| measured.received.as_ref()?.get(node, kind);
         cells.extend(received.iter().map(|of| of_row(of).map(|count| count.to_string()).unwrap_or_default()));
         cells.extend(pooled(row).map(|(_, cell)| cell));
+        if has_times {
+            let content = &row.runner.scenario.content;
+            cells.extend([content.duration, content.warm_up].map(|time| milliseconds(time).to_string()));
+        }
         text += &(cells.join(",") + "\n");
     }
     text
@@ -313,9 +332,12 @@ pub(super) fn has_measures(sweep: &SweepResults, is_verbose: bool) -> bool {
 /// Prints the summary. `plotted` has the values of its figures, if there are any.
 pub(crate) fn print(sweep: &SweepResults, plotted: Option<&Table>, is_verbose: bool) {
     let rows = &sweep.rows;
-    let (from, to) = (sweep.plan.seeds.start, sweep.plan.seeds.end);
-    let seeds =
-        if sweep.plan.is_endless() { format!("seeds from {from}") } else { format!("seeds {from}..{to}") };
+    let from = sweep.plan.seeds.start;
+    let seeds = match seed_counts(sweep) {
+        _ if sweep.plan.is_endless() => format!("seeds from {from}"),
+        (fewest, most) if fewest < most => format!("{fewest} to {most} seeds"),
+        (_, count) => format!("seeds {from}..{}", from + count),
+    };
     let has_verdicts = !sweep.plan.only_measures && rows.iter().all(|row| row.failures.is_empty());
     let faults = if has_verdicts { gaps::lack_of_faults(rows.iter().map(|row| &row.tally)) } else { "" };
     let seeds = format!("{seeds}{faults}");

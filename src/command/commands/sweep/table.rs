@@ -7,6 +7,7 @@ use super::values::{Stated, Topic, basis, counted, gauges, latency, method};
 use crate::results::received::Per;
 use crate::system::terminal::{say, say_fitted, say_wrapped};
 use netsplit::internal::metrics::gauge_label;
+use netsplit_scenario::internal::file::format_long;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZero;
@@ -113,7 +114,7 @@ pub(super) fn explain<'c>(rows: &[Row], cells: impl Iterator<Item = &'c Cell> + 
     if intervals.clone().any(|interval| matches!(interval, Interval::Closed(..) | Interval::Open(_))) {
         say("  in brackets: 95 % confidence interval");
     }
-    let open = "the data gives no upper bound; run longer, or more seeds";
+    let open = "the data gives no upper bound";
     if intervals.clone().any(|interval| matches!(interval, Interval::Open(_))) {
         say(&format!("  open: {open}"));
     }
@@ -149,6 +150,11 @@ fn measured(rows: &[Row]) -> Vec<Column> {
         of_operations("unknown", &|row| Some(row.measured.operations.unknown.to_string())),
         of_operations("open", &|row| Some(row.measured.operations.open.to_string())),
     ];
+    if rows.iter().any(|row| row.settling.is_some()) {
+        let duration = column("duration", &|row| Some(format_long(row.runner.scenario.content.duration)));
+        let warm_up = column("warm-up", &|row| Some(format_long(row.runner.scenario.content.warm_up)));
+        columns.splice(1..1, [duration, warm_up]);
+    }
     for stated in Stated::for_readers(rows) {
         columns.push(column_of(&stated, rows));
     }

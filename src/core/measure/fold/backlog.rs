@@ -1,6 +1,7 @@
 //! Accumulates the facts from which a [`Trend`] tells whether a backlog grows.
 
 use crate::base::time::Time;
+use crate::measure::drift::Drift;
 use crate::measure::levels::Levels;
 use crate::measure::trend::Trend;
 use crate::observe::metrics::{Probe, slot};
@@ -62,7 +63,7 @@ impl Backlog {
         }
     }
 
-    pub(super) fn finish(mut self, levels: &Levels) -> Trend {
+    pub(super) fn finish(mut self, levels: &Levels, drift: Drift) -> Trend {
         std::mem::take(&mut self.waiting).iter().flatten().for_each(|probe| self.count(probe));
 
         // The backlog is the number of open operations, of undelivered messages or in a queue, whichever is largest: work piles up
@@ -74,6 +75,6 @@ impl Backlog {
         for queue in levels.queues() {
             backlog.iter_mut().zip(queue.levels()).for_each(|(mean, level)| *mean = mean.max(level.mean));
         }
-        Trend::of_run(backlog, self.operations)
+        Trend::of_run(backlog, self.operations, drift)
     }
 }

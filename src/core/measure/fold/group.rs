@@ -1,13 +1,13 @@
 //! Accumulates one group of a run's operations, and divides them into further groups.
 
 use super::recovery::Recoveries;
+use super::thirds::Thirds;
 use crate::base::node::NodeId;
 use crate::base::sorted::Map;
 use crate::base::time::{Duration, Time};
+use crate::measure::drift::Drift;
 use crate::measure::grouping::{Groups, MAX_GROUPS};
-use crate::measure::pool::{Pool, Start};
-use crate::measure::shift::first_quarter;
-use crate::measure::trend::Contrast;
+use crate::measure::pool::Pool;
 use crate::observe::metrics::measures::percentile_with_timeouts;
 use crate::observe::metrics::{Answer, Cover, Details, Metrics, Probe, Timeline, Windows};
 use std::ops::Range;
@@ -19,10 +19,8 @@ pub(super) struct Group {
     overdue: Option<Overdue>,
     pub recoveries: Recoveries,
     whole: Windows,
-    first_quarter: Windows,
+    thirds: Thirds,
     over_time: Option<Windows>,
-    /// The first latencies against the later ones, once they are sorted.
-    contrast: Option<Contrast>,
 }
 
 impl Group {
@@ -32,10 +30,9 @@ impl Group {
             timeline: Timeline::default(),
             overdue: None,
             recoveries: Recoveries::new(end),
-            first_quarter: Windows::single(first_quarter(&interval), end),
+            thirds: Thirds::new(&interval),
             whole: Windows::single(interval, end),
             over_time: window.map(|width| Windows::new(Time::ZERO..end, width, end)),
-            contrast: None,
         }
     }
 
@@ -63,7 +60,6 @@ impl Group {
     #[inline]
     fn add_time(&mut self, cover: &Cover) {
         self.whole.add_time(cover);
-        self.first_quarter.add_time(cover);
         if let Some(windows) = &mut self.over_time {
             windows.add_time(cover);
         }
@@ -73,7 +69,7 @@ impl Group {
     fn count(&mut self, probe: &Probe, metrics: &Metrics) {
         self.recoveries.add(probe, metrics.bands());
         self.whole.add(probe);
-        self.first_quarter.add(probe);
+        self.thirds.add(probe);
         if let Some(windows) = &mut self.over_time {
             windows.add(probe);
         }
@@ -81,10 +77,9 @@ impl Group {
 
     /// Sorts the measured latencies, after the last operation has been added.
     pub(super) fn sort_latencies(&mut self) {
-        let latencies = &mut self.whole.counted[0].latencies;
-        self.contrast.get_or_insert_with(|| Contrast::of_start(latencies));
-        latencies.sort_unstable();
-        self.whole.counted[0].timeouts.sort_unstable();
+        let whole = &mut self.whole.counted[0];
+        whole.latencies.sort_unstable();
+        whole.timeouts.sort_unstable();
     }
 
     /// Returns a percentile of the sorted latencies, or the time that it exceeds.
@@ -94,23 +89,20 @@ impl Group {
         Some(value)
     }
 
+    pub(super) fn drift(&self, metrics: &Metrics) -> Drift {
+        if metrics.has_timeline() { Drift::default() } else { self.thirds.drift() }
+    }
+
     pub(super) fn finish(mut self, metrics: &Metrics) -> Pool {
         if let Some(overdue) = self.overdue.take() {
             self.add_time(&overdue.rest());
         }
 
-        self.sort_latencies();
         let recoveries = self.recoveries.of_faults(metrics.bands(), &self.whole.interval);
-        let start = self.whole.interval.start;
-        let has_faults = metrics.bands().iter().any(|band| band.to.unwrap_or(band.from) > start);
-
+        let drift = self.drift(metrics);
         let finish = |windows: Windows| windows.finish(&self.timeline, metrics);
-        Pool::of_run(
-            [self.whole, self.first_quarter].map(|windows| finish(windows).remove(0)),
-            self.over_time.map(finish).unwrap_or_default(),
-            &recoveries,
-            Start { latency: self.contrast.unwrap_or_default(), has_faults, ..Start::default() },
-        )
+        let whole = finish(self.whole).remove(0);
+        Pool::of_run(whole, self.over_time.map(finish).unwrap_or_default(), &recoveries, drift)
     }
 }
 

@@ -9,6 +9,7 @@ mod frame;
 mod group;
 mod observer;
 mod recovery;
+mod thirds;
 
 pub use frame::Wanted;
 pub use observer::Folding;
@@ -42,6 +43,8 @@ pub struct Folded {
     pub examples: Examples,
     /// The outcomes after the warm-up, whatever the deadline.
     pub outcomes: Outcomes,
+    /// The number of its records, which stands for its cost. Only [`Folding`] counts them.
+    pub events: u64,
 }
 
 impl Wanted {
@@ -185,8 +188,8 @@ impl Fold {
 
         // A log without consumers has no backlog.
         let consumed = other.as_mut().filter(|stage| stage.backlog.has_success);
-        let trends =
-            [Some(&mut all), consumed].map(|stage| stage.map(|it| it.trend(&levels)).unwrap_or_default());
+        let trends = [Some(&mut all), consumed]
+            .map(|stage| stage.map(|it| it.trend(&levels, metrics)).unwrap_or_default());
         all.group.sort_latencies();
         let percentiles = [0.5, 0.9, 0.99].map(|rank| all.group.percentile(rank));
 
@@ -214,7 +217,7 @@ impl Fold {
         runs.set_run(pooled, frame.measured.end, self.deadlines, metrics.bands());
         runs.add_to_medians(percentiles, self.overall, &frame.sides);
         levels.totals.iter().for_each(|(name, total)| runs.add_gauge(name, total));
-        Folded { runs, examples, outcomes: self.outcomes }
+        Folded { runs, examples, outcomes: self.outcomes, events: 0 }
     }
 }
 
@@ -250,8 +253,8 @@ impl Stage {
         }
     }
 
-    fn trend(&mut self, levels: &Levels) -> Trend {
-        std::mem::take(&mut self.backlog).finish(levels)
+    fn trend(&mut self, levels: &Levels, metrics: &Metrics) -> Trend {
+        std::mem::take(&mut self.backlog).finish(levels, self.group.drift(metrics))
     }
 
     fn finish(self, name: &str, examples: &mut Examples, frame: &Frame, metrics: &Metrics) -> Pool {

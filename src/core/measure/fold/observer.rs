@@ -64,7 +64,7 @@ impl Folding {
             Some(fold) if fold.frame == frame && !self.metrics.has_missed_change() => *fold,
             Some(_) => return None,
         };
-        Some(fold.finish(&self.metrics, counts))
+        Some(Folded { events: self.records, ..fold.finish(&self.metrics, counts) })
     }
 
     #[cold]

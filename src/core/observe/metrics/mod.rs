@@ -173,6 +173,8 @@ pub struct Metrics {
     pub(crate) gauges: gauge::Gauges,
     pub(crate) anomaly_gauges: Vec<&'static str>,
     pub(crate) shows_overload: bool,
+    /// See [`set_timeline`](scheduled::set_timeline).
+    has_timeline: bool,
     pub(crate) words: Words,
 }
 

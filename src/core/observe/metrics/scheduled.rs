@@ -14,6 +14,13 @@ impl Metrics {
         self.bands.iter().any(|fault| self.is_scheduled(fault) == Some(false))
     }
 
+    /// Returns whether parts of the measured time are meant to differ. Faults that are known to be random do not count.
+    pub(crate) fn has_timeline(&self) -> bool {
+        let is_measured = |fault: &&Band| fault.to.unwrap_or(fault.from) > self.start;
+        let mut faults = self.bands.iter().filter(is_measured);
+        self.has_timeline || faults.any(|fault| self.is_scheduled(fault) != Some(false))
+    }
+
     /// Returns the first scheduled fault that is over before the measured time.
     pub(crate) fn hidden_fault(&self) -> Option<&Band> {
         // A request, as for a new member, takes no time but has a lasting effect.
@@ -28,6 +35,11 @@ impl Metrics {
             .find(|faults| self.is_scheduled(&faults[0]) == Some(true) && faults.iter().all(is_over))?
             .first()
     }
+}
+
+/// Says that the scenario changes over time, as with a nemesis or recorded requests. Its latency is then expected to change, too.
+pub fn set_timeline(metrics: &mut Metrics) {
+    metrics.has_timeline = true;
 }
 
 /// Says when the scheduled faults of the run begin.

@@ -5,14 +5,12 @@ use super::theory;
 use crate::base::sort::ColdSort;
 use crate::base::sorted::Map;
 use crate::base::units::significant;
-use crate::measure::counts::estimate_cells;
+use crate::measure::counts::{Bound, estimate_cells};
 use crate::measure::grouping::STAGES;
 use crate::measure::quantity::Measure;
 use crate::measure::runs::Runs;
 use crate::plot::axis::{Keys, number, spans_decades};
-use crate::plot::chart::{
-    Caption, Chart, Form, Mark, Point, Quantity, Series, Value, latency_text, over_if, sign_if_over,
-};
+use crate::plot::chart::{Caption, Chart, Form, Mark, Point, Quantity, Series, Value, latency_text};
 use crate::plot::colour::{BLACK, GREY, PALE, line_colour, scale_colour};
 use crate::plot::drawing::PlotError;
 use crate::plot::lines::{cdf, cumulative, thinned};
@@ -127,7 +125,7 @@ fn availability(runs: &Runs) -> Option<u64> {
 
 /// Returns whether a setting has a point for a measure that is hollow. An arrow never is.
 pub(super) fn is_hollow(runs: &Runs, measure: &Measure) -> bool {
-    lacks_latencies(runs, measure) && runs.value(measure).is_some_and(|value| !value.is_over)
+    lacks_latencies(runs, measure) && runs.value(measure).is_some_and(|value| value.bound.is_none())
 }
 
 /// Returns the meaning of the hollow points among those of these settings, if there are any: `only 62 to 97 % available`.
@@ -375,7 +373,8 @@ pub(super) fn heat_map(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotEr
         let (text, colour) = value(runs).map_or(("none".to_string(), PALE), |value| {
             let range = position(high) - position(low);
             let share = if low < high { (position(value) - position(low)) / range } else { 0.5 };
-            let mut text = sign_if_over(runs.value(&measure).is_some_and(|it| it.is_over)) + &number(value);
+            let mut text =
+                Bound::sign(runs.value(&measure).and_then(|it| it.bound)).to_string() + &number(value);
             if runs.value(&measure).is_some_and(|it| Value::from(it).is_open()) {
                 text.push('*');
             }
@@ -388,10 +387,7 @@ pub(super) fn heat_map(sweep: &SweepData, it: &Complete) -> Result<Chart, PlotEr
         series.push(Series { links, ..Series::new(text, Mark::Cell, colour, vec![Point::new(x, y)]) });
     }
     let [x, y] = [across, 1 - across].map(|key| sweep.categories(&sweep.keys[key]).0);
-    let signs = [
-        ('(', "In brackets: under 99 % available."),
-        ('*', "* The data gives no upper bound; run longer, or more seeds."),
-    ];
+    let signs = [('(', "In brackets: under 99 % available."), ('*', "* The data gives no upper bound.")];
     let used = signs.iter().filter(|(sign, _)| series[1..].iter().any(|cell| cell.name.contains(*sign)));
     let captions = used.map(|(_, meaning)| Caption::Note(meaning.to_string())).collect();
     let chart = Chart::new(x, y, series, table(sweep, &sweep.settings, None, &[measure], Kind::HeatMap));
@@ -418,7 +414,7 @@ pub(super) fn distributions(sweep: &SweepData, it: &Complete) -> Chart {
         let recovered = runs.pooled.all.recoveries.total();
         if is_recovery { recovered / (recovered + runs.pooled.all.unrecovered as f64) } else { ranked(runs) }
     };
-    let text = |value: Value| over_if(value.is_over, latency_text(value.middle));
+    let text = |value: Value| Bound::before(value.bound, latency_text(value.middle));
 
     let is_magnified = it.plot.x_range.is_some() || it.plot.y_range.is_some() || it.plot.y_scale.is_some();
     let (mut series, count) = (Vec::new(), sweep.settings.len());

@@ -3,7 +3,7 @@
 use crate::base::node::NodeId;
 use crate::base::time::{Duration, Time, format_span};
 use crate::base::units::significant;
-use crate::measure::counts::rounded;
+use crate::measure::counts::{Bound, rounded};
 use crate::measure::examples::{Ending, Event, Examples, Facts, Subject, magnitude};
 use crate::measure::grouping::{Grouping, LATENCY, SIDES, STAGES};
 use crate::measure::quantity::Measure;
@@ -150,11 +150,11 @@ fn is_counted(facts: Facts, groups: &[String], datum: &Datum) -> bool {
 }
 
 /// Returns whether an operation shows what a value says. If any operation went wrong, it must be one of these.
-fn shows(facts: Facts, Datum { measure, value, is_over, .. }: &Datum) -> bool {
+fn shows(facts: Facts, Datum { measure, value, bound, .. }: &Datum) -> bool {
     let is_outage = !facts.is_served();
     match measure {
         Measure::Recovery | Measure::Gauge(_) | Measure::Count(_) => false,
-        _ if *is_over => facts.ending == Ending::Unanswered && !facts.is_carried,
+        _ if *bound == Some(Bound::TimedOut) => facts.ending == Ending::Unanswered && !facts.is_carried,
         Measure::Latency | Measure::Mean | Measure::Percentile(_) => facts.has_latency(),
         Measure::StaleReads => facts.is_stale == Some(*value > 0),
         Measure::Refused => (facts.ending == Ending::Refused) == (*value > 0),
@@ -176,7 +176,7 @@ fn distance(value: u64, datum: &Datum) -> Option<u64> {
     // All samples within 1 % are equally good. The lowest seed then wins, so that few runs have all examples.
     let apart = value.abs_diff(datum.value).saturating_sub(datum.value / 100);
     match datum.measure {
-        Measure::Percentile(_) => (apart == 0 || datum.is_over).then_some(0),
+        Measure::Percentile(_) => (apart == 0 || datum.bound.is_some()).then_some(0),
         // No operation needs to be near a mean.
         Measure::Mean | Measure::Recovery => Some(apart),
         Measure::Gauge(_) => {

@@ -26,7 +26,7 @@ impl SweepData<'_> {
         let index = |step: &Step| step.from.as_nanoseconds() / length;
         let link = |steps: &[Step]| {
             let values = steps.iter().map(|step| step.value);
-            let size = |value: &OverSeeds| (value.billionths, value.is_over);
+            let size = |value: &OverSeeds| (value.billionths, value.is_over());
             let value = if measure.is_good() { values.min_by_key(size) } else { values.max_by_key(size) }?;
             let from = Time::from_nanoseconds(index(&steps[0]) * length);
             let to = from.after(length).min(Time::ZERO + runs.length());

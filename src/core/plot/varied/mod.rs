@@ -12,6 +12,7 @@ mod links;
 pub(super) mod model;
 mod node_lists;
 mod over_time;
+mod precision;
 mod table;
 mod theory;
 mod warning;
@@ -50,6 +51,11 @@ pub fn divided_by(plot: &Plot, keys: &[Key]) -> Option<&'static str> {
 /// Returns whether its horizontal axis is time in a sweep over `keys`.
 pub fn is_over_time(plot: &Plot, keys: &[Key]) -> bool {
     completed(plot, keys).is_ok_and(|it| it.is_over_time())
+}
+
+/// Returns whether it shows totals over all runs, which can be compared only between settings with the same runs.
+pub fn shows_counts(plot: &Plot, keys: &[Key]) -> bool {
+    completed(plot, keys).is_ok_and(|it| it.y.iter().chain([&it.x]).any(|it| it.quantity() == "count"))
 }
 
 fn completed(plot: &Plot, keys: &[Key]) -> Result<Complete, PlotError> {

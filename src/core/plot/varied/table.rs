@@ -2,12 +2,12 @@
 
 use super::compare::is_hollow;
 use super::data::{Key, SweepData};
-use crate::measure::counts::OverSeeds;
+use crate::measure::counts::{Bound, OverSeeds};
 use crate::measure::grouping::Grouping;
 use crate::measure::quantity::Measure;
 use crate::measure::runs::Runs;
 use crate::plot::axis::{Keys, number};
-use crate::plot::chart::{Caption, Chart, Quantity, Value, capitalized, over_if};
+use crate::plot::chart::{Caption, Chart, Quantity, Value, capitalized};
 use crate::plot::drawing::{Drawing, PlotError};
 use crate::plot::frame::new_names;
 use crate::plot::presets::Complete;
@@ -17,7 +17,7 @@ use crate::plot::values::Kind;
 
 /// The meanings of the signs in cells.
 const PARTIAL: &str = "In parentheses: under 99 % available; the other requests are left out.";
-const OPEN: &str = "* The data gives no upper bound; run longer, or more seeds.";
+const OPEN: &str = "* The data gives no upper bound.";
 
 /// A group of operations, or `None` for all, with its runs in each setting.
 type Part<'r> = (Option<(Grouping, String)>, Vec<&'r Runs>);
@@ -218,14 +218,14 @@ fn cells((group, settings): &Part, measure: &Measure, unit: f64) -> Vec<Option<C
     };
     let cell = |(setting, runs): (usize, &&Runs)| {
         let value = runs.value(measure)?;
-        let mut text = over_if(value.is_over, in_unit(value.billionths));
+        let mut text = Bound::before(value.bound, in_unit(value.billionths));
         let is_partial = is_hollow(runs, measure);
         if is_partial {
             text = format!("({text})");
         }
 
         let with_band = match value.band {
-            _ if value.is_over => text.clone(),
+            _ if value.bound.is_some() => text.clone(),
             Some((low, OverSeeds::OPEN)) => format!("{text} [{}, open]", in_unit(low)),
             Some((low, high)) => format!("{text} [{}, {}]", in_unit(low), in_unit(high)),
             None => text.clone(),

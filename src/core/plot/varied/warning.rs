@@ -1,15 +1,12 @@
 //! The reasons to distrust the measures of a setting, and which of them apply to a table or to a figure.
 
 use crate::base::time::{Time, format_span};
-use crate::measure::pool::Pool;
 use crate::measure::quantity::Measure;
 use crate::measure::runs::Runs;
+use crate::measure::trend::Unsettled;
 use crate::plot::presets::Complete;
 use crate::plot::values::{Kind, Names};
 use std::fmt;
-
-/// The measures that warnings are about if there is no figure.
-const MAIN_MEASURES: [Measure; 4] = [Measure::Mean, Measure::P50, Measure::P99, Measure::Availability];
 
 /// A reason to distrust the measures of a setting.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -17,8 +14,8 @@ const MAIN_MEASURES: [Measure; 4] = [Measure::Mean, Measure::P50, Measure::P99, 
 pub enum Warning {
     /// The backlog still grows at the end of the runs, so a longer run would have worse measures.
     Overload,
-    /// A longer warm-up would move a measure out of its band, and by more than 5 %.
-    StartBias,
+    /// The latency still changes at the end of the runs, so longer runs would have other measures.
+    NotSettled,
     /// A process panicked with this message while open operations were followed.
     PanicInDrain(String),
     /// Only servers have made calls, and these are not measured.
@@ -40,7 +37,7 @@ impl Warning {
     pub fn name(&self) -> &'static str {
         match self {
             Warning::Overload => "overload",
-            Warning::StartBias => "start-bias",
+            Warning::NotSettled => "not-settled",
             Warning::PanicInDrain(_) => "panic-in-drain",
             Warning::OnlyServerCalls => "only-server-calls",
             Warning::OnlyWarmUp => "only-warm-up",
@@ -55,12 +52,8 @@ impl Warning {
 impl fmt::Display for Warning {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
-            Warning::Overload => {
-                "overloaded or stuck: the backlog keeps growing, so the results depend on the duration"
-            }
-            Warning::StartBias => {
-                "no steady state: the start of the run biases the results; raise warm_up and duration"
-            }
+            Warning::Overload => "not settled: overloaded or stuck, so the backlog keeps growing",
+            Warning::NotSettled => "not settled: the latency keeps changing",
             Warning::OnlyWarmUp => {
                 "nothing is measured: all operations began during the warm-up; lower warm_up"
             }
@@ -90,11 +83,9 @@ impl fmt::Display for Warning {
 }
 
 impl Runs {
-    /// Returns the reasons to distrust the measures. [`Overload`](Warning::Overload) and [`StartBias`](Warning::StartBias) are about
-    /// the mean, the median and p99 of latency, and availability. For a queue, they are about both stages.
+    /// Returns the reasons to distrust the measures. For a queue, they are about both stages.
     pub fn warnings(&self) -> Vec<Warning> {
-        let pools = Vec::from_iter([&self.pooled.all].into_iter().chain(self.pooled.other_stage()));
-        self.warnings_with(self.unsteadiness(&pools, &MAIN_MEASURES))
+        self.warnings_with(self.pooled.trends.iter().find_map(|trend| self.unsettled(trend)))
     }
 
     /// Returns the warnings that concern a figure.
@@ -106,58 +97,32 @@ impl Runs {
             return warnings;
         }
 
-        let measures = if it.kind == Kind::Cdf && it.y == [Measure::Latency] {
-            vec![Measure::P50, Measure::P90, Measure::P99]
-        } else {
-            Vec::from_iter(it.y.iter().chain([&it.x]).cloned())
+        let gauges = Vec::from_iter(self.gauges().map(|(name, _)| Measure::Gauge(name.to_string())));
+        let gauges = if it.y.contains(&Measure::Gauges) { &gauges[..] } else { &[] };
+        let unsettled =
+            |runs: &Runs| it.y.iter().chain([&it.x]).chain(gauges).find_map(|it| runs.unsettled_in(it));
+        let Some((grouping, only)) = it.groups() else { return self.warnings_with(unsettled(self)) };
+
+        let is_shown = |group: &&Runs| {
+            only.as_ref()
+                .is_none_or(|Names(only)| group.values.last().is_some_and(|name| only.contains(name)))
         };
-        self.warnings_with(self.unsteadiness(&self.pools_of(it), &measures))
+        let groups = self.groups(grouping).unwrap_or_default();
+        self.warnings_with(groups.iter().filter(is_shown).find_map(unsettled))
     }
 
-    /// Returns the sums of the groups of operations that a figure shows.
-    fn pools_of(&self, it: &Complete) -> Vec<&Pool> {
-        let Some((grouping, only)) = it.groups() else { return vec![&self.pooled.all] };
-        let is_shown = |name: &str| only.as_ref().is_none_or(|Names(only)| only.iter().any(|it| it == name));
-        let groups = self.pooled.divide(grouping).unwrap_or_default();
-        groups.into_iter().filter(|group| is_shown(group.name)).map(|group| group.pool).collect()
-    }
-
-    /// Returns why one of these measures of one of these sums would move, if any would.
-    fn unsteadiness(&self, pools: &[&Pool], measures: &[Measure]) -> Option<Warning> {
-        if self.pooled.method.shows_overload {
-            return None;
-        }
-
-        let random_faults = self.has_random_faults().then_some(self.pooled.faults);
-        let has_outages = random_faults.is_some() || self.pooled.has_unscheduled_faults;
-        let is_overloaded = |pool: &Pool, measure: &Measure| {
-            let is_other_stage = self.pooled.other_stage().is_some_and(|other| std::ptr::eq(other, pool));
-            let follows = match measure {
-                Measure::Gauge(name) => self.pooled.method.anomaly_gauges.contains(name),
-                Measure::Gauges => !self.pooled.method.anomaly_gauges.is_empty(),
-                _ => pool.worsens(measure, random_faults),
-            };
-            follows && self.pooled.trends[usize::from(is_other_stage)].grows(has_outages)
-        };
-
-        let mut pairs = pools.iter().flat_map(|pool| measures.iter().map(move |measure| (*pool, measure)));
-        if pairs.clone().any(|(pool, measure)| is_overloaded(pool, measure)) {
-            Some(Warning::Overload)
-        } else if pairs.any(|(pool, measure)| pool.is_biased(measure, random_faults)) {
-            Some(Warning::StartBias)
-        } else {
-            None
-        }
-    }
-
-    /// Returns `first`, and the warnings that concern all measures.
-    fn warnings_with(&self, first: Option<Warning>) -> Vec<Warning> {
+    /// Returns the warning for runs that are `unsettled`, and those that concern all measures.
+    fn warnings_with(&self, unsettled: Option<Unsettled>) -> Vec<Warning> {
         if self.is_unpooled() {
             return vec![Warning::EarlierVersion];
         }
 
         let pooled = &self.pooled;
-        let mut warnings = Vec::from_iter(first);
+        let mut warnings = match unsettled {
+            None => Vec::new(),
+            Some(Unsettled::Overloaded) => vec![Warning::Overload],
+            Some(Unsettled::Rising | Unsettled::Falling) => vec![Warning::NotSettled],
+        };
         if let Some((time, kind)) = &pooled.hidden_fault {
             let fault = format!("{kind} at {}", format_span(*time - Time::ZERO));
             warnings.push(Warning::HiddenFault(fault));

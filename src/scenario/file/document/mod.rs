@@ -6,11 +6,13 @@
 mod deserialize;
 mod edit;
 pub(crate) mod errors;
+mod memo;
 mod node;
 mod places;
 mod print;
 mod time_scale;
 
+pub(crate) use memo::Memo;
 pub(crate) use node::{Entry, Node};
 pub(crate) use time_scale::{Factor, TimeScale};
 
@@ -25,6 +27,8 @@ use std::sync::Arc;
 #[derive(Clone)]
 pub struct Document {
     file: Arc<File>,
+    /// The tables that it names, which all its copies share.
+    pub(super) memo: Arc<Memo>,
     root: Node,
     places: Places,
     /// Whether it differs from its file in more than resolved variables.
@@ -64,6 +68,7 @@ impl Document {
 
         Ok(Document {
             file: Arc::new(File { text: text.to_string(), root: root.clone() }),
+            memo: Arc::default(),
             root,
             places,
             is_changed: false,

@@ -7,7 +7,7 @@ use crate::commands::sweep::values::{Stated, text_of};
 use crate::commands::sweep::{cell, plotted};
 use crate::results::operations::rate;
 use netsplit::internal::figures;
-use netsplit::internal::figures::{Cell, Column, Datum, Example, Examples, Table};
+use netsplit::internal::figures::{Bound, Cell, Column, Datum, Example, Examples, Table};
 use netsplit::internal::viewer::Explanation;
 use netsplit::plot::{Drawing, Measure};
 use netsplit::simulation::time::Time;
@@ -88,8 +88,7 @@ fn label(datum: &Datum, name: &str) -> String {
     let worst = if datum.is_worst { ", at worst" } else { "" };
     let value = match datum.measure.quantity() {
         "rate" | "conflicts" => rate(datum.value as f64 / 1e9),
-        _ if datum.is_over => format!("over {}", text_of(&datum.measure)(datum.value)),
-        _ => text_of(&datum.measure)(datum.value),
+        _ => Bound::before(datum.bound, text_of(&datum.measure)(datum.value)),
     };
     format!("{name}{}{worst}: {value}", period.unwrap_or_default())
 }

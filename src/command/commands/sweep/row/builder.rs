@@ -7,12 +7,14 @@ use crate::commands::sweep::plan::Plan;
 use crate::commands::sweep::row_input::Values;
 use crate::commands::sweep::{choice, comparison, theory};
 use anyhow::{Result, bail};
-use netsplit::internal::figures::{Examples, Key, RunsOfSweep, Theory};
+use netsplit::internal::figures::{Examples, Key, RunsOfSweep, Settling, Theory};
+use netsplit::observe::metrics::Words;
 use netsplit::plot::Runs;
 use netsplit_scenario::Models;
 use netsplit_scenario::internal::file::overrides::path_of;
 use netsplit_scenario::internal::file::{Content, Scenario, UnknownRole};
 use netsplit_scenario::internal::runner::Runner;
+use netsplit_scenario::internal::settling;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -28,47 +30,6 @@ pub(crate) enum Figures {
 }
 
 impl Plan {
-    /// Returns a row for each combination of values, without runs. Fails if one of them cannot run.
-    pub(crate) fn rows(&self, models: &Models, figures: Figures, plots: &PlotOptions) -> Result<Vec<Row>> {
-        self.check_keys()?;
-        let combinations = self.combinations()?;
-        let mut inputs = comparison::inputs(self, models, &combinations)?;
-        for (index, input) in inputs.iter_mut().enumerate() {
-            if let Some(values) = self.saved.as_ref().and_then(|saved| saved.values_of(index)) {
-                input.keep_values(models, &values)?;
-            }
-        }
-
-        let has_figures = figures != Figures::None;
-        let keeps_words = !has_figures || self.vary.is_empty() || words::fit_rows(models, &inputs);
-        let mut builder =
-            Builder { plan: self, models, plots, figures, free: self.free_keys(), keeps_words, axes: None };
-
-        // Rows that differ from the first in one key come first, so that a bad value is refused before its
-        // combinations.
-        let mut inputs = Vec::from_iter(inputs.into_iter().enumerate());
-        inputs.sort_by_cached_key(|(index, _)| count_differences(&combinations[*index], &combinations[0]));
-
-        let mut rows = BTreeMap::new();
-        for (index, input) in inputs {
-            rows.insert(index, builder.row(index, combinations[index].clone(), input)?);
-        }
-        let mut rows = Vec::from_iter(rows.into_values());
-
-        // Words and closed forms depend on all rows.
-        let words = words::words_of(&rows);
-        for row in &mut rows {
-            row.measured.runs.set_words(&words);
-            if let Some(selected) = &mut row.measured.selected {
-                selected.set_words(&words);
-            }
-            if has_figures {
-                row.theory = theory::of(self, models, row.runner, &row.values, combinations.len());
-            }
-        }
-        Ok(rows)
-    }
-
     /// Refuses a key that is given twice, and the seed.
     fn check_keys(&self) -> Result<()> {
         let settings = self.input.set.0.iter().filter_map(|setting| setting.split_once('='));
@@ -98,10 +59,10 @@ fn count_differences(one: &Values, other: &Values) -> usize {
 }
 
 /// The settings that all rows of a plan share.
-struct Builder<'a> {
-    plan: &'a Plan,
-    models: &'a Models,
-    plots: &'a PlotOptions,
+pub(crate) struct Builder {
+    plan: Plan,
+    models: Models,
+    plots: PlotOptions,
     figures: Figures,
     /// The varied keys, without those that follow another one.
     free: Vec<Key>,
@@ -109,6 +70,7 @@ struct Builder<'a> {
     keeps_words: bool,
     /// Set by the first row, which has the figures of all.
     axes: Option<Axes>,
+    words: Words,
 }
 
 /// The properties of the axes that must be known before the runs.
@@ -120,7 +82,74 @@ struct Axes {
     unlimited: Vec<(String, &'static str)>,
 }
 
-impl Builder<'_> {
+impl Builder {
+    pub(crate) fn new(models: &Models, plan: &Plan, figures: Figures, plots: &PlotOptions) -> Builder {
+        Builder {
+            plan: plan.clone(),
+            models: models.clone(),
+            plots: plots.clone(),
+            figures,
+            free: plan.free_keys(),
+            keeps_words: true,
+            axes: None,
+            words: Words::default(),
+        }
+    }
+
+    /// Returns a row for each combination of values, without runs. Fails if one of them cannot run.
+    pub(crate) fn rows(&mut self) -> Result<Vec<Row>> {
+        let Builder { plan, models, .. } = &*self;
+        plan.check_keys()?;
+        let combinations = plan.combinations()?;
+        let mut inputs = comparison::inputs(plan, models, &combinations)?;
+        for (index, input) in inputs.iter_mut().enumerate() {
+            if let Some(values) = plan.saved.as_ref().and_then(|saved| saved.values_of(index)) {
+                input.keep_values(models, &values)?;
+            }
+        }
+
+        let has_figures = self.figures != Figures::None;
+        self.keeps_words = !has_figures || plan.vary.is_empty() || words::fit_rows(models, &inputs);
+
+        // Rows that differ from the first in one key come first, so that a bad value is refused before its
+        // combinations.
+        let mut inputs = Vec::from_iter(inputs.into_iter().enumerate());
+        inputs.sort_by_cached_key(|(index, _)| count_differences(&combinations[*index], &combinations[0]));
+
+        let mut rows = BTreeMap::new();
+        for (index, input) in inputs {
+            rows.insert(index, self.row(index, combinations[index].clone(), input)?);
+        }
+        let mut rows = Vec::from_iter(rows.into_values());
+
+        // Words and closed forms depend on all rows.
+        self.words = words::words_of(&rows);
+        for row in &mut rows {
+            self.set_words(row);
+            if has_figures {
+                row.theory =
+                    theory::of(&self.plan, &self.models, row.runner, &row.values, combinations.len());
+            }
+        }
+        Ok(rows)
+    }
+
+    /// Drops the runs of the row at `index`, and gives it the times that `settling` has chosen.
+    pub(crate) fn set_times(&mut self, index: usize, row: &mut Row, settling: &Settling) -> Result<()> {
+        let input = ScenarioArguments { settled: settling::settings(settling), ..row.input.clone() };
+        let other = self.row(index, row.values.clone(), input)?;
+        *row = Row { theory: std::mem::take(&mut row.theory), ..other };
+        self.set_words(row);
+        Ok(())
+    }
+
+    fn set_words(&self, row: &mut Row) {
+        row.measured.runs.set_words(&self.words);
+        if let Some(selected) = &mut row.measured.selected {
+            selected.set_words(&self.words);
+        }
+    }
+
     /// Returns the row of the combination with this index.
     fn row(&mut self, index: usize, values: Values, input: ScenarioArguments) -> Result<Row> {
         let runner = self.runner(self.scenario(&input)?, &values)?;
@@ -149,6 +178,7 @@ impl Builder<'_> {
             input,
             tally: runner.tally(),
             measured: Measured::new(runs, has_selection),
+            settling: None,
             examples,
             first_seed: self.plan.seeds.start,
             theory: Theory::default(),
@@ -164,7 +194,7 @@ impl Builder<'_> {
 
     /// Reads the scenario of a row, and fits its figures to the sweep.
     fn scenario(&self, input: &ScenarioArguments) -> Result<Scenario> {
-        let mut scenario = input.read(self.models)?;
+        let mut scenario = input.read(&self.models)?;
         if !self.keeps_words {
             scenario.drop_words();
         }
@@ -175,14 +205,14 @@ impl Builder<'_> {
             scenario.plots.listed.clear();
         }
 
-        choice::fit(self.plan, &mut scenario, &self.free, self.figures != Figures::None);
+        choice::fit(&self.plan, &mut scenario, &self.free, self.figures != Figures::None);
         scenario.plots.check(Some(&self.free))?;
         Ok(scenario)
     }
 
     fn runner(&self, scenario: Scenario, values: &Values) -> Result<Runner> {
         let varies_model = values.iter().any(|(key, _)| key == "model");
-        match Runner::new(self.models, scenario) {
+        match Runner::new(&self.models, scenario) {
             Ok(runner) if self.plan.only_measures => Ok(runner.without_checks()),
             Ok(runner) => Ok(runner),
             Err(error) => match error.downcast_ref::<UnknownRole>() {
@@ -202,7 +232,7 @@ impl Builder<'_> {
 
         // `netsplit merge` may be asked for any figure.
         let has_time = self.figures == Figures::Later
-            || choice::may_be_over_time(self.plan, &runner.scenario, &self.free);
+            || choice::may_be_over_time(&self.plan, &runner.scenario, &self.free);
 
         let unlimited = |key: &Key| Some((key.name.clone(), words::unlimited(&*runner.model, key)?));
         let unlimited = self.free.iter().filter_map(unlimited).collect();
