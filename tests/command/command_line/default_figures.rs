@@ -110,22 +110,20 @@ fn a_queue_leads_with_the_time_to_processing_and_can_be_meant_to_overflow() {
     let arguments = "queue --vary arrivals.exponential=200ms,15ms --set prefetch=1";
     let (output, out) = sweep("queue", arguments);
     output.assert_contains("messages processed").assert_contains("latency: publish to processing");
-    assert!(
-        output.stderr.contains("overloaded") && output.stderr.contains("set overload=true"),
-        "{output:?}"
-    );
+    assert!(output.stderr.contains("not settled: overloaded"), "{output:?}");
+    let name = "latency-against-arrivals-exponential";
+    assert!(read(&out, &format!("{name}.svg")).contains("not settled"));
+
+    let (output, out) = sweep("overload", &format!("{arguments} --set overload=true"));
+    assert!(!output.assert_code(0).stderr.contains("warning"), "{output:?}");
+    assert!(!read(&out, &format!("{name}.svg")).contains("not settled"));
 
     // Three consumers of 40 ms serve 75 of the 133 messages per second.
-    let name = "latency-against-arrivals-exponential";
     let medians = column(&read(&out, &format!("{name}.csv")), "p50_ms");
     assert!(medians[0] < 100.0 && medians[1] > 1_000.0, "{medians:?}");
     assert!(read(&out, &format!("{name}.svg")).contains("Time to processing (s)"));
     assert!(read(&out, "latency-against-load.csv").ends_with(",processing\n"));
     assert!(column(&read(&out, "confirmation-against-arrivals-exponential.csv"), "p50_ms")[1] < 20.0);
-
-    let (output, out) = sweep("overload", &format!("{arguments} --set overload=true"));
-    assert!(!output.assert_code(0).stderr.contains("warning"), "{output:?}");
-    assert!(!read(&out, &format!("{name}.svg")).contains("Warning"));
 }
 
 #[test]
