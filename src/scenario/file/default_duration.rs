@@ -19,7 +19,7 @@ pub(super) fn apply(text: &mut Document, file: &str) -> Result<bool> {
     Ok(true)
 }
 
-/// Nothing tells how long programs need, and a default would cut a recording short.
+/// Returns whether the scenario must state its duration: it runs real programs, or replays recorded requests or failures.
 fn needs_own(text: &Document) -> bool {
     let has = |key: &str| text.get(&[key]).is_some();
     let failures = text.get(&["failures"]).map(|failures| failures.to_value());

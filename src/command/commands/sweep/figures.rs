@@ -1,7 +1,7 @@
 //! The figures of a sweep, which `netsplit merge` can also draw again from its saved runs.
 
 use super::plan::Plan;
-use super::row::{Row, planned_runs, words_of};
+use super::row::{Row, of_planned, planned_runs, words_of};
 use super::values::counted;
 use super::{choice, settling};
 use crate::arguments::PlotOptions;
@@ -177,16 +177,11 @@ fn declared(plan: &Plan, rows: &[Row]) -> Vec<(String, Plot)> {
 /// Says below a figure if runs are missing.
 fn marked_if_partial(plot: &Plot, plan: &Plan, rows: &[Row]) -> Plot {
     let finished: u64 = rows.iter().map(|row| row.tally.seeds).sum();
-    let planned = planned_runs(plan, rows);
-    if finished >= planned {
+    if finished >= planned_runs(plan, rows) {
         return plot.clone();
     }
 
-    let of_all = if plan.is_endless() || plan.chooses != Chooses::Nothing {
-        String::new()
-    } else {
-        format!(" of {planned}")
-    };
+    let of_all = of_planned(plan, rows);
     figures::before_note(
         plot.clone(),
         &format!("Partial results: only {finished}{of_all} runs have finished."),

@@ -19,6 +19,7 @@ use super::plan::Plan;
 use super::row_input::Values;
 use super::row_run::{Needs, RowRun};
 use crate::arguments::ScenarioArguments;
+use crate::stored::header::Chooses;
 use crate::system::terminal::say_aside;
 use anyhow::Result;
 use netsplit::check::shrink::{Case, Origin};
@@ -188,6 +189,12 @@ fn known_only_by_seed(check: &str) -> Checked {
 /// Returns the number of runs that the rows have planned so far.
 pub(super) fn planned_runs(plan: &Plan, rows: &[Row]) -> u64 {
     rows.iter().map(|row| row.planned_seeds(plan)).sum()
+}
+
+/// Returns " of N" for a count of finished runs, or nothing if the number of all runs is not known.
+pub(super) fn of_planned(plan: &Plan, rows: &[Row]) -> String {
+    let is_open = plan.is_endless() || plan.chooses != Chooses::Nothing;
+    if is_open { String::new() } else { format!(" of {}", planned_runs(plan, rows)) }
 }
 
 /// Returns the distinct models of the rows.

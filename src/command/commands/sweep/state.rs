@@ -2,7 +2,7 @@
 
 use super::checkpoint::Checkpoint;
 use super::plan::Plan;
-use super::row::{Builder, FailedRun, Figures, Row, planned_runs};
+use super::row::{Builder, FailedRun, Figures, Row, of_planned, planned_runs};
 use crate::arguments::{PlotOptions, command_line};
 use crate::stored::header::{Chooses, Header, Identity};
 use crate::system::interrupt;
@@ -188,8 +188,7 @@ impl SweepResults {
             Extent::Interrupted => "interrupted",
         };
 
-        let is_open = self.plan.is_endless() || self.plan.chooses != Chooses::Nothing;
-        let of_all = if is_open { String::new() } else { format!(" of {all}") };
+        let of_all = of_planned(&self.plan, &self.rows);
         Some(match self.rows.len() {
             1 => format!("{why}: finished {done}{of_all} seeds, {from}..{}", from + done),
             _ => format!("{why}: finished {done}{of_all} runs"),
