@@ -50,7 +50,8 @@ pub(super) fn settle(shared: &Shared, driver: &Driver<'_>) -> Result<()> {
         #[cfg(target_family = "wasm")]
         super::preview::show(&mut shared.lock());
     };
-    watch(shared, driver, None, &rounds)
+    let runs = settling::runs_left(&shared.lock());
+    watch(shared, driver, runs, &rounds)
 }
 
 /// Counts a finished run.

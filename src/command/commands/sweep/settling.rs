@@ -2,7 +2,7 @@
 
 use super::choice;
 use super::plan::Plan;
-use super::row::Row;
+use super::row::{Row, planned_runs};
 use super::state::SweepResults;
 use crate::stored::header::Chooses;
 use crate::system::terminal::warn;
@@ -37,6 +37,17 @@ pub(super) fn begin(SweepResults { plan, rows, .. }: &mut SweepResults) {
     for row in rows {
         row.settling = Some(Settling::new(&rule(plan, row)));
     }
+}
+
+/// Returns the number of runs that are left, if no row can choose other seeds or times.
+pub(super) fn runs_left(results: &SweepResults) -> Option<u64> {
+    let SweepResults { plan, rows, .. } = results;
+    let is_fixed = |row: &Row| {
+        let rule = rule(plan, row);
+        let has_fixed_times = !rule.chooses_duration && !rule.chooses_warm_up && row.input.settled.is_empty();
+        rule.seeds.is_some() && has_fixed_times
+    };
+    rows.iter().all(is_fixed).then(|| planned_runs(plan, rows).saturating_sub(results.runs()))
 }
 
 /// Plans the next round of each row that has finished one. Returns whether any row has runs left.
