@@ -2,7 +2,7 @@
 
 use super::axis::{Axis, Keys};
 use super::canvas::Canvas;
-use super::chart::{Caption, Chart, Form, Mark, Panel, Point, Series};
+use super::chart::{Caption, Chart, Form, Mark, Panel, Point, Series, Value};
 use super::colour::GREY;
 use super::curves;
 use super::description::Plot;
@@ -20,6 +20,8 @@ use crate::tables::Reading;
 const MIN_PLOT: f64 = 0.6;
 /// For that, the type takes the first of these fractions of its usual size that is small enough.
 const TYPE_SCALES: [f64; 7] = [1.0, 0.92, 0.85, 0.78, 0.7, 0.6, 0.5];
+/// The arrow of a value that keeps rising is at most this many times as high as the other values.
+const MAX_ARROW: f64 = 1.5;
 
 /// Draws a chart. `title` is the default title.
 pub(super) fn draw(mut chart: Chart, plot: &Plot, name: &str, title: &str) -> Result<Drawing, PlotError> {
@@ -69,6 +71,9 @@ pub(super) fn fit_axes(chart: &mut Chart, plot: &Plot) {
     if chart.x.form == Form::Time && chart.y.form == Form::Wide {
         chart.y.form = Form::Linear;
     }
+    if plot.y_range.is_none() {
+        lower_arrows(&mut chart.series);
+    }
 
     // References are written for the usual units.
     let points = || chart.series.iter().flat_map(|series| &series.points);
@@ -77,6 +82,24 @@ pub(super) fn fit_axes(chart: &mut Chart, plot: &Plot) {
     }
     if plot.reference.is_none() && Keys::y(plot).leave_unit_open() {
         chart.y.fit(points().map(|point| point.y.middle));
+    }
+}
+
+/// Moves the arrows of values that keep rising down to the other values, which they would flatten. A lower bound stays true.
+fn lower_arrows(all: &mut [Series]) {
+    let is_rising = |point: &Point| point.y.bound == Some(Bound::Rising);
+    let others = all.iter().flat_map(|series| &series.points).filter(|point| !is_rising(point));
+    let ceiling = MAX_ARROW * others.map(|point| point.y.extent()[1]).fold(0.0, f64::max);
+    if ceiling == 0.0 {
+        return;
+    }
+
+    for series in all.iter_mut().filter(|series| series.mark.is_curve()) {
+        let linked = series.links.iter_mut().map(|(point, _)| point);
+        for point in series.points.iter_mut().chain(linked).filter(|point| is_rising(point)) {
+            let height = point.y.middle.min(ceiling);
+            point.y = Value { middle: height, ends: [height; 2], ..point.y };
+        }
     }
 }
 

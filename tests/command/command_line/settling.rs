@@ -84,6 +84,19 @@ fn a_row_that_has_not_settled_is_an_arrow_also_with_a_set_duration() {
 }
 
 #[test]
+fn an_arrow_does_not_flatten_the_other_points() {
+    let directory = directory("flat", "model = 'mm1'\nduration = '10s'\n");
+    let line = "plot s.toml --vary utilization=0.3,0.5,3 --seeds 6 --plot y=mean,name=mean --out out";
+    netsplit_quoted(&directory, line).assert_code(0).assert_contains("not settled");
+
+    // Without the arrow, the highest point is at 20 ms.
+    let figure = read(&directory, "out/mean.svg");
+    let lines = figure.split(['<', '>', '\n']).filter_map(|text| text.trim().parse::<f64>().ok());
+    let highest_tick = lines.fold(0.0, f64::max);
+    assert!(figure.contains("(ms)") && (20.0..=50.0).contains(&highest_tick), "{figure}");
+}
+
+#[test]
 fn the_availability_of_an_overload_points_down_and_its_runs_end_early() {
     let directory = directory("overload", "model = 'mm1'\ndeadline = '5s'\nprecision = '30%'\n");
     let row = &rows(&directory, "plot s.toml --vary utilization=1.5 --plot y=availability --out out")[0];
