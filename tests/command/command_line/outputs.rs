@@ -129,16 +129,14 @@ fn an_interrupt_keeps_earlier_results_and_its_figures_say_that_they_are_partial(
     let finished = results();
     assert!(!read("availability.svg").contains("Partial"));
 
-    // `plot` runs a row again until it settles, so it cannot tell how many runs are missing.
-    for (subcommand, partial, total) in [("plot", "partial", ""), ("sweep", "partial-2", " of 1000000")] {
+    for (subcommand, partial) in [("plot", "partial"), ("sweep", "partial-2")] {
         let endless =
             [subcommand, "holds.toml", "--seeds", "1000000", "--search-states", "0", "--out", "out"];
         let (rest, status) = interrupt_after(" runs in ", command(&folder, &endless).spawn_piped());
         assert!(rest.contains(&format!("wrote out/{partial}/sweep.csv")), "{rest}");
         assert_eq!(status, Some(130));
         assert!(results() == finished, "{subcommand} has changed the finished results");
-        let figure = read(&format!("{partial}/availability.svg"));
-        assert!(figure.contains(&format!("{total} runs have finished")), "{figure}");
+        assert!(read(&format!("{partial}/availability.svg")).contains(" of 1000000 runs have finished"));
     }
 
     netsplit(&folder, &["merge", "out/partial", "--plot", "kind=cdf,name=again"]).assert_code(0);

@@ -25,7 +25,7 @@ use anyhow::Result;
 use netsplit::check::shrink::{Case, Origin};
 use netsplit::check::{Way, When};
 use netsplit::internal::driver::{Event, Remark};
-use netsplit::internal::figures::{Examples, Settling, Theory, Wanted};
+use netsplit::internal::figures::{Examples, Rule, RunsOfSweep, Settling, Theory, Wanted};
 use netsplit::internal::judge::{Breach, Checked};
 use netsplit::internal::search::Found;
 use netsplit::internal::tally::Tally;
@@ -34,7 +34,7 @@ use netsplit::simulation::page;
 use netsplit::simulation::time::Time;
 use netsplit_scenario::Models;
 use netsplit_scenario::internal::runner::Runner;
-use netsplit_scenario::internal::stored;
+use netsplit_scenario::internal::{settling, stored};
 use std::collections::BTreeMap;
 
 pub(crate) struct Row {
@@ -191,10 +191,35 @@ pub(super) fn planned_runs(plan: &Plan, rows: &[Row]) -> u64 {
     rows.iter().map(|row| row.planned_seeds(plan)).sum()
 }
 
+/// Returns the choices that are left to a row.
+pub(super) fn rule(plan: &Plan, row: &Row) -> Rule {
+    let seeds = (plan.chooses != Chooses::TimesAndSeeds).then(|| plan.count());
+    let mut rule = settling::rule(row.runner, seeds);
+
+    // A figure over time has the length of the run as its axis.
+    if row.measured.runs.has_windows() {
+        rule.chooses_duration = false;
+        rule.chooses_warm_up = false;
+    }
+    rule
+}
+
+/// Returns the number of all runs, unless a time limit decides it, or a row can choose other seeds or times.
+pub(super) fn known_runs(plan: &Plan, rows: &[Row]) -> Option<u64> {
+    let is_fixed = |row: &Row| {
+        let rule = rule(plan, row);
+        let has_fixed_times = !rule.chooses_duration && !rule.chooses_warm_up && row.input.settled.is_empty();
+        rule.seeds.is_some() && has_fixed_times
+    };
+    if plan.is_endless() || plan.chooses != Chooses::Nothing && !rows.iter().all(is_fixed) {
+        return None;
+    }
+    Some(planned_runs(plan, rows))
+}
+
 /// Returns " of N" for a count of finished runs, or nothing if the number of all runs is not known.
 pub(super) fn of_planned(plan: &Plan, rows: &[Row]) -> String {
-    let is_open = plan.is_endless() || plan.chooses != Chooses::Nothing;
-    if is_open { String::new() } else { format!(" of {}", planned_runs(plan, rows)) }
+    known_runs(plan, rows).map(|runs| format!(" of {runs}")).unwrap_or_default()
 }
 
 /// Returns the distinct models of the rows.

@@ -1,7 +1,7 @@
 //! Gives the rows of a sweep to the driver, shows its progress, and saves its runs from time to time.
 
 use super::checkpoint::Checkpoint;
-use super::row::Row;
+use super::row::{Row, known_runs};
 use super::row_run::RowRun;
 use super::settling;
 use super::state::{Shared, SweepResults};
@@ -50,8 +50,9 @@ pub(super) fn settle(shared: &Shared, driver: &Driver<'_>) -> Result<()> {
         #[cfg(target_family = "wasm")]
         super::preview::show(&mut shared.lock());
     };
-    let runs = settling::runs_left(&shared.lock());
-    watch(shared, driver, runs, &rounds)
+    let all = known_runs(&plan, &shared.lock().rows);
+    let saved = shared.lock().runs();
+    watch(shared, driver, all.map(|all| all.saturating_sub(saved)), &rounds)
 }
 
 /// Counts a finished run.

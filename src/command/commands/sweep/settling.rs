@@ -2,14 +2,13 @@
 
 use super::choice;
 use super::plan::Plan;
-use super::row::{Row, planned_runs};
+use super::row::{Row, rule};
 use super::state::SweepResults;
 use crate::stored::header::Chooses;
 use crate::system::terminal::warn;
 use anyhow::Result;
-use netsplit::internal::figures::{self, Rule, RunsOfSweep, Settling, Step, SweepData};
+use netsplit::internal::figures::{self, Settling, Step, SweepData};
 use netsplit::plot::Plot;
-use netsplit_scenario::internal::settling;
 
 /// Fixes the seeds and the times if a figure shows counts, or if the nodes are programs, whose events do not tell their cost.
 pub(super) fn restrict(SweepResults { plan, rows, .. }: &mut SweepResults) {
@@ -37,17 +36,6 @@ pub(super) fn begin(SweepResults { plan, rows, .. }: &mut SweepResults) {
     for row in rows {
         row.settling = Some(Settling::new(&rule(plan, row)));
     }
-}
-
-/// Returns the number of runs that are left, if no row can choose other seeds or times.
-pub(super) fn runs_left(results: &SweepResults) -> Option<u64> {
-    let SweepResults { plan, rows, .. } = results;
-    let is_fixed = |row: &Row| {
-        let rule = rule(plan, row);
-        let has_fixed_times = !rule.chooses_duration && !rule.chooses_warm_up && row.input.settled.is_empty();
-        rule.seeds.is_some() && has_fixed_times
-    };
-    rows.iter().all(is_fixed).then(|| planned_runs(plan, rows).saturating_sub(results.runs()))
 }
 
 /// Plans the next round of each row that has finished one. Returns whether any row has runs left.
@@ -81,18 +69,6 @@ fn advance_row(plan: &Plan, first: &Row, row: &Row, settling: &mut Settling) -> 
     let is_precise =
         || plots(plan, first, row, &alone).iter().all(|plot| alone.is_precise(plot, rule.precision));
     settling.advance(&rule, &row.measured.runs, &is_precise)
-}
-
-fn rule(plan: &Plan, row: &Row) -> Rule {
-    let seeds = (plan.chooses != Chooses::TimesAndSeeds).then(|| plan.count());
-    let mut rule = settling::rule(row.runner, seeds);
-
-    // A figure over time has the length of the run as its axis.
-    if row.measured.runs.has_windows() {
-        rule.chooses_duration = false;
-        rule.chooses_warm_up = false;
-    }
-    rule
 }
 
 /// Returns the figures that a row would have if it were `alone`.
