@@ -8,9 +8,12 @@ use super::{Command, Replica, Slot};
 use netsplit::client::{KeyValueOperation, KeyValueResponse, RequestId};
 use netsplit::process::Context;
 use netsplit::process::sorted::{LargeMap, Map};
+use std::fmt;
 
 /// The largest number of commands in one answer to a replica that catches up, and in one entry of the log.
 const BATCH: usize = 100;
+/// More applied requests print only as their number, since a trace prints them after each event.
+const MAX_PRINTED: usize = 120;
 
 /// The known part of the log, and the state that results from it.
 #[derive(Clone, Debug, Hash, Default)]
@@ -20,11 +23,24 @@ pub(super) struct Learner {
     next: Slot,
     /// The commands below this slot are in the log.
     saved: Slot,
-    applied: Vec<RequestId>,
+    applied: Applied,
     store: Map<u64, RequestId>,
     /// The response to each applied request.
     responses: LargeMap<RequestId, KeyValueResponse>,
     applies_retries: bool,
+}
+
+/// The applied requests, in order.
+#[derive(Clone, Hash, Default)]
+struct Applied(Vec<RequestId>);
+
+impl fmt::Debug for Applied {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.0.len() {
+            count if count > MAX_PRINTED => write!(f, "{count} requests"),
+            _ => self.0.fmt(f),
+        }
+    }
 }
 
 impl Learner {
@@ -75,7 +91,7 @@ impl Learner {
 
     /// Returns the applied requests, in order.
     pub(super) fn applied(&self) -> &[RequestId] {
-        &self.applied
+        &self.applied.0
     }
 
     /// Returns the response to `request`, if it is applied.
@@ -119,7 +135,7 @@ impl Learner {
             }
         };
         self.responses.insert(request, response);
-        self.applied.push(request);
+        self.applied.0.push(request);
     }
 
     /// Returns the commands from `first` on, up to the next gap or the size of a batch.

@@ -7,6 +7,8 @@ use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
 const MAX_RECENT: usize = 64;
+/// A larger set prints only its size, since a trace prints it after each event.
+const MAX_PRINTED: usize = 120;
 
 /// A set whose copies share all but its recent members. All lists are sorted.
 #[derive(Clone, Default)]
@@ -47,6 +49,11 @@ impl Hash for Seen {
 
 impl fmt::Debug for Seen {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let count = self.recent.len() + self.older.iter().map(|list| list.len()).sum::<usize>();
+        if count > MAX_PRINTED {
+            return write!(f, "{count} requests");
+        }
+
         let mut all = self.older.concat();
         all.extend(&self.recent);
         all.sort();

@@ -19,6 +19,9 @@ fn it_agrees_with_a_set() {
         let is_new = set.insert(id);
         assert_eq!(seen.insert(id), is_new);
         assert_eq!(fingerprint(&seen) != before, is_new);
+        if set.len() == 100 {
+            assert_eq!(format!("{seen:?}"), format!("{set:?}"));
+        }
     }
-    assert_eq!(format!("{seen:?}"), format!("{set:?}"));
+    assert_eq!(format!("{seen:?}"), format!("{} requests", set.len()));
 }
