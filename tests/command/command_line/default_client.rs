@@ -1,6 +1,7 @@
 //! With the default client, a plain command measures the system.
 
 use crate::support::{Output, empty_directory, netsplit_quoted};
+use netsplit_tests::{is_full, sample};
 use serde_json::Value as Json;
 use std::fs;
 
@@ -206,7 +207,7 @@ fn availability_under_independent_failures_is_binomial() {
         cases.push(("2pc", "participant", "participants", count, binomial(count, count, 0.8)));
     }
 
-    for (model, role, key, count, expected) in cases {
+    for (model, role, key, count, expected) in sample(6, cases) {
         let failures = format!("[{{ crash = '{role}', down_probability = 0.2, mttr = '30s' }}]");
         let scenario = format!("model = '{model}'\nduration = '3min'\nfailures = {failures}");
         let line = format!("s.toml --seeds 60 --set {key}={count} --set clients=1");
@@ -268,18 +269,21 @@ fn forty_first_commands_are_accepted_and_no_client_gives_up() {
         ("dynamo", &[REPLICAS, "clients=1,3,10", LOAD]),
     ];
 
-    let mut count = 0;
-    let mut warned = Vec::new();
+    let mut lines = Vec::new();
     for (model, own) in commands {
         for values in [&[DELAY, LOSS], own].concat() {
-            let output = with_file("forty", "", &format!("plot {model} --vary {values}"));
-            assert!(!output.assert_code(0).text().contains("give up"), "{output:?}");
-            count += 1;
-            if output.stderr.contains("warning") {
-                warned.push(format!("{model} {values}"));
-            }
+            lines.push(format!("plot {model} --vary {values}"));
         }
     }
-    assert_eq!(count, 40);
-    assert!(warned.len() <= 4, "{warned:?}");
+    assert_eq!(lines.len(), 40);
+
+    let mut warned = Vec::new();
+    for line in sample(10, lines) {
+        let output = with_file("forty", "", &line);
+        assert!(!output.assert_code(0).text().contains("give up"), "{output:?}");
+        if output.stderr.contains("warning") {
+            warned.push(line);
+        }
+    }
+    assert!(warned.len() <= if is_full() { 4 } else { 2 }, "{warned:?}");
 }
