@@ -495,5 +495,22 @@ fn a_store_converges_if_reads_agree_a_stated_time_after_the_last_write_and_fault
     }
     let verdict = converges(&register, &history, Time::ZERO, in_5s, access, value);
     assert_eq!(verdict.holds(), Some(true));
+
+    let after_a_timeout = |reads: &[(u64, i32)]| {
+        let mut history = History::new();
+        let write = history.invoke(9, RegisterOperation::Write(5), at(1));
+        history.respond(write, Outcome::Unknown, None, at(2));
+        for &(second, value) in reads {
+            let read = history.invoke(1, RegisterOperation::Read, at(second));
+            history.respond(read, Outcome::Ok, Some(RegisterResponse::Value(value)), at(second));
+        }
+        converges(&register, &history, Time::ZERO, in_5s, access, value).holds()
+    };
+    assert_eq!(
+        after_a_timeout(&[(10, 0), (11, 5), (12, 0), (16, 5), (17, 5)]),
+        Some(true),
+        "it arrives late"
+    );
+    assert_eq!(after_a_timeout(&[(10, 0), (11, 5), (16, 0), (17, 5)]), Some(false), "but only once");
     assert_eq!([in_5s, after_two_reads].map(|time| time.to_string()), ["5s", "5s and 2 reads"]);
 }

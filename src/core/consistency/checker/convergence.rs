@@ -5,6 +5,7 @@ use super::sessions::{Access, Numbered, format_value, numbered, store_access, st
 use super::specification::{HistoryOf, Specification};
 use super::specifications::Store;
 use super::verdict::Verdict;
+use crate::base::sorted::LargeSet;
 use crate::base::time::{Duration, Time, format_span};
 use crate::nodes::process::Outcome;
 use std::fmt::{self, Debug};
@@ -34,7 +35,7 @@ impl fmt::Display for Convergence {
 /// "Eventually Consistent", CACM 2009). `convergence` says when that is, counted from `healed` and from the last write.
 ///
 /// The same is checked before each later write, for reads that return before it is invoked. A write of unknown outcome
-/// counts from its invocation. Reads without a time are ignored.
+/// counts from its invocation, and again from the first read of its value. Reads without a time are ignored.
 pub fn converges<S: Specification, K: Ord, V: Ord + Clone + Debug>(
     spec: &S,
     history: &HistoryOf<S>,
@@ -98,20 +99,31 @@ fn compared_reads(healed: Time, convergence: Convergence, operations: &[Numbered
         writes[write.key].push(write.invoked.order);
     }
     let mut quiet = vec![Quiet { since: healed, writes: 0, reads: 0, first: None }; keys];
+    // The values of the writes of unknown outcome that nobody has read yet.
+    let mut unseen = LargeSet::new();
     for (index, operation) in operations.iter().enumerate() {
         let quiet = &mut quiet[operation.key];
         if is_write(&operation) {
             let over = operation.responded.unwrap_or(operation.invoked).time;
             let since = over.map_or(quiet.since, |over| over.max(quiet.since));
             *quiet = Quiet { since, writes: quiet.writes + 1, reads: 0, first: None };
+            if operation.outcome == Outcome::Unknown {
+                unseen.extend(operation.value);
+            }
             continue;
         }
         let next_write = writes[operation.key].get(quiet.writes).copied().unwrap_or(u64::MAX);
-        let (Some(time), Some(responded), Some(_)) =
+        let (Some(time), Some(responded), Some(value)) =
             (operation.invoked.time, operation.responded, operation.value)
         else {
             continue;
         };
+
+        // Such a write can take effect at any time, as when a slow link holds it back beyond the last repair.
+        if unseen.remove(&value) {
+            let since = quiet.since.max(responded.time.unwrap_or(time));
+            *quiet = Quiet { since, reads: 0, first: None, ..*quiet };
+        }
         if time < quiet.since || responded.order > next_write {
             continue;
         }
