@@ -23,13 +23,22 @@ const LONGEST_FIELD: usize = 360;
 pub(super) struct States {
     /// With [`Detail::Whole`], each distinct state and the number of rows before it. A node that is down has no state.
     whole: VecDeque<(usize, Option<String>)>,
-    /// Whether states have been left out since the last of these.
-    has_gap: bool,
+    /// The number of rows before the first state that has been left out since the last of these.
+    left_out_since: Option<usize>,
     /// With [`Detail::Fields`], the latest state, and the texts of the names and values of its fields.
     latest: String,
     fields: Map<u32, u32>,
     /// The lengths of the top-level fields in `latest`, unless that is cut off.
     lengths: Vec<usize>,
+}
+
+/// The events in the middle of a run whose whole states are left out. They seem to change nothing.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Gap {
+    /// It begins when the states so far are longer than this.
+    pub(crate) after_bytes: usize,
+    /// The number of the first event after it.
+    pub(crate) end: u64,
 }
 
 impl Trace {
@@ -46,14 +55,15 @@ impl Trace {
     /// Returns whether an event has changed its node.
     pub(crate) fn has_changed(&self, event: usize) -> bool {
         let node = self.rows[event].node;
-        self.rows[event].event == event && self.state_before(node, event) != self.state_after(node, event)
+        let is_event = self.rows[event].event == event;
+        is_event && self.state_before(node, event) != self.state_after(node, event) && !self.is_in_gap(event)
     }
 
     /// Returns the states of a node before and after some events, if they differ.
     fn states_around(&self, node: NodeId, events: RangeInclusive<usize>) -> Option<[Fields<'_>; 2]> {
         let before = self.state_before(node, *events.start())?;
         let after = self.state_after(node, *events.end())?;
-        if before == after {
+        if before == after || self.is_in_gap(*events.start()) || self.is_in_gap(*events.end()) {
             return None;
         }
         Some([before, after].map(Fields::parse))
@@ -91,6 +101,9 @@ impl Trace {
     }
 
     fn states_around_restart(&self, event: usize) -> Option<[Fields<'_>; 2]> {
+        if self.is_in_gap(event) {
+            return None;
+        }
         let node = self.faults.get(&event)?.node()?;
         let states = &self.nodes[node.index()].states.whole;
         let mut earlier = states.iter().rev().skip_while(|(rows, _)| *rows > event);
@@ -100,7 +113,11 @@ impl Trace {
 
     /// Returns whether the states around a row are those that its nodes had.
     pub(crate) fn has_states_at(&self, row: usize) -> bool {
-        !self.forgets_states() && self.number(row) >= self.events_without_states as u64
+        !self.forgets_states() && !self.is_in_gap(row)
+    }
+
+    fn is_in_gap(&self, row: usize) -> bool {
+        self.gap_start.is_some_and(|start| (start..self.gap.end).contains(&self.number(row)))
     }
 
     /// Returns whether the oldest states have given way to later ones.
@@ -109,9 +126,12 @@ impl Trace {
     }
 
     pub(super) fn set_state(&mut self, node: NodeId, state: Option<&dyn Debug>, status: Option<&Status>) {
+        let event = self.events.len() as u64;
+        let is_left_out = self.state_bytes > self.gap.after_bytes && (1..self.gap.end).contains(&event);
         match (&self.detail, state) {
-            (Detail::Whole { .. }, _) if (1..self.events_without_states).contains(&self.events.len()) => {
-                self.nodes[node.index()].states.has_gap = true;
+            (Detail::Whole { .. }, _) if is_left_out => {
+                self.gap_start.get_or_insert(event);
+                self.nodes[node.index()].states.left_out_since.get_or_insert(self.rows.len());
             }
             (Detail::Whole { names, .. }, _) => {
                 self.add_whole(node, state.map(|state| names.scope(|| format!("{state:?}"))));
@@ -135,13 +155,10 @@ impl Trace {
     fn add_whole(&mut self, node: NodeId, state: Option<String>) {
         self.state_bytes += state.as_ref().map_or(0, String::len);
         let forgets = self.forgets_states();
-        let States { whole: states, has_gap, .. } = &mut self.nodes[node.index()].states;
+        let States { whole: states, left_out_since, .. } = &mut self.nodes[node.index()].states;
 
-        // The first state after a gap stands for all of it, so that its event does not get the changes of the others.
-        if std::mem::take(has_gap) {
-            *states = VecDeque::from([(0, state)]);
-            return;
-        }
+        // The first state after the gap stands for all of it, so that its event does not get the changes of the others.
+        let rows = left_out_since.take().unwrap_or(self.rows.len());
         if states.back().is_some_and(|(_, before)| *before == state) {
             return;
         }
@@ -150,7 +167,7 @@ impl Trace {
         if forgets && states.len() > 2 {
             states.drain(..(states.len() - 2).min(2));
         }
-        states.push_back((self.rows.len(), state));
+        states.push_back((rows, state));
     }
 
     fn add_abridged(&mut self, node: NodeId, state: &dyn Debug) {
@@ -201,5 +218,44 @@ impl Trace {
         for (name, value) in changed {
             self.add(Kind::Field, node, Some(name as usize), value, 0);
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::names::Names;
+    use crate::prelude::*;
+
+    #[derive(Clone, Debug, Hash)]
+    struct Counter {
+        count: u64,
+    }
+
+    impl Process for Counter {
+        type Message = ();
+        type Timer = ();
+
+        fn on_message(&mut self, _: NodeId, (): (), ctx: &mut Context<Self>) {
+            self.count += 1;
+            if self.count < 10 {
+                ctx.send(ctx.id(), ());
+            }
+        }
+    }
+
+    #[test]
+    fn events_on_both_sides_of_a_gap_have_only_their_own_changes() {
+        let mut sim = Simulation::<()>::new(0);
+        let node = sim.add("counter", Counter { count: 0 }).id();
+        let gap = Gap { after_bytes: 80, end: 8 };
+        let trace = sim.observe(Trace::whole(Names::default()).with_gap(gap));
+        sim.send(node, node, ());
+        sim.run_for(seconds(1));
+
+        let trace = sim.observer(trace);
+        let changes = trace.events.iter().flat_map(|event| trace.changes(node, *event..=*event));
+        let expected = [0, 1, 2, 3, 7, 8, 9].map(|count| format!("count: {count} -> {}", count + 1));
+        assert_eq!(Vec::from_iter(changes), expected);
     }
 }

@@ -13,6 +13,7 @@ mod repetitions;
 mod texts;
 mod words;
 
+pub(crate) use changes::Gap;
 pub(crate) use earlier::{Earlier, Kept};
 pub(crate) use links::{Deferred, HitByFault, Stopped};
 pub use reasons::{Explanation, Symptom};
@@ -59,8 +60,9 @@ pub(crate) struct Trace {
     pub(crate) detail: Detail,
     /// The length of all whole states so far.
     state_bytes: usize,
-    /// The number of first events whose states are not printed.
-    events_without_states: usize,
+    gap: Gap,
+    /// The number of the first event in the gap, once that has begun.
+    gap_start: Option<u64>,
     /// The rows that sent messages, invoked operations and set timers.
     sent: Index<Address, usize>,
     invoked: Index<RequestId, usize>,
@@ -169,9 +171,8 @@ impl Trace {
         Trace { ignores_logs: true, ..Trace::new(Detail::Whole { names, max_bytes: usize::MAX }) }
     }
 
-    /// Leaves out the whole states of the first `events`, which then seem to change nothing.
-    pub(crate) fn without_states_of(self, events: usize) -> Trace {
-        Trace { events_without_states: events, ..self }
+    pub(crate) fn with_gap(self, gap: Gap) -> Trace {
+        Trace { gap, ..self }
     }
 
     pub(crate) fn names(&self) -> Vec<&str> {

@@ -7,6 +7,7 @@ use crate::observe::cause::CausalHistory;
 use crate::observe::diagram::Diagram;
 use crate::observe::record::{Observer, Record};
 use crate::observe::story::Story;
+use crate::observe::trace::Gap;
 use crate::properties::judge::violation_of;
 use crate::replay::programs::account::account;
 use crate::run::case::Base;
@@ -65,8 +66,11 @@ pub(super) fn cause(experiment: &Experiment<'_>, trial: &Trial<'_>, check: &str)
 
     // A run is deterministic, so the first one tells which events of the second can have their states.
     let events = run.sim.find_observer().map_or(0, |EventCount(events)| *events);
-    let without_states = events.saturating_sub(affordable_events(&run.sim).max(MIN_EVENTS_WITH_STATES));
-    Some(CausalHistory::of_trial(experiment, trial, violated, without_states as usize))
+    let end = events.saturating_sub(affordable_events(&run.sim).max(MIN_EVENTS_WITH_STATES));
+
+    // A system that is stuck has the cause near its start, where states are still small.
+    let gap = Gap { after_bytes: MAX_STATE_BYTES / 2, end };
+    Some(CausalHistory::of_trial(experiment, trial, violated, gap))
 }
 
 #[derive(Default)]

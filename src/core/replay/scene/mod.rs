@@ -1,6 +1,6 @@
 //! The scene of a violation: the state of the nodes involved, and what led to it.
 //!
-//! The failing run is repeated up to the violation, with a trace that has its states, or those of its end.
+//! The failing run is repeated up to the violation, with a trace that has its states, or those of both its ends.
 //! So the drawing has the changes of each event, and folds what only repeats them, such as most heartbeats.
 
 mod choice;
@@ -11,7 +11,7 @@ use crate::base::caught::caught;
 use crate::base::names::Names;
 use crate::base::time::Time;
 use crate::observe::cause::CausalHistory;
-use crate::observe::trace::{Detail, Trace};
+use crate::observe::trace::{Detail, Gap, Trace};
 use crate::properties::judge::Checked;
 use crate::run::case::Case;
 use crate::run::experiment::{Experiment, Trial};
@@ -46,17 +46,16 @@ impl Scene {
 }
 
 impl CausalHistory {
-    /// Repeats a run that violates `violated`, and returns what led to the violation. `without_states` is
-    /// the number of first events whose states are left out.
+    /// Repeats a run that violates `violated`, and returns what led to the violation.
     pub(crate) fn of_trial(
         experiment: &Experiment<'_>,
         trial: &Trial<'_>,
         violated: &Checked,
-        without_states: usize,
+        gap: Gap,
     ) -> CausalHistory {
         let started = Started::unobserved(experiment, trial);
         let of_run = |it: Started| {
-            CausalHistory::of_run(experiment, it.sim, it.healed, violated, trial.as_case(), without_states)
+            CausalHistory::of_run(experiment, it.sim, it.healed, violated, trial.as_case(), gap)
         };
         started.map(of_run).unwrap_or_default()
     }
@@ -68,11 +67,11 @@ impl CausalHistory {
         healed: Time,
         violated: &Checked,
         case: Option<&Case>,
-        without_states: usize,
+        gap: Gap,
     ) -> CausalHistory {
         let names = Names::of(sim.world());
         let trace = Trace::new(Detail::Whole { names: names.clone(), max_bytes: usize::MAX });
-        let trace = sim.observe(trace.without_states_of(without_states));
+        let trace = sim.observe(trace.with_gap(gap));
         sim.record_states();
         let promises = &observe_parts(experiment, &mut sim);
 
