@@ -24,11 +24,15 @@ impl Links {
     }
 
     /// Sorts and deduplicates both groups, as `contains` requires.
-    pub(crate) fn normalized(mut self) -> Self {
+    pub(crate) fn normalize(&mut self) {
         for group in [&mut self.from, &mut self.to] {
             group.sort_unstable();
             group.dedup();
         }
+    }
+
+    pub(crate) fn normalized(mut self) -> Self {
+        self.normalize();
         self
     }
 

@@ -293,7 +293,10 @@ pub(crate) fn write_kind(message: &(impl Debug + ?Sized), kind: &mut String) {
     struct FirstWord<'a>(&'a mut String);
     impl Write for FirstWord<'_> {
         fn write_str(&mut self, text: &str) -> fmt::Result {
-            // Random walks call this for every event, and nearly all names are ASCII letters.
+            // Random walks call this for every event. Nearly all names are ASCII letters, and one of these follows them.
+            if matches!(text, "(" | " { ") {
+                return Err(fmt::Error);
+            }
             let letters = text.bytes().take_while(u8::is_ascii_alphabetic).count();
             if letters == text.len() {
                 return self.0.write_str(text);

@@ -464,7 +464,7 @@ impl Engine {
 
     #[track_caller]
     pub(super) fn check_fault(&self, fault: &Fault) {
-        fault.nodes().into_iter().for_each(|node| self.assert_exists(node));
+        fault.each_node().for_each(|node| self.assert_exists(node));
         if let Some(flaw) = fault.flaw() {
             panic!("{fault}: {flaw}");
         }

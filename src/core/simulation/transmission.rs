@@ -114,10 +114,10 @@ impl Engine {
         let Some(mut message_faults) = self.checking.message_faults.take() else { return };
         self.note_kind(address, letter);
         let message = self.mail.message(letter);
-        let mut class = String::new();
-        write_class(message, &mut class);
+        message_faults.class.clear();
+        write_class(message, &mut message_faults.class);
         if let Some(edit) =
-            message_faults.draw(self.now, address, &class, || kind_of(message), || self.drawn_fate(address))
+            message_faults.draw(self.now, address, || kind_of(message), || self.drawn_fate(address))
         {
             self.replace_edit(edit);
         }

@@ -9,10 +9,10 @@ use netsplit::simulation::{Checkpoint, Handle};
 /// The commands that replicas have learned so far, for [`agree`].
 #[derive(Clone, Debug, Default, Hash)]
 pub struct Learned {
-    /// The first replica that knew each command.
-    log: Map<Slot, (NodeId, Command)>,
-    /// The first slot that each replica did not know yet.
-    next: Map<NodeId, Slot>,
+    /// The first replica that knew each command, by its slot.
+    log: Vec<Option<(NodeId, Command)>>,
+    /// The first slot that each replica did not know yet, and the number of those that it knew.
+    progress: Map<NodeId, (Slot, usize)>,
     seen: Checkpoint,
 }
 
@@ -21,7 +21,7 @@ pub fn agree(learned: &mut Learned, world: &World) -> Result<(), String> {
     for node in world.changed::<Replica>(&mut learned.seen) {
         let Some(replica) = world.get::<Replica>(node) else {
             // It learns all commands again.
-            learned.next.remove(&node.id());
+            learned.progress.remove(&node.id());
             continue;
         };
         // A crash can still erase the only vote.
@@ -29,9 +29,19 @@ pub fn agree(learned: &mut Learned, world: &World) -> Result<(), String> {
             continue;
         }
 
-        let next = learned.next.insert(node.id(), replica.next()).unwrap_or(0);
-        for (&slot, &command) in replica.chosen().range(next..) {
-            let (first, known) = *learned.log.entry(slot).or_insert((node.id(), command));
+        // Behind a gap, a replica can know many commands.
+        let chosen = replica.chosen();
+        let (next, count) =
+            learned.progress.insert(node.id(), (replica.next(), chosen.len())).unwrap_or_default();
+        if count == chosen.len() {
+            continue;
+        }
+
+        for (&slot, &command) in chosen.range(next..) {
+            if learned.log.len() <= slot as usize {
+                learned.log.resize(slot as usize + 1, None);
+            }
+            let (first, known) = *learned.log[slot as usize].get_or_insert((node.id(), command));
             if command != known {
                 let id = node.id();
                 return Err(format!("slot {slot} is {known:?} at {first}, and {command:?} at {id}"));

@@ -306,7 +306,12 @@ impl Fault {
 
     /// Returns the nodes that the fault names.
     pub fn nodes(&self) -> Vec<NodeId> {
-        self.clone().nodes_mut().into_iter().map(|node| *node).collect()
+        self.each_node().collect()
+    }
+
+    pub(crate) fn each_node(&self) -> impl Iterator<Item = NodeId> {
+        let of_links = self.links().into_iter().flat_map(|links| links.from.iter().chain(&links.to));
+        of_links.copied().chain(self.node())
     }
 
     /// Returns the fault with two nodes swapped.
@@ -352,7 +357,7 @@ impl Fault {
     pub fn normalized(&self) -> Fault {
         let mut fault = self.clone();
         if let Some(links) = fault.links_mut() {
-            *links = links.clone().normalized();
+            links.normalize();
         }
         fault
     }
@@ -433,8 +438,12 @@ impl FaultPlan {
 
     /// Adds all faults of `other`.
     pub fn extend(&mut self, other: &FaultPlan) {
+        let Some(first) = other.faults.first() else { return };
+
+        // A walk adds a few faults at a time, near the end of a long plan.
+        let earlier = self.faults.partition_point(|planned| planned.at <= first.at);
         self.faults.extend_from_slice(&other.faults);
-        self.faults.cold_sort_by_key(|planned| planned.at);
+        self.faults[earlier..].cold_sort_by_key(|planned| planned.at);
     }
 
     /// Returns the plan with each time replaced.

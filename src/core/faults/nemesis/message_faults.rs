@@ -19,26 +19,26 @@ pub(crate) struct MessageFaults {
     pub(crate) allowed: AllowedFaults,
     pub(crate) reads_clock: bool,
     pub(crate) has_server_traffic: bool,
+    /// The class of the message that is being sent. Messages of one class are treated alike.
+    pub(crate) class: String,
     /// The number of messages so far, by the hash of their class.
     pub(crate) counts: Map<u64, u64>,
     pub(crate) edits: Vec<Edit>,
 }
 
 impl MessageFaults {
-    /// Returns the edit of a message that is being sent, if it gets one. Messages of one `class` are treated alike. `fate`
-    /// returns what the network would do with it.
+    /// Returns the edit of a message that is being sent, if it gets one. `fate` returns what the network would do with it.
     pub(crate) fn draw(
         &mut self,
         now: Time,
         address: Address,
-        class: &str,
         kind: impl FnOnce() -> String,
         fate: impl FnOnce() -> Fate,
     ) -> Option<Edit> {
         let Style { lost, late, copied, horizon, jitter, salt, density, .. } = self.style;
         let Address { from, to, .. } = address;
         let stream = &mut Stream::new(&self.random, Domain::Nemesis, fingerprint(&address) as u64);
-        let hash = fingerprint(&class) as u64;
+        let hash = fingerprint(&self.class) as u64;
 
         let count = self.counts.entry(hash).or_default();
         *count += 1;

@@ -98,6 +98,7 @@ impl Walks<'_> {
             allowed: AllowedFaults::new(Some(&nemesis), servers.clone()),
             reads_clock: self.habits.reads_clock,
             has_server_traffic,
+            class: String::new(),
             counts: Default::default(),
             edits: Vec::new(),
         }));
