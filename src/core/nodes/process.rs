@@ -387,6 +387,7 @@ impl<P: Process> Context<'_, P> {
     }
 
     /// Cancels `timer` if it is set.
+    #[inline]
     pub fn cancel_timer(&mut self, timer: &P::Timer) {
         if let Some(slot) = self.timers.cancel(timer) {
             self.core.push(Effect::CancelTimer { slot });
@@ -509,6 +510,7 @@ impl<P: Process> Context<'_, P> {
     /// [`durable_gauge`](Self::durable_gauge).
     ///
     /// The viewer draws the gauges `line` and `handed out` as a queue.
+    #[inline]
     pub fn gauge(&mut self, name: &'static str, value: u64) {
         if self.core.environment.observed() {
             self.core.request(Other::Gauge { name, value, is_durable: false });

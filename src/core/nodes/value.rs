@@ -53,6 +53,7 @@ impl dyn AnyValue {
     }
 
     /// Returns the value if it is of type `T`.
+    #[inline]
     pub fn downcast_ref<T: 'static>(&self) -> Option<&T> {
         (self as &dyn Any).downcast_ref().or_else(|| (self.unlabelled() as &dyn Any).downcast_ref())
     }
@@ -63,6 +64,7 @@ impl dyn AnyValue {
     }
 
     /// Returns the value without its [label](Labelled).
+    #[inline]
     pub(crate) fn unlabelled(&self) -> &dyn AnyValue {
         (self as &dyn Any).downcast_ref::<Labelled>().map_or(self, |labelled| &*labelled.message)
     }

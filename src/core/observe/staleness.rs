@@ -12,7 +12,7 @@
 use crate::base::node::NodeId;
 use crate::base::time::Time;
 use crate::nodes::client::{KeyValueOperation, KeyValueResponse, RequestId};
-use crate::nodes::process::Outcome;
+use crate::nodes::process::{AnyValue, Outcome};
 use crate::observe::record::{Observer, Record, What};
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -161,31 +161,34 @@ impl Staleness {
         acknowledged.push(Acknowledged { id, step, time, invoked, latest_invoked: latest.max(invoked) });
     }
 
+    fn invoke(&mut self, id: RequestId, operation: KeyValueOperation, time: Time) {
+        if let KeyValueOperation::Write { value, .. } = operation {
+            self.writes.insert(value, WriteState { invoked: self.step, time, took_place: None });
+        }
+        self.open.insert(id, Invocation { operation, time, step: self.step });
+    }
+
+    fn respond(&mut self, id: RequestId, outcome: Outcome, response: &dyn AnyValue, time: Time) {
+        // Only the first response counts, even if its outcome is unknown.
+        let Some(open) = self.open.remove(&id) else { return };
+        match (outcome, open.operation, response.downcast_ref()) {
+            (Outcome::Ok, KeyValueOperation::Read { key }, Some(KeyValueResponse::Read(value))) => {
+                self.read(id.client, &open, key, *value, time);
+            }
+            (Outcome::Ok, KeyValueOperation::Write { key, value }, _) => self.written(value, key, time),
+            _ => {}
+        }
+    }
+
+    #[inline(always)]
     pub(crate) fn add(&mut self, record: &Record<'_>) {
         self.step += 1;
         match record.what {
-            What::Invoked { client, operation, value } => {
-                let Some(&value) = value.downcast_ref::<KeyValueOperation>() else { return };
-                let id = RequestId { client, operation };
-                if let KeyValueOperation::Write { value, .. } = value {
-                    let write = WriteState { invoked: self.step, time: record.time, took_place: None };
-                    self.writes.insert(value, write);
-                }
-                self.open.insert(id, Invocation { operation: value, time: record.time, step: self.step });
+            What::Invoked { client, operation, value } if let Some(value) = value.downcast_ref() => {
+                self.invoke(RequestId { client, operation }, *value, record.time);
             }
-            What::Responded { client, operation, outcome, value } => {
-                // Only the first response counts, even if its outcome is unknown.
-                let Some(open) = self.open.remove(&RequestId { client, operation }) else { return };
-                let response = value.downcast_ref::<KeyValueResponse>();
-                match (outcome, open.operation, response) {
-                    (Outcome::Ok, KeyValueOperation::Read { key }, Some(KeyValueResponse::Read(value))) => {
-                        self.read(client, &open, key, *value, record.time);
-                    }
-                    (Outcome::Ok, KeyValueOperation::Write { key, value }, _) => {
-                        self.written(value, key, record.time);
-                    }
-                    _ => {}
-                }
+            What::Responded { client, operation, outcome, value } if !self.open.is_empty() => {
+                self.respond(RequestId { client, operation }, outcome, value, record.time);
             }
             _ => {}
         }

@@ -161,7 +161,7 @@ impl<'j> Judge<'j> {
     }
 
     /// Evaluates the properties after an event. Returns whether one that must always hold is violated for the first time.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn ask(&mut self, world: &World, now: Time) -> bool {
         self.events += 1;
         let is_due = std::mem::take(&mut self.is_due);

@@ -4,26 +4,23 @@
 
 use super::Engine;
 use crate::base::node::NodeId;
+use crate::base::sorted::Map;
 use crate::observe::metrics::slot;
 use crate::observe::record::What;
 
 /// The gauges that each node has set, by the index of the node.
 #[derive(Default)]
-pub(crate) struct Gauges(Vec<Vec<Gauge>>);
+pub(crate) struct Gauges(Vec<Map<&'static str, Gauge>>);
 
-#[derive(Clone, Copy)]
+#[derive(Default)]
 struct Gauge {
-    name: &'static str,
     is_durable: bool,
 }
 
 impl Engine {
+    #[inline]
     pub(super) fn set_gauge(&mut self, node: NodeId, name: &'static str, value: u64, is_durable: bool) {
-        let gauges = slot(&mut self.detail.gauges.0, node.index());
-        match gauges.iter_mut().find(|gauge| gauge.name == name) {
-            Some(gauge) => gauge.is_durable = is_durable,
-            None => gauges.push(Gauge { name, is_durable }),
-        }
+        slot(&mut self.detail.gauges.0, node.index()).of_constant(name).is_durable = is_durable;
         self.record(What::Gauge { node, name, value });
     }
 
@@ -39,8 +36,9 @@ impl Engine {
 
     fn reset_gauges(&mut self, node: NodeId, is_lost: fn(&Gauge) -> bool) {
         let Some(gauges) = self.detail.gauges.0.get_mut(node.index()) else { return };
-        let lost = Vec::from_iter(gauges.extract_if(.., |gauge| is_lost(gauge)));
-        for Gauge { name, .. } in lost {
+        let lost = Vec::from_iter(gauges.iter().filter(|(_, gauge)| is_lost(gauge)).map(|(name, _)| *name));
+        gauges.retain(|_, gauge| !is_lost(gauge));
+        for name in lost {
             self.record(What::Gauge { node, name, value: 0 });
         }
     }

@@ -109,7 +109,7 @@ struct Observers {
     metrics: Observed<Folding>,
     #[cfg(not(feature = "plot"))]
     metrics: Observed<Metrics>,
-    impact: Observed<Impact>,
+    impact: Option<Observed<Impact>>,
     digest: Option<Observed<Digest>>,
     unused: Option<Observed<UnusedKeys>>,
     recording: Option<Observed<Recording>>,
@@ -338,7 +338,12 @@ impl Runner {
         sim.detach_all();
         let listener = observe.heard.then(|| sim.observe(Listener::default()));
         let metrics = Folding::attach(sim, self.metrics.clone(), early, self.progress.clone());
-        let impact = sim.observe(Impact::default());
+
+        // A sweep counts only the effects of the scenario's faults, and each observer slows it down.
+        let has_failures = !self.scenario.content.failures.is_empty();
+        let has_faults =
+            has_failures || !self.effects.faults.is_empty() || self.experiment.faults.nemesis.is_some();
+        let impact = (has_faults || observe.fold.is_none()).then(|| sim.observe(Impact::default()));
         let digest = observe.story.then(|| sim.observe_digest());
         let unused = self.effects.observe(sim);
         more(sim);
@@ -349,7 +354,7 @@ impl Runner {
     /// Returns the results of a run without its measures, outcome and other checks, and its simulation.
     fn read_results(&self, run: Run, mut tally: Tally, observers: &Observers) -> (Finished, Engine) {
         let Observers { listener, impact, digest, unused, recording, .. } = *observers;
-        let impact = run.sim.observer(impact).clone();
+        let impact = impact.map(|impact| run.sim.observer(impact).clone()).unwrap_or_default();
         tally.add_drawn(&run.drawn, &impact);
         let inert = self.effects.count(&run, unused, Some(&impact), &mut tally);
 

@@ -156,13 +156,14 @@ impl Distribution {
     /// Returns the sample for `number` in nanoseconds.
     #[inline]
     pub(crate) fn nanoseconds(&self, number: u64) -> u64 {
-        if let Distribution::Exponential(mean) = self {
-            return exponential_of_mean(nanoseconds_of(*mean), number);
+        match self {
+            Distribution::Constant(span) => nanoseconds_of(*span),
+            Distribution::Exponential(mean) => exponential_of_mean(nanoseconds_of(*mean), number),
+            _ => self.nanoseconds_of_others(number),
         }
-        self.nanoseconds_of_others(number)
     }
 
-    /// Not inlined: only exponential delays are common enough.
+    /// Not inlined: only constant and exponential delays are common enough.
     fn nanoseconds_of_others(&self, number: u64) -> u64 {
         match self {
             Distribution::Constant(span) => nanoseconds_of(*span),

@@ -127,6 +127,7 @@ impl<K: Ord, V> LargeMap<K, V> {
         Some(&self.entries[index].1)
     }
 
+    #[inline]
     pub fn get_mut<Q: Ord + ?Sized>(&mut self, key: &Q) -> Option<&mut V>
     where
         K: Borrow<Q>,

@@ -212,6 +212,7 @@ impl<'m, K, V> Entry<'m, K, V> {
         self
     }
 
+    #[inline]
     pub fn or_insert_with(self, value: impl FnOnce() -> V) -> &'m mut V {
         let Entry { map, key, place } = self;
         let place = place.unwrap_or_else(|place| {

@@ -78,16 +78,26 @@ impl Order {
         self.blocks[block][offset] as usize
     }
 
+    #[inline]
     pub(super) fn set(&mut self, Place(block, offset): Place, index: usize) {
         self.blocks[block][offset] = index as u32;
     }
 
+    #[inline]
     pub(super) fn insert(&mut self, Place(block, offset): Place, index: usize) {
+        let index = u32::try_from(index).expect("a map has fewer than four billion entries");
+        match self.blocks.get_mut(block) {
+            Some(indices) if offset == indices.len() && offset < BLOCK => indices.push(index),
+            _ => self.insert_and_split(Place(block, offset), index),
+        }
+    }
+
+    fn insert_and_split(&mut self, Place(block, offset): Place, index: u32) {
         if self.blocks.is_empty() {
             self.blocks.push(Vec::new());
         }
         let indices = &mut self.blocks[block];
-        indices.insert(offset, u32::try_from(index).expect("a map has fewer than four billion entries"));
+        indices.insert(offset, index);
 
         if indices.len() > BLOCK {
             let upper = indices.split_off(BLOCK / 2);
@@ -95,9 +105,12 @@ impl Order {
         }
     }
 
+    #[inline]
     pub(super) fn remove(&mut self, Place(block, offset): Place) -> usize {
-        let index = self.blocks[block].remove(offset);
-        if self.blocks[block].is_empty() && self.blocks.len() > 1 {
+        let indices = &mut self.blocks[block];
+        let index =
+            if offset + 1 == indices.len() { indices.swap_remove(offset) } else { indices.remove(offset) };
+        if indices.is_empty() && self.blocks.len() > 1 {
             self.blocks.remove(block);
         }
         index as usize

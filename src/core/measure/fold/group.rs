@@ -65,7 +65,7 @@ impl Group {
         }
     }
 
-    #[inline]
+    #[inline(always)]
     fn count(&mut self, probe: &Probe, metrics: &Metrics) {
         self.recoveries.add(probe, metrics.bands());
         self.whole.add(probe);

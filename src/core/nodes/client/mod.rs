@@ -370,8 +370,12 @@ impl<P: Protocol, W: Workload<Operation = P::Operation>> Client<P, W> {
         };
 
         self.ending = Ending::Outcome(outcome);
-        ctx.cancel_timer(&ClientTimer::Timeout(number));
-        ctx.cancel_timer(&ClientTimer::Retry(number));
+        if self.options.timeout < Duration::MAX {
+            ctx.cancel_timer(&ClientTimer::Timeout(number));
+        }
+        if open.attempt > 1 {
+            ctx.cancel_timer(&ClientTimer::Retry(number));
+        }
         ctx.respond(number, outcome, response);
         if !open.is_manual && self.options.arrivals.is_closed(ctx) {
             self.schedule(ctx);

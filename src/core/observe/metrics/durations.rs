@@ -46,6 +46,7 @@ struct Series {
 }
 
 impl Series {
+    #[inline]
     fn start(&mut self, key: (Option<NodeId>, u64), node: NodeId, start: Time) {
         self.running.entry(key).or_insert_with(|| {
             self.lapses.push(Lapse { node, start, end: None });
@@ -53,6 +54,7 @@ impl Series {
         });
     }
 
+    #[inline]
     fn end(&mut self, key: (Option<NodeId>, u64), time: Time) {
         if let Some(index) = self.running.remove(&key) {
             self.lapses[index].end = Some(time);

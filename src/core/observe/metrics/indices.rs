@@ -37,7 +37,7 @@ impl Indices {
         Some(own[place(own, id.operation).ok()?].1)
     }
 
-    #[inline]
+    #[inline(always)]
     pub(super) fn for_change(&mut self, id: RequestId) -> Option<usize> {
         let index = self.get(id);
         if index.is_none() {
@@ -46,7 +46,7 @@ impl Indices {
         index
     }
 
-    #[inline]
+    #[inline(always)]
     pub(super) fn insert(&mut self, id: RequestId, index: usize) {
         self.latest = Some((id, index));
         let own = self.pairs.entry(id.client).or_default();

@@ -17,6 +17,7 @@ pub(super) struct Kinds {
 
 impl Kinds {
     /// Returns the number of a value's kind.
+    #[inline]
     pub(super) fn number(&mut self, value: &dyn Debug) -> u32 {
         let mut recognizer = Recognizer { names: &self.names[..self.names.len().min(FEW)], found: None };
         // The error only stops the formatter.

@@ -390,6 +390,7 @@ impl Metrics {
     }
 
     /// Observes a record without copying it: reading a whole record that was just written field by field stalls the CPU.
+    #[inline(always)]
     pub(crate) fn add(&mut self, record: &Record<'_>) {
         let time = record.time;
         let is_running = self.drain.is_none();
@@ -486,14 +487,17 @@ impl Observer for Metrics {
         self.add(&record);
     }
 
+    #[inline]
     fn observe_mark(&mut self, time: Time, operation: RequestId, mark: Mark) {
         self.mark(time, operation, mark);
     }
 
+    #[inline]
     fn observe_timing(&mut self, time: Time, node: NodeId, timing: Timing) {
         self.durations.report(time, node, timing);
     }
 
+    #[inline]
     fn observe_fact(&mut self, time: Time, node: NodeId, fact: &dyn AnyValue) {
         if let Some(timeout) = fact.downcast_ref() {
             self.add_timeout(node, timeout);

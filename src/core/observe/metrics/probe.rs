@@ -99,7 +99,7 @@ impl Metrics {
         Some(nanoseconds_of(waited))
     }
 
-    #[inline]
+    #[inline(always)]
     fn answer(&self, operation: &Operation, details: &Details) -> Answer {
         match operation.responded.map(|(_, outcome)| outcome) {
             Some(Outcome::Failed) if !details.is_refused => Answer::Error,

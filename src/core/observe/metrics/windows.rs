@@ -38,7 +38,7 @@ impl Counted {
         }
     }
 
-    #[inline]
+    #[inline(always)]
     fn add_operation(&mut self, probe: &Probe) {
         let measures = &mut self.measures;
         measures.invoked += 1;
@@ -127,7 +127,7 @@ impl Windows {
         (self.latest.0, self.latest.1.end)
     }
 
-    #[inline]
+    #[inline(always)]
     pub(crate) fn add(&mut self, probe: &Probe) {
         if self.contains(probe.invoked) {
             let (index, _) = self.locate(probe.invoked);
