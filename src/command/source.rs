@@ -12,6 +12,7 @@ use netsplit_scenario::internal::failure::Saved;
 use netsplit_scenario::internal::file::nodes::PROGRAMS;
 use netsplit_scenario::internal::file::overrides::Setting;
 use netsplit_scenario::internal::file::{Scenario, ScenarioFile};
+use netsplit_scenario::internal::models::Registry;
 use netsplit_scenario::internal::short_forms::{of_model, with_short_keys};
 use netsplit_scenario::internal::stored::StoredScenario;
 use std::collections::BTreeMap;
@@ -53,6 +54,8 @@ impl Source {
                 let file = ScenarioFile::read(&path)?;
                 if path.file_stem() != name.file_stem() {
                     say_meaning(format!("the scenario {}", file.name()));
+                } else if path != name && path.is_file() && models.find(&typed).is_some() {
+                    say_meaning(format!("the file {}, and not for the model", path.display()));
                 }
                 Ok(Source::File(Box::new(file)))
             }

@@ -90,6 +90,7 @@ fn resolve(mut document: Document, file: &str, settings: &[Setting]) -> Result<D
     let had_no_duration = default_duration::apply(&mut document, file)?;
     time_scale::apply(&mut document, file)?;
     document.time_scale.has_default_duration |= had_no_duration && !document.time_scale.is_off;
+    default_duration::make_room_for_warm_up(&mut document, file)?;
     Ok(document)
 }
 
