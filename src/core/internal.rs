@@ -69,7 +69,7 @@ pub mod metrics {
     pub use crate::observe::metrics::deadline::default_deadline;
     pub use crate::observe::metrics::gauge::gauge_label;
     pub use crate::observe::metrics::measures::{ignore_timeouts, set_planned};
-    pub use crate::observe::metrics::scheduled::{set_scheduled, set_timeline};
+    pub use crate::observe::metrics::scheduled::{set_random_failures, set_scheduled, set_timeline};
 }
 
 /// The hooks through which real programs become nodes.

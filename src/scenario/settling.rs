@@ -21,6 +21,7 @@ pub fn rule(runner: &Runner, seeds: Option<u64>) -> Rule {
         chooses_duration: is_steady && scale.has_default_duration,
         chooses_warm_up: is_steady && scale.has_default_warm_up,
         precision: content.precision.map_or(Rule::DEFAULT_PRECISION, f64::from),
+        repair: scenario.longest_repair(),
     }
 }
 

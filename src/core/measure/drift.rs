@@ -62,6 +62,11 @@ impl Drift {
         self.successes += others.successes;
     }
 
+    /// Returns false if the scenario changes over time.
+    pub(super) fn has_runs(&self) -> bool {
+        self.contrast.runs() > 0
+    }
+
     /// Returns whether the first runs of a length call for longer ones.
     ///
     /// Random faults make runs differ from themselves at any length that a budget allows, so only a common direction counts.

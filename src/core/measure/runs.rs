@@ -315,7 +315,8 @@ impl Runs {
     }
 
     pub(crate) fn has_random_faults(&self) -> bool {
-        self.pooled.faults > self.count * self.bands().len() as u64
+        let are_still_to_come = self.pooled.faults == 0 && self.pooled.has_unscheduled_faults;
+        are_still_to_come || self.pooled.faults > self.count * self.bands().len() as u64
     }
 
     /// Returns the share of the reads of a run that were stale, or `None` if no run had reads.

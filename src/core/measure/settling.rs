@@ -17,6 +17,8 @@ const EVENTS_PER_RUN: u64 = 2_000;
 
 /// The longest duration that a scenario can state.
 const LONGEST: Duration = seconds(3_650 * 86_400);
+/// If outages pile up work, a run lasts this many mean repairs. Its warm-up then has three.
+const REPAIRS_PER_RUN: u32 = 12;
 /// Runs with fewer operations are too short if some of them outlast the cool-down.
 const FEW_OPERATIONS: u64 = 30;
 
@@ -35,6 +37,8 @@ pub struct Rule {
     pub chooses_warm_up: bool,
     /// The half-width of a band as a fraction of its value.
     pub precision: f64,
+    /// The longest mean time to repair of the independent failures, or zero.
+    pub repair: Duration,
 }
 
 impl Rule {
@@ -112,14 +116,28 @@ impl Settling {
             return self.finish();
         }
 
-        // Later rounds need more evidence, since each is another chance of a false alarm.
-        let is_suspicious = self.seeds == first_seeds && drift.is_suspicious(runs.has_random_outages());
         let each = self.events / self.seeds;
         let affordable = rule.scaled(BUDGET).saturating_sub(self.spent()) / each;
+
+        // It takes many seeds to notice that outages pile up work, so doubling would spend the budget on runs that are still too short.
+        let for_repairs = REPAIRS_PER_RUN * rule.repair;
+        let misses_backlog = runs.duration < for_repairs && trend.may_pile_up();
+        if misses_backlog && rule.chooses_duration && affordable > 0 {
+            let longer = for_repairs.max(2 * runs.duration);
+            let events = (first_seeds * each) as f64 * longer.div_duration_f64(runs.duration);
+            if events <= rule.scaled(BUDGET) as f64 && longer <= LONGEST {
+                self.duration = Some(longer);
+                self.lengthen_warm_up(rule, runs);
+                return self.begin_again(first_seeds, is_steep);
+            }
+        }
+
+        // Later rounds need more evidence, since each is another chance of a false alarm.
+        let is_suspicious = self.seeds == first_seeds && drift.is_suspicious(runs.has_random_outages());
         let is_cut_short = runs.is_lower_bound() && runs.operations() < FEW_OPERATIONS * self.seeds;
         let can_double =
             rule.chooses_duration && affordable >= 2 * first_seeds && 2 * runs.duration <= LONGEST;
-        if can_double && (unsettled.is_some() || is_suspicious || is_cut_short) {
+        if can_double && !misses_backlog && (unsettled.is_some() || is_suspicious || is_cut_short) {
             self.duration = Some(2 * runs.duration);
             self.lengthen_warm_up(rule, runs);
             return self.begin_again(first_seeds, is_steep);

@@ -6,6 +6,8 @@ use super::drift::Drift;
 /// The normal quantiles of one-sided tests at 1 % and at 0.05 %. Outages that happen to last at the end look like an overload.
 const SIGNIFICANT: f64 = 2.33;
 const SIGNIFICANT_WITH_OUTAGES: f64 = 3.29;
+/// The quantile of a test at 0.5 %. It only calls for longer runs, so a false alarm hides no value.
+const SUSPICIOUS: f64 = 2.58;
 /// A smaller contrast of the backlog counts as none.
 const MIN_GROWTH: f64 = 0.05;
 /// Real numbers are added up as multiples of the inverse.
@@ -57,6 +59,25 @@ impl Trend {
         }
         let rises = self.drift?.rises(has_random_faults)?;
         Some(if rises { Unsettled::Rising } else { Unsettled::Falling })
+    }
+
+    /// Returns whether random outages may pile up work. Runs begin without it, even with a node that is down.
+    pub(super) fn may_pile_up(&self) -> bool {
+        self.ends_higher(SUSPICIOUS)
+    }
+
+    /// Returns whether they certainly do.
+    pub(super) fn piles_up(&self) -> bool {
+        self.ends_higher(SIGNIFICANT_WITH_OUTAGES)
+    }
+
+    /// Any contrast counts, since few runs may have an outage.
+    fn ends_higher(&self, z: f64) -> bool {
+        let [second, _, fourth, _] = self.backlog.map(|sum| sum as f64);
+        let is_stationary = self.drift.is_some_and(|drift| drift.has_runs());
+        is_stationary
+            && fourth > 1.1 * second
+            && self.growth.beyond(0.0, z).is_some_and(|growth| growth > 0.0)
     }
 
     /// Returns whether the backlog grows up to the end, without levelling off.

@@ -4,6 +4,7 @@ use super::counts::{Bound, OverSeeds, billionths};
 use super::quantity::Measure;
 use super::runs::Runs;
 use super::trend::{Trend, Unsettled};
+use crate::base::time::nanoseconds_of;
 
 impl Runs {
     /// Returns why the measures of one of their stages depend on the length of the runs, if they do.
@@ -11,7 +12,17 @@ impl Runs {
         if self.pooled.method.shows_overload {
             return None;
         }
-        trend.unsettled(self.has_random_outages())
+        let why = trend.unsettled(self.has_random_outages());
+        if why.is_none() && self.has_random_outages() && trend.piles_up() && self.has_long_waits() {
+            return Some(Unsettled::Rising);
+        }
+        why
+    }
+
+    /// Returns whether some requests wait for much of a run and are then served. Those that an outage loses delay no others.
+    fn has_long_waits(&self) -> bool {
+        let slowest = self.pooled.all.whole.latencies.counts().last();
+        slowest.is_some_and(|(latency, _)| latency > nanoseconds_of(self.duration / 4))
     }
 
     pub(super) fn has_random_outages(&self) -> bool {

@@ -100,11 +100,18 @@ impl Scenario {
     }
 
     /// Returns the names of the entries that must have an effect under some seed of a sweep.
-    pub(super) fn required_failures(&self) -> impl Iterator<Item = String> {
+    pub(crate) fn required_failures(&self) -> impl Iterator<Item = String> {
         self.content.failures.iter().map(Spanned::get_ref).enumerate().filter_map(|(index, entry)| {
             let is_off = entry.down_probability.as_ref().is_some_and(|it| *it.get_ref() == Probability::ZERO);
             (!is_off && entry.inert.is_none() && entry.times.is_none()).then(|| name(index))
         })
+    }
+
+    /// Returns the longest mean time to repair, or zero if no entry has one.
+    #[cfg(feature = "plot")]
+    pub(crate) fn longest_repair(&self) -> Duration {
+        let repairs = self.content.failures.iter().filter_map(|entry| entry.get_ref().mttr.as_ref());
+        repairs.filter_map(|mttr| self.span(mttr).ok()).max().unwrap_or_default()
     }
 
     fn failures_of(&self, entry: &Spanned<FailuresEntry>, world: &World) -> Result<Failures> {

@@ -569,6 +569,9 @@ fn blank_metrics(model: &dyn AnyModel, scenario: &Scenario) -> Metrics {
     if has_timeline(model, scenario) {
         metrics::set_timeline(&mut metrics);
     }
+    if scenario.required_failures().next().is_some() {
+        metrics::set_random_failures(&mut metrics);
+    }
     if let Some(deadline) = content.deadline {
         metrics = metrics.with_deadline(deadline);
     }

@@ -211,3 +211,52 @@ fn an_interrupted_figure_resumes_to_the_same_files() {
         );
     }
 }
+
+/// One consumer at half load is down for a fifth of the time, and takes as long again to catch up.
+fn failing_consumer(mttr: &str) -> String {
+    let parameters =
+        "consumers = 1, producers = 1, service.exponential = '50ms', arrivals.exponential = '100ms'";
+    let failures = format!("[{{ crash = 'consumer', down_probability = 0.2, mttr = '{mttr}' }}]");
+    format!("model = 'queue'\nprecision = '20%'\nparameters = {{ {parameters} }}\nfailures = {failures}")
+}
+
+fn availability(name: &str, scenario: &str) -> Json {
+    let mut rows = rows(
+        &directory(name, scenario),
+        "plot s.toml --vary server_calls=false --plot y=availability,kind=bars",
+    );
+    rows[0]["metrics"]["measures"]["availability"].take()
+}
+
+#[test]
+#[ignore = "takes seconds; `.ci/run slow` runs it"]
+fn runs_outlast_the_backlog_of_an_outage_or_are_not_settled() {
+    let settled = availability("repairs", &failing_consumer("30s"));
+    assert!((0.54..0.66).contains(&settled["value"].as_f64().expect("a value")), "{settled}");
+
+    let too_long = availability("long-repairs", &failing_consumer("1h"));
+    assert_eq!(too_long["is_under"], true, "{too_long}");
+}
+
+#[test]
+fn a_default_duration_makes_room_for_a_long_warm_up() {
+    let directory = directory("warm-up", "");
+    let row = &rows(&directory, "plot 2pc --seeds 2 --vary participants=2 --set warm_up=20s")[0];
+    assert_eq!(effort(row), [2.0, 30_000.0, 20_000.0]);
+}
+
+#[test]
+fn a_file_that_hides_a_model_is_named() {
+    let directory = directory("hidden", "");
+    fs::write(directory.join("raft.toml"), "model = 'raft'\nduration = '1s'").expect("a file");
+    netsplit_quoted(&directory, "run raft").assert_contains("raft stands for the file raft.toml");
+    assert!(!netsplit_quoted(&directory, "run raft.toml").text().contains("stands for"));
+}
+
+#[test]
+fn a_band_allows_for_a_failure_that_no_run_has_met() {
+    let failures = "[{ crash = 'replica', down_probability = 0.01, mttr = '1h' }]";
+    let scenario = format!("model = 'abd'\nparameters.replicas = 1\nfailures = {failures}");
+    let measured = availability("unmet", &scenario);
+    assert!(measured["band_95"][0].as_f64().expect("a band") < 0.99, "{measured}");
+}

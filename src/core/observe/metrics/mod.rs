@@ -175,6 +175,8 @@ pub struct Metrics {
     pub(crate) shows_overload: bool,
     /// See [`set_timeline`](scheduled::set_timeline).
     has_timeline: bool,
+    /// See [`set_random_failures`](scheduled::set_random_failures).
+    can_fail: bool,
     pub(crate) words: Words,
 }
 

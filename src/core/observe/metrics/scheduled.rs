@@ -11,7 +11,7 @@ impl Metrics {
     }
 
     pub(crate) fn has_unscheduled_faults(&self) -> bool {
-        self.bands.iter().any(|fault| self.is_scheduled(fault) == Some(false))
+        self.can_fail || self.bands.iter().any(|fault| self.is_scheduled(fault) == Some(false))
     }
 
     /// Returns whether parts of the measured time are meant to differ. Faults that are known to be random do not count.
@@ -40,6 +40,11 @@ impl Metrics {
 /// Says that the scenario changes over time, as with a nemesis or recorded requests. Its latency is then expected to change, too.
 pub fn set_timeline(metrics: &mut Metrics) {
     metrics.has_timeline = true;
+}
+
+/// Says that nodes or links fail at random, so that runs without a failure do not rule one out.
+pub fn set_random_failures(metrics: &mut Metrics) {
+    metrics.can_fail = true;
 }
 
 /// Says when the scheduled faults of the run begin.
