@@ -8,6 +8,8 @@ const SIGNIFICANT: f64 = 2.33;
 const SIGNIFICANT_WITH_OUTAGES: f64 = 3.29;
 /// The quantile of a test at 0.5 %. It only calls for longer runs, so a false alarm hides no value.
 const SUSPICIOUS: f64 = 2.58;
+/// With fewer runs, the band of random outages is wider than the bias from a missing backlog.
+const MANY_RUNS: u64 = 30;
 /// A smaller contrast of the backlog counts as none.
 const MIN_GROWTH: f64 = 0.05;
 /// Real numbers are added up as multiples of the inverse.
@@ -68,7 +70,7 @@ impl Trend {
 
     /// Returns whether they certainly do.
     pub(super) fn piles_up(&self) -> bool {
-        self.ends_higher(SIGNIFICANT_WITH_OUTAGES)
+        self.growth.runs() >= MANY_RUNS && self.ends_higher(SIGNIFICANT_WITH_OUTAGES)
     }
 
     /// Any contrast counts, since few runs may have an outage.
